@@ -63,9 +63,7 @@ class GatewayNumbers:
         sheet, log, server = Sheet(), self._log, self._server()
         means = "Whether orders that come here are taken (1), as /readyz says."
         sheet.gauge("quorate_gateway_ready", means, not self.why_not_ready())
-        means = (
-            "From pushing an order to the leader to its outcome; at most 100 a second are timed."
-        )
+        means = "From pushing an order to the leader to its outcome; at most 20 a second are timed."
         sheet.histogram("quorate_gateway_order_seconds", means, self._timer.times)
         if isinstance(server, TcpListener):
             connections = server.connections

@@ -83,6 +83,8 @@ SOUP_PASSWORD_BYTES: Final = 10
 CONNECTIONS_MAX: Final = 512  # TCP connections of one gateway; at the bound: accept and close
 SEND_BUFFER_BYTES_MAX: Final = 8 << 20  # unsent bytes to one client; beyond: close with reason
 PUSH_COMMANDS_MAX: Final = 512  # commands in one PUSH frame
+# After this pause, a gateway pushes a command at once instead of at the end of its loop's turn.
+PUSH_AT_ONCE_AFTER_NS: Final = 250_000
 COMMAND_TTL_NS: Final = 2_000_000_000  # not_after = push time + this
 RESEND_AFTER_NS: Final = 500_000_000  # nothing committed for so long: resend the window
 CLIENT_FRAME_BYTES_MAX: Final = 1024  # one packet from a client; beyond: close with reason
@@ -111,6 +113,7 @@ PIPELINE_ENTRIES_MAX: Final = 1  # entries proposed and not yet committed
 STATUS_PERIOD_NS: Final = 100_000_000
 TOPIC_HEARTBEAT_NS: Final = 1_000_000_000
 CLOCK_SKEW_MAX_NS: Final = 50_000_000  # of a leader's clock against the majority's
+CLOCK_STEP_NS: Final = CLOCK_SKEW_MAX_NS // 2  # A larger jump means that the clock was set.
 HAND_OVER_NS: Final = 1_000_000_000  # a stopping leader waits so long for another to lead
 EVENTS_AHEAD_BYTES: Final = 16 << 20  # room of the event log taken ahead; without it: low
 SNAPSHOT_EVERY_ENTRIES: Final = 50_000

@@ -11,6 +11,7 @@ nodes' disk is measured beside it: alone, before the load, and 20 times a second
 `--rate 0` sends as fast as the venue answers, and prints that rate. `--beside BUILD` measures
 another checkout too, in turn with this one, and prints how they compare. `--floor` does so with the
 least that an order has to wait for on this machine (floor.py), also for one lone order at a time.
+`--floor --recording FILE` sends recorded flow with cancels over ten connections instead.
 """
 
 import argparse
@@ -137,9 +138,12 @@ def main() -> int:
         "--beside", type=builds_in_turn.build_folder, help="another build, with its .venv"
     )
     parser.add_argument("--floor", action="store_true", help="the same way in C beside it")
+    parser.add_argument("--recording", type=Path, help="with --floor: send this LOBSTER file")
     parser.add_argument("--rounds", type=int, default=5, help="of both")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
+    if options.recording is not None and not options.floor:
+        parser.error("--recording requires --floor")
     if options.beside is not None:
         wanted = ["--rate", str(options.rate), "--seconds", str(options.seconds)]
         try:
@@ -153,7 +157,7 @@ def main() -> int:
         show(compared_figures, as_json=options.json)
         return 0
     if options.floor:
-        figures = floor.in_turn(options.rate, options.seconds, options.rounds)
+        figures = floor.in_turn(options.rate, options.seconds, options.rounds, options.recording)
         show(figures, as_json=options.json)
         return 0
     figures = measure(options.rate, options.seconds)

@@ -8,7 +8,7 @@
 // Built and started by floor.py. Processes, sockets and promise are the product's: an order goes to
 // the leader by PUSH, into an entry of three logs, one entry on its way, and back by PUB once two
 // disks have it. There are no checks, no engine, and no cipher but ZeroMQ's own. Records have the
-// product's sizes. One client at a time.
+// product's sizes. A cancel takes the same way as an order.
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -46,6 +46,8 @@ enum {
     LOG_BYTES = 8 << 20,
     ANSWER_BYTES = 68, // a packet with OUCH's Accepted
     NUMBER_AT = 12,    // in it: the order's number
+    CLIENTS_MAX = 16,
+    READ_BYTES = 1 << 16,
 };
 
 typedef struct {
@@ -58,6 +60,18 @@ typedef struct {
     int file;
     off_t at;
 } Log;
+
+// The part of a command that its event repeats.
+typedef struct {
+    char number[4];
+    char client;
+    char answer_type;
+} Origin;
+
+typedef struct {
+    unsigned char data[READ_BYTES];
+    long size;
+} Input;
 
 static void check(int is_good, const char *what)
 {
@@ -83,12 +97,17 @@ static int at_once(int socket)
     return socket;
 }
 
-static int accepted(int port)
+static int listening(int port)
 {
     int one = 1, door = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in own = address(port);
     setsockopt(door, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-    check(!bind(door, (void *)&own, sizeof own) && !listen(door, 1), "listen");
+    check(!bind(door, (void *)&own, sizeof own) && !listen(door, CLIENTS_MAX), "listen");
+    return door;
+}
+
+static int accepted(int door)
+{
     int other = accept(door, NULL, NULL);
     check(other >= 0, "accept");
     return at_once(other);
@@ -197,7 +216,7 @@ static void append(Log *log, const char *data, long size)
 static void follow(int port, const char *path)
 {
     Log log = new_log(path);
-    int leader = accepted(port);
+    int leader = accepted(listening(port));
     char *data = malloc(ROOM);
     struct pollfd ready = {leader, POLLIN, 0};
     for (long have = 0;;) {
@@ -244,7 +263,7 @@ static void lead(int port, const char *path, int first, int second)
             if (size && held[size / sizeof *held - 1] == head->index && is_on_its_way) {
                 const char *command = entry + sizeof *head;
                 for (uint32_t one = 0; one < head->commands; one++, command += COMMAND_BYTES)
-                    memcpy(events + one * EVENT_BYTES, command, 4);
+                    memcpy(events + one * EVENT_BYTES, command, sizeof(Origin));
                 zmq_send(pub, events, head->commands * EVENT_BYTES, DONT_WAIT);
                 is_on_its_way = 0;
             }
@@ -265,44 +284,71 @@ static void lead(int port, const char *path, int first, int second)
     }
 }
 
+// Turns a client's complete packets into commands, and returns their size.
+static long read_commands(int socket, int client, Input *input, char *commands)
+{
+    long done = 0, size = 0;
+    input->size += get(socket, input->data + input->size, READ_BYTES - input->size);
+    while (input->size - done >= 2) {
+        unsigned char *packet = input->data + done;
+        long length = 2 + (packet[0] << 8 | packet[1]);
+        if (input->size - done < length)
+            break;
+        if (packet[2] == 'L') { // a login: accepted, of any session
+            char answer[33] = {0, 31, 'A'};
+            put(socket, memset(answer + 3, ' ', 30) - 3, sizeof answer);
+        } else if (packet[2] == 'U' && (packet[3] == 'O' || packet[3] == 'X')) {
+            Origin *origin = memset(commands + size, 0, COMMAND_BYTES);
+            memcpy(origin->number, packet + 4, sizeof origin->number);
+            origin->client = client;
+            origin->answer_type = packet[3] == 'O' ? 'A' : 'C';
+            size += COMMAND_BYTES;
+        }
+        done += length;
+    }
+    memmove(input->data, input->data + done, input->size -= done);
+    return size;
+}
+
+// Answers one client's events with one write.
+static void answer(int socket, int client, const char *events, long events_size, char *answers)
+{
+    long size = 0;
+    for (long at = 0; at < events_size; at += EVENT_BYTES) {
+        const Origin *origin = (const Origin *)(events + at);
+        if (origin->client != client)
+            continue;
+        memset(answers + size, 0, ANSWER_BYTES);
+        memcpy(answers + size, (char[]){0, ANSWER_BYTES - 2, 'S', origin->answer_type}, 4);
+        memcpy(answers + size + NUMBER_AT, origin->number, sizeof origin->number);
+        size += ANSWER_BYTES;
+    }
+    put(socket, answers, size);
+}
+
 static void serve(int port, int leader)
 {
+    static Input inputs[CLIENTS_MAX];
     void *context = zmq_ctx_new();
     void *push = zmq_end(context, PUSH, leader, 0), *sub = zmq_end(context, SUB, leader + 1, 0);
-    int client = accepted(port);
-    unsigned char *data = malloc(ROOM);
     char *commands = malloc(ROOM), *events = malloc(ROOM), *answers = malloc(ROOM);
-    struct pollfd ready[2] = {{zmq_option(sub, FD), POLLIN, 0}, {client, POLLIN, 0}};
-    for (long have = 0;;) {
-        if (!has_message(sub))
-            poll(ready, 2, -1);
-        have += get(client, data + have, ROOM / 8 - have); // a command is larger than its packet
-        long done = 0, size = 0;
-        while (have - done >= 2) {
-            unsigned char *packet = data + done;
-            long length = 2 + (packet[0] << 8 | packet[1]);
-            if (have - done < length)
-                break;
-            if (packet[2] == 'L') { // a login: accepted, of any session
-                char answer[33] = {0, 31, 'A'};
-                put(client, memset(answer + 3, ' ', 30) - 3, sizeof answer);
-            } else if (packet[2] == 'U' && packet[3] == 'O') {
-                memset(commands + size, 0, COMMAND_BYTES);
-                memcpy(commands + size, packet + 4, 4);
-                size += COMMAND_BYTES;
-            }
-            done += length;
+    struct pollfd ready[2 + CLIENTS_MAX] = {
+        {zmq_option(sub, FD), POLLIN, 0}, {listening(port), POLLIN, 0}};
+    struct pollfd *door = &ready[1], *clients = &ready[2];
+    for (int count = 0;;) {
+        poll(ready, 2 + count, has_message(sub) ? 0 : -1);
+        for (int one = 0; one < count; one++) {
+            if (!clients[one].revents)
+                continue;
+            long size = read_commands(clients[one].fd, one, &inputs[one], commands);
+            if (size)
+                zmq_send(push, commands, size, DONT_WAIT);
         }
-        memmove(data, data + done, have -= done);
-        if (size)
-            zmq_send(push, commands, size, DONT_WAIT);
-        long heard = messages(sub, events, ROOM), told = 0;
-        for (long at = 0; at < heard; at += EVENT_BYTES, told += ANSWER_BYTES) {
-            memset(answers + told, 0, ANSWER_BYTES);
-            memcpy(answers + told, (char[]){0, ANSWER_BYTES - 2, 'S', 'A'}, 4);
-            memcpy(answers + told + NUMBER_AT, events + at, 4);
-        }
-        put(client, answers, told);
+        long size = messages(sub, events, ROOM);
+        for (int one = 0; one < count; one++)
+            answer(clients[one].fd, one, events, size, answers);
+        if (door->revents && count < CLIENTS_MAX)
+            clients[count++] = (struct pollfd){accepted(door->fd), POLLIN, 0};
     }
 }
 

@@ -4,6 +4,8 @@ Called by `bench_wire.py --floor`; floor.c has the way. Both are measured by the
 connection: first one lone order at a time, each sent half a millisecond to two after the last was
 answered, then orders at a fixed rate, whose latency counts from when they were due. On a machine
 with neighbours trust p1 and p10, and what pairs of one round agree on.
+
+With a recording, the load is that of recorded_load.py. Only the venue has the feed reader.
 """
 
 import contextlib
@@ -23,12 +25,13 @@ from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL, OuchLine, Side
 from perf.bench_rest import processor_s
 from perf.builds_in_turn import Run, compare
-from perf.figures import early, progress
+from perf.figures import early, progress, quantiles
+from perf.recorded_load import CONNECTIONS, Request, drive, feed_reader, read_requests
 
 LONE: Final = 1_000  # orders, one at a time
 WARM_UP: Final = 500  # orders of each kind that are not counted
 LISTENS_S: Final = 10.0
-_CONFIG: Final = replay_config(symbol=SYMBOL.decode())
+_CONFIG: Final = replay_config(symbol=SYMBOL.decode(), session_count=CONNECTIONS)
 
 
 class Measured(NamedTuple):
@@ -39,9 +42,12 @@ class Measured(NamedTuple):
 
 
 @contextlib.contextmanager
-def venue() -> Iterator[Measured]:
-    """A private one, as `oms up` has it."""
-    with LocalVenue.temporary(_CONFIG) as made:
+def venue(*, has_reader: bool) -> Iterator[Measured]:
+    """Three nodes and an OUCH gateway, configured as `oms up` configures them."""
+    with (
+        LocalVenue.temporary(_CONFIG, is_test=False) as made,
+        feed_reader(made.folder.path) if has_reader else contextlib.nullcontext(),
+    ):
         pids = [pid for pid in made.pids().values() if pid is not None]
         yield Measured(made.gateway_addresses[0], lambda: sum(map(processor_s, pids)))
 
@@ -75,12 +81,12 @@ def floor() -> Iterator[Measured]:
         yield Measured(("127.0.0.1", client), lambda: sum(map(processor_s, pids)))
 
 
-def connected(address: tuple[str, int]) -> OuchLine:
+def connected(address: tuple[str, int], user: int = 0) -> OuchLine:
     """Logged in. Raises: ConnectionRefusedError when no process listens in time."""
     deadline = time.monotonic() + LISTENS_S
     while True:
         try:
-            return OuchLine(address, _CONFIG.users[0])
+            return OuchLine(address, _CONFIG.users[user])
         except ConnectionRefusedError:
             if time.monotonic() > deadline:
                 raise
@@ -101,18 +107,40 @@ def measure(measured: Measured, rate: int, seconds: int) -> Run:
     return {
         **{f"lone_{name}_us": value for name, value in early(lone_us).items()},
         **{f"{name}_us": value for name, value in early(took_us).items()},
+        "p99_us": quantiles(took_us)["p99"],
         "processor_us_per_order": round(used_s * 1e6 / (rate * seconds), 1),
     }
 
 
-def in_turn(rate: int, seconds: int, rounds: int) -> dict[str, object]:
-    """Both in each round, by turns first."""
+def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> Run:
+    """One round with recorded flow. The first WARM_UP requests are not counted."""
+    lines = [connected(measured.address, user) for user in range(CONNECTIONS)]
+    drive(lines, requests[:WARM_UP], rate)
+    before_s = measured.used_s()
+    took_us = drive(lines, requests[WARM_UP:], rate)
+    used_s = measured.used_s() - before_s
+    for line in lines:
+        line.socket.close()
+    return {
+        **{f"{name}_us": value for name, value in early(took_us).items()},
+        "p99_us": quantiles(took_us)["p99"],
+        "processor_us_per_request": round(used_s * 1e6 / (len(requests) - WARM_UP), 1),
+    }
+
+
+def in_turn(rate: int, seconds: int, rounds: int, recording: Path | None) -> dict[str, object]:
+    """Measure both in each round, alternating which goes first."""
+    firms = [account.firm for account in _CONFIG.accounts]
+    requests = read_requests(recording, WARM_UP + rate * seconds, firms) if recording else []
     pairs: list[tuple[Run, Run]] = []
     for number in range(rounds):
         runs: dict[str, Run] = {}
         for name in sorted(("floor", "venue"), reverse=number % 2 == 0):
-            with floor() if name == "floor" else venue() as measured:
-                runs[name] = measure(measured, rate, seconds)
+            with floor() if name == "floor" else venue(has_reader=bool(requests)) as measured:
+                if requests:
+                    runs[name] = measure_recorded(measured, requests, rate)
+                else:
+                    runs[name] = measure(measured, rate, seconds)
         progress(f"round {number + 1}/{rounds}: {runs}")
         pairs.append((runs["venue"], runs["floor"]))
     return compare(pairs, "venue", "floor")

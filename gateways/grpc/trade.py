@@ -26,8 +26,9 @@ from gateways.session_stream import BrokenStream, SessionStream, is_new_day
 from oms.grpc import quorate_pb2 as pb
 from oms.link.asker import Question
 from oms.link.commands import VenueLink
-from oms.link.window import LoggedIn, Window
+from oms.link.window import LoggedIn
 from oms.messages.order import OrderState
+from oms.plane.link import Window
 from oms.transport import topics
 
 NAME: Final = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/Trade"

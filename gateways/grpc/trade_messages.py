@@ -16,13 +16,13 @@ from gateways.api.requests import Request
 from gateways.grpc.messages import to_message
 from gateways.grpc.methods import part
 from oms.grpc import quorate_pb2 as pb
-from oms.link.window import Window
 from oms.messages import kept_terms
 from oms.messages.commands import Named
 from oms.messages.enums import EventKind, NameOption
 from oms.messages.event_records import pick
 from oms.messages.order import OrderState, happened, named_order
 from oms.messages.words import ORDER_EVENTS
+from oms.plane.link import Window
 
 _MS: Final = 1_000_000
 _OUT_SEQ: Final = pick("out_seq")

@@ -79,7 +79,11 @@ class FaultPoints:
         )  # fmt: skip
         watch(DiskJournal, "setCurrentTerm", behind=lambda *said: said[-1] and Place.VOTED)
         watch(Replica, "on_commit", before=lambda *_: Place.COMMITTED)
-        watch(Egress, "flush", before=lambda egress, _: egress.has_events and Place.PUBLISHING)
+        watch(
+            Egress,
+            "publish_events",
+            before=lambda egress, _: egress.has_events and Place.PUBLISHING,
+        )
         watch(os, "fsync", before=lambda fd: _is_snapshot(fd) and Place.SNAPSHOT_WRITTEN)
         watch(snapshot_file, "sync_folder", before=lambda _: Place.SNAPSHOT_NAMED)
         defaults = RaftLog.__init__.__kwdefaults__ or {}
@@ -106,7 +110,7 @@ class FaultPoints:
 
         setattr(owner, name, wrapped)
 
-    def _hurry(self, writer: JournalWriter, _payload: bytes) -> None:
+    def _hurry(self, writer: JournalWriter, *_record: object) -> None:
         """Begin or request the next segment early."""
         if self._switch.place in _IN_WRITE:
             if writer._is_next_ready(hurry=True):  # noqa: SLF001

@@ -14,11 +14,12 @@ import msgspec
 from oms.bounds import SESSION_IN_FLIGHT_MAX
 from oms.link.commands import VenueLink
 from oms.link.events import Clock
-from oms.link.window import LoggedIn, Window
+from oms.link.window import LoggedIn
 from oms.messages.commands import Named
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
+from oms.plane.link import Window
 from oms.process_log import Log, trace_of
 
 # A session that is taken away again and again has two owners: they must not fight at full speed.

@@ -22,6 +22,7 @@ from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.messages import link
 from oms.messages.enums import CommandKind
 from oms.messages.records import BATCH_HEADER, pick
+from oms.plane.log_constants import RECORD_HEADER_BYTES
 from oms.replication import journal_format as fmt
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_archive import find_segments
@@ -75,10 +76,10 @@ def _names_in_segment(path: Path) -> Iterator[tuple[int, str]]:
 
 def _entry_around(data: bytes, record_at: int) -> bytes:
     """The whole batch that contains the record at `record_at`; empty if there is none."""
-    first = record_at - BATCH_HEADER_BYTES - 1 - fmt.RECORD_HEADER_BYTES
+    first = record_at - BATCH_HEADER_BYTES - 1 - RECORD_HEADER_BYTES
     for at in range(first, max(-1, first - BATCH_COMMANDS_MAX * COMMAND_BYTES), -COMMAND_BYTES):
         if data[at : at + len(fmt.MARKER_BYTES)] == fmt.MARKER_BYTES:
-            header = data[at : at + fmt.RECORD_HEADER_BYTES]
+            header = data[at : at + RECORD_HEADER_BYTES]
             length = len(header) + fmt.payload_length(header)
             log_index = int.from_bytes(data[at + 8 : at + 16], "little")
             entry = fmt.entry_at(data[at : at + length], 0, log_index)

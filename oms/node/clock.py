@@ -5,15 +5,11 @@ time). Wall time stamps entries and status, monotonic time drives leases and per
 """
 
 import time
+from collections.abc import Callable
 
 
 class Clock:
-    """System time, nanoseconds."""
+    """System time in nanoseconds. The functions are built-ins, so compiled code calls no Python."""
 
-    def now_ns(self) -> int:
-        """Nanoseconds since 1970, UTC."""
-        return time.time_ns()
-
-    def monotonic_ns(self) -> int:
-        """Nanoseconds that never go backwards, from an arbitrary start."""
-        return time.monotonic_ns()
+    now_ns: Callable[[], int] = staticmethod(time.time_ns)  # Since 1970, UTC.
+    monotonic_ns: Callable[[], int] = staticmethod(time.monotonic_ns)

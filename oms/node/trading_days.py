@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, Protocol
 
-from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
+from oms.bounds import EVENT_BYTES
 from oms.messages.enums import CommandKind, EventKind
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
@@ -37,11 +37,6 @@ class DayEnd:
 
     trading_date: int
     taken: Taken
-
-
-def may_start_day(entry: bytes) -> bool:
-    """Whether a command of the entry asks for a new day; the engine decides whether it begins."""
-    return _START_DAY in entry[BATCH_HEADER_BYTES::COMMAND_BYTES]
 
 
 class TradingDays:

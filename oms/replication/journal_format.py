@@ -2,7 +2,7 @@
 
 Called by journal.py and vote_file.py alone. Pure: bytes in, values out, no IO. Promises that every
 single changed bit of a record or header is seen, and that a hole which was once synced is never
-taken for the end.
+taken for the end. Records and the mark are written by oms/plane/log_journal.pxi.
 
 Segment header, 128 bytes at offset 0, all little endian (an all-zero header: prepared, unused):
 
@@ -35,6 +35,20 @@ from dataclasses import dataclass
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
+from oms.plane.log import record_bytes
+from oms.plane.log_constants import (
+    CHAIN,
+    KIND_BASE,
+    KIND_ENTRY,
+    KIND_TRUNCATION,
+    MARK_BODY,
+    MARK_HEAD,
+    MARK_MAGIC,
+    RECORD_HEAD,
+    RECORD_HEADER_BYTES,
+    RECORD_MARKER,
+)
+
 SEGMENT_MAGIC: Final = b"QUORJRNL"
 SEGMENT_VERSION: Final = 2
 DURABILITY_DISK: Final = 1
@@ -43,21 +57,10 @@ SEGMENT_HEADER_BYTES: Final = 128
 _CRC: Final = struct.Struct("<I")
 assert SEGMENT_HEADER.size + _CRC.size == SEGMENT_HEADER_BYTES
 
-RECORD_MARKER: Final = 0xC3A5_1E7B
 MARKER_BYTES: Final = RECORD_MARKER.to_bytes(4, "little")
-_RECORD_HEAD: Final = struct.Struct("<IIQQQII")
-_CHAIN: Final = struct.Struct("<Q")
-RECORD_HEADER_BYTES: Final = 48
-assert _RECORD_HEAD.size + _CHAIN.size == RECORD_HEADER_BYTES
-KIND_ENTRY: Final = 1
-KIND_TRUNCATION: Final = 2
-KIND_BASE: Final = 3
 _KINDS: Final = frozenset({KIND_ENTRY, KIND_TRUNCATION, KIND_BASE})
 _RECORDS_MAX: Final = 1 << 48  # more records than any disk holds
 NODE_ID_BYTES_MAX: Final = 16
-_MARK_MAGIC: Final = 0x4B4D_4A51
-_MARK_HEAD: Final = struct.Struct("<II")
-_MARK_BODY: Final = struct.Struct("<QQQ")
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,16 +88,6 @@ class Record(NamedTuple):
     length: int
     synced_records: int
     chain: int
-
-
-def record_bytes(length: int) -> int:
-    """Bytes a record with a payload of `length` takes in a segment."""
-    return (RECORD_HEADER_BYTES + length + 7) & ~7
-
-
-def padding(length: int) -> bytes:
-    """The zeros behind a payload of `length`."""
-    return bytes(-length % 8)
 
 
 def pack_segment_header(header: SegmentHeader) -> bytes:
@@ -130,29 +123,12 @@ def unpack_segment_header(data: bytes) -> SegmentHeader | None:
     )  # fmt: skip
 
 
-def pack_record_header(
-    previous_chain: int,
-    *,
-    log_index: int,
-    term: int,
-    synced_records: int,
-    kind: int,
-    payload: bytes,
-) -> tuple[bytes, int]:
-    """The 48 bytes before a payload, and the record's chain value."""
-    head = _RECORD_HEAD.pack(
-        RECORD_MARKER, len(payload), log_index, term, synced_records, zlib.crc32(payload), kind
-    )
-    chain_bytes = blake2b(_CHAIN.pack(previous_chain) + head, digest_size=8).digest()
-    return head + chain_bytes, _CHAIN.unpack(chain_bytes)[0]
-
-
 def read_record(data: memoryview, offset: int, previous_chain: int) -> Record | None:
     """The record at `offset` if every one of its bits is as written, else None."""
     body = offset + RECORD_HEADER_BYTES
     if body > len(data):
         return None
-    fields = _RECORD_HEAD.unpack_from(data, offset)
+    fields = RECORD_HEAD.unpack_from(data, offset)
     marker, length, log_index, term, synced_records, crc, kind = fields
     end = offset + record_bytes(length)
     if marker != RECORD_MARKER or end > len(data):
@@ -161,25 +137,25 @@ def read_record(data: memoryview, offset: int, previous_chain: int) -> Record | 
         return None
     if zlib.crc32(data[body : body + length]) != crc or any(data[body + length : end]):
         return None
-    chain = _CHAIN.unpack_from(data, offset + _RECORD_HEAD.size)[0]
+    chain = CHAIN.unpack_from(data, offset + RECORD_HEAD.size)[0]
     return Record(offset, log_index, term, kind, length, synced_records, chain)
 
 
 def is_chained(header: bytes, previous_chain: int) -> bool:
     """Whether a record's header is as it was written behind the record of that chain."""
-    head = _CHAIN.pack(previous_chain) + header[: _RECORD_HEAD.size]
-    return blake2b(head, digest_size=8).digest() == header[_RECORD_HEAD.size :]
+    head = CHAIN.pack(previous_chain) + header[: RECORD_HEAD.size]
+    return blake2b(head, digest_size=8).digest() == header[RECORD_HEAD.size :]
 
 
 def payload_crc(header: bytes) -> int:
     """The payload's checksum, from the header."""
-    crc: int = _RECORD_HEAD.unpack_from(header)[5]
+    crc: int = RECORD_HEAD.unpack_from(header)[5]
     return crc
 
 
 def payload_length(header: bytes) -> int:
     """Length of the payload behind a record header read back from a segment."""
-    length: int = _RECORD_HEAD.unpack_from(header)[1]
+    length: int = RECORD_HEAD.unpack_from(header)[1]
     return length
 
 
@@ -190,7 +166,7 @@ def entry_at(data: bytes, at: int, log_index: int) -> tuple[bytes, int] | None:
     begin = at + RECORD_HEADER_BYTES
     if at < 0 or begin > len(data):
         return None
-    fields = _RECORD_HEAD.unpack_from(data, at)
+    fields = RECORD_HEAD.unpack_from(data, at)
     payload = data[begin : begin + fields[1]]
     is_it = (
         fields[0] == RECORD_MARKER
@@ -213,7 +189,7 @@ def later_proof_of_sync(data: bytes, offset: int) -> int:
     while at >= 0:
         body = at + RECORD_HEADER_BYTES
         if at % 8 == 0 and body <= len(data):
-            _, length, _, _, synced, crc, kind = _RECORD_HEAD.unpack_from(data, at)
+            _, length, _, _, synced, crc, kind = RECORD_HEAD.unpack_from(data, at)
             is_whole = kind in _KINDS and body + length <= len(data) and synced <= _RECORDS_MAX
             if is_whole and zlib.crc32(view[body : body + length]) == crc:
                 highest = max(highest, synced)
@@ -221,18 +197,12 @@ def later_proof_of_sync(data: bytes, offset: int) -> int:
     return highest
 
 
-def pack_mark(cluster_id: int, synced_records: int) -> bytes:
-    """The 32 bytes of the mark file."""
-    body = _MARK_BODY.pack(cluster_id, synced_records, 0)
-    return _MARK_HEAD.pack(_MARK_MAGIC, zlib.crc32(body)) + body
-
-
 def unpack_mark(data: bytes, cluster_id: int) -> int:
     """The synced_records of a mark; 0 when it proves nothing (torn, absent or another's)."""
-    if len(data) < _MARK_HEAD.size + _MARK_BODY.size:
+    if len(data) < MARK_HEAD.size + MARK_BODY.size:
         return 0
-    magic, crc = _MARK_HEAD.unpack_from(data)
-    body = data[_MARK_HEAD.size : _MARK_HEAD.size + _MARK_BODY.size]
-    cluster, synced, _ = _MARK_BODY.unpack(body)
-    is_whole = magic == _MARK_MAGIC and crc == zlib.crc32(body) and cluster == cluster_id
+    magic, crc = MARK_HEAD.unpack_from(data)
+    body = data[MARK_HEAD.size : MARK_HEAD.size + MARK_BODY.size]
+    cluster, synced, _ = MARK_BODY.unpack(body)
+    is_whole = magic == MARK_MAGIC and crc == zlib.crc32(body) and cluster == cluster_id
     return int(synced) if is_whole else 0

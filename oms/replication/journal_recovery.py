@@ -13,12 +13,14 @@ import zlib
 from pathlib import Path
 
 from oms.config import SettingsError
+from oms.plane.log import pack_position, record_bytes
+from oms.plane.log_constants import KIND_BASE, KIND_ENTRY, KIND_TRUNCATION
 from oms.replication import journal_format as fmt
 from oms.replication import journal_index
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_archive import check_numbers, first_segment
 from oms.replication.journal_index import SegmentIndex
-from oms.replication.journal_map import LogMap, Span, pack_position
+from oms.replication.journal_map import LogMap, Span
 from oms.replication.segment_maker import (
     remove_unfinished,
     segment_numbers,
@@ -88,17 +90,17 @@ class Recovered:
     def take(self, record: fmt.Record) -> bool:
         """Apply one record; False: it does not follow from those before."""
         log, span = self.map, self.spans[-1]
-        if record.kind == fmt.KIND_ENTRY:
+        if record.kind == KIND_ENTRY:
             if record.log_index != log.last_index + 1:
                 return False
             log.append(pack_position(span.number, record.offset), record.term)
-        elif record.kind == fmt.KIND_TRUNCATION:
+        elif record.kind == KIND_TRUNCATION:
             if not max(1, log.base_index) <= record.log_index <= log.last_index:
                 return False
             log.truncate(record.log_index)
             span.note_end(record.log_index)
             self.truncations += 1
-        elif record.kind == fmt.KIND_BASE:
+        elif record.kind == KIND_BASE:
             if record.log_index < log.base_index:
                 return False
             log.rebase(record.log_index, record.term)
@@ -130,7 +132,7 @@ class Recovered:
             record = fmt.read_record(view, span.end, self.chain)
             if record is None or not self.take(record):
                 return
-            span.end += fmt.record_bytes(record.length)
+            span.end += record_bytes(record.length)
 
     def is_joined(self, header: fmt.SegmentHeader) -> bool:
         """Whether a segment goes on where the last one ends."""

@@ -1,7 +1,7 @@
 """What the venue needs from any replicated log; the wall round the library behind it.
 
-Called by the node's loop. Entries cross this border as bytes. The log calls back from inside `tick`
-and `on_ready` only, on the caller's thread.
+Called by the node's loop. Entries cross this border as bytes. The log calls back only from inside
+`tick`, `on_ready` and their steady counterparts, on the caller's thread.
 """
 
 from collections.abc import Callable
@@ -95,6 +95,41 @@ class ReplicatedLog(Protocol):
         """Rises with the `tick` that finds another role, term, leader or room, or proposals taken
         where they were not, or the reverse.
         """
+
+    def begin_steady(self, wanted_s: float) -> float:
+        """Enter the steady state (oms/plane/README.md), directly after a `tick`.
+
+        Return the seconds until `tick` is due again, at most `wanted_s`. Return 0 if the log is not
+        steady, which is always a valid answer. Role, term and room do not change in the steady
+        state. Any method that could change them ends it.
+        """
+
+    @property
+    def is_steady(self) -> bool:
+        """Whether the steady state lasts. When it has ended, `tick` must be called."""
+
+    @property
+    def steady_fds(self) -> list[int]:
+        """The descriptors that `read_steady` handles."""
+
+    @property
+    def steady_entries(self) -> int:
+        """The number of entries that this process has appended in the steady state."""
+
+    def read_steady(self, fd: int) -> bool:
+        """The steady counterpart of `on_ready`. Return False if it does not handle `fd`."""
+
+    def tick_steady(self) -> None:
+        """The steady counterpart of `tick`."""
+
+    def steady_deadline_s(self) -> float:
+        """The monotonic time at which `tick_steady` is due if no message arrives."""
+
+    def awaits_messages(self) -> bool:
+        """Whether `steady_fds` must be polled. If not, the log reads them when it next sends."""
+
+    def end_steady(self) -> None:
+        """End the steady state, if it lasts."""
 
     def status(self) -> LogStatus:
         """Role, term and indexes."""

@@ -11,16 +11,13 @@ import msgspec
 from msgspec import Meta
 
 from oms import bounds
-from oms.replication.raft_session import LinkError
+from oms.plane.log import LinkError
+from oms.plane.log_constants import APPEND_ENTRIES_TAG, APPEND_REPLY_TAG, ROOM
 
 _Index = Annotated[int, Meta(ge=0, le=(1 << 62))]
 _Command = Annotated[bytes, Meta(min_length=1)]
 _Chunk = Annotated[bytes, Meta(min_length=1, max_length=bounds.SNAPSHOT_CHUNK_BYTES)]
 _Room = Annotated[int, Meta(ge=0, le=2)]
-
-ROOM: Final = 0  # entries are taken
-NO_ROOM: Final = 1  # only what may use the reserve is taken
-NO_RESERVE: Final = 2  # nothing is taken
 
 
 class _Message(msgspec.Struct, frozen=True, array_like=True, gc=False, forbid_unknown_fields=True):
@@ -41,7 +38,7 @@ class Vote(_Message, frozen=True, tag=2):
     term: _Index
 
 
-class AppendEntries(_Message, frozen=True, tag=3):
+class AppendEntries(_Message, frozen=True, tag=APPEND_ENTRIES_TAG):
     """The leader's entries behind (`prev_index`, `prev_term`); none is a heartbeat."""
 
     term: _Index
@@ -52,7 +49,7 @@ class AppendEntries(_Message, frozen=True, tag=3):
     may_use_reserve: bool = False  # less than a majority has room: all live on their reserves
 
 
-class AppendReply(_Message, frozen=True, tag=4):
+class AppendReply(_Message, frozen=True, tag=APPEND_REPLY_TAG):
     """What a follower holds, on disk, in agreement with the leader of `term`.
 
     matched: everything up to `index` agrees. Otherwise the entry at `prev_index` did not, and

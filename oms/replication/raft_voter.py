@@ -9,17 +9,10 @@ not lead does not campaign; one without room gives the others time to.
 from abc import abstractmethod
 from typing import Final
 
+from oms.plane.log_constants import FOLLOWER, LEADER, ROOM, TIMEOUT_MAX_S, TIMEOUT_MIN_S
 from oms.replication.elections import Election, LogEnd
-from oms.replication.raft_core import (
-    FOLLOWER,
-    LEADER,
-    TIMEOUT_MAX_S,
-    TIMEOUT_MIN_S,
-    RaftCore,
-    RaftParts,
-)
+from oms.replication.raft_core import RaftCore, RaftParts
 from oms.replication.raft_messages import (
-    ROOM,
     Current,
     PreVote,
     PreVoteReply,

@@ -5,8 +5,8 @@ others go on; when less than a majority has room the leader is squeezed: then al
 reserves, and only what frees something should be proposed (oms/replication/README.md).
 """
 
+from oms.plane.log_constants import ROOM
 from oms.replication.port import ROOM_AMPLE, ROOM_LOW, ROOM_RESERVE
-from oms.replication.raft_messages import ROOM
 
 
 def is_squeezed(levels: list[int], node_count: int) -> bool:

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Final
 
 from oms import bounds
+from oms.plane.log import MakerBase
 from oms.replication import journal_index
 from oms.replication.errors import NO_SPACE, SCARCE
 from oms.replication.journal_index import SegmentIndex, index_path
@@ -134,7 +135,7 @@ def remove_unfinished(folder: Path) -> None:
             path.unlink(missing_ok=True)
 
 
-class SegmentMaker:
+class SegmentMaker(MakerBase):
     """One helper thread; everything it makes, it makes in `folder`."""
 
     def __init__(self, folder: Path, segment_bytes: int) -> None:

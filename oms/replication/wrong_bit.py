@@ -9,6 +9,8 @@ taken for that once in four thousand times at most, and then it is refused, not 
 import zlib
 from typing import Final
 
+from oms.plane.log import record_bytes
+from oms.plane.log_constants import RECORD_HEADER_BYTES
 from oms.replication import journal_format as fmt
 
 SECTOR_BYTES: Final = 512  # a disk writes them whole or not at all
@@ -30,17 +32,17 @@ def has_wrong_bit(data: bytes, offset: int, previous_chain: int) -> bool:
 
 def _wrong_byte(data: bytes, offset: int, previous_chain: int) -> int:
     """The place of the one wrong bit; -1: there are more, or the record is whole."""
-    body = offset + fmt.RECORD_HEADER_BYTES
+    body = offset + RECORD_HEADER_BYTES
     header = data[offset:body]
-    if len(header) < fmt.RECORD_HEADER_BYTES:
+    if len(header) < RECORD_HEADER_BYTES:
         return -1
     if fmt.is_chained(header, previous_chain):
         return _wrong_byte_behind(data, body, header)
     bits = int.from_bytes(header, "little")
-    for bit in range(8 * fmt.RECORD_HEADER_BYTES):
-        other = (bits ^ 1 << bit).to_bytes(fmt.RECORD_HEADER_BYTES, "little")
+    for bit in range(8 * RECORD_HEADER_BYTES):
+        other = (bits ^ 1 << bit).to_bytes(RECORD_HEADER_BYTES, "little")
         if fmt.is_chained(other, previous_chain):
-            record = other + data[body : offset + fmt.record_bytes(fmt.payload_length(other))]
+            record = other + data[body : offset + record_bytes(fmt.payload_length(other))]
             is_whole = fmt.read_record(memoryview(record), 0, previous_chain) is not None
             return offset + bit // 8 if is_whole else -1
     return -1
@@ -49,7 +51,7 @@ def _wrong_byte(data: bytes, offset: int, previous_chain: int) -> int:
 def _wrong_byte_behind(data: bytes, body: int, header: bytes) -> int:
     """The same in payload and padding; the header is whole."""
     end = body + fmt.payload_length(header)
-    padded = body - fmt.RECORD_HEADER_BYTES + fmt.record_bytes(end - body)
+    padded = body - RECORD_HEADER_BYTES + record_bytes(end - body)
     if padded > len(data):
         return -1
     wanted = zlib.crc32(data[body:end]) ^ fmt.payload_crc(header)

@@ -2,7 +2,7 @@
 
 from typing import final
 
-from oms.messages.commands import NewOrder
+from oms.messages.commands import CancelOrder, NewOrder, ReplaceOrder
 
 def encode_run(
     data: bytes,
@@ -23,7 +23,7 @@ def encode_run(
 
 @final
 class OrderReader:
-    """Makes commands of one login's plain orders."""
+    """Makes commands of one login's plain orders, replaces and cancels."""
 
     def __init__(
         self,
@@ -46,5 +46,7 @@ class OrderReader:
     def use_names(self, accounts: dict[bytes, int], instruments: dict[bytes, int]) -> None:
         """Use the names of a changed directory."""
 
-    def read(self, packet: bytes, client_seq: int, not_after_ns: int) -> NewOrder | None:
-        """The command in an unsequenced packet (without its length); None: not a plain order."""
+    def read(
+        self, packet: bytes, client_seq: int, not_after_ns: int
+    ) -> NewOrder | ReplaceOrder | CancelOrder | None:
+        """The command in an unsequenced packet (without its length); None if it is not plain."""

@@ -17,7 +17,9 @@ from oms.local.listening import split
 from oms.local.ports import free_ports
 from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
-from oms.replication.raft_session import FRAME_HEAD, LinkError, RaftSession
+from oms.plane.log import LinkError
+from oms.plane.log_constants import FRAME_HEAD
+from oms.replication.raft_session import RaftSession
 from oms.transport import keys, sockets
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here

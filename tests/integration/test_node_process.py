@@ -147,10 +147,14 @@ def test_a_silent_gateway_loses_its_sessions(venue, member):
 
         def is_out():
             rig.push(leader, gateway_id=1)  # another gateway lives
-            return bool(rig.seen(EventKind.SESSION_LOGGED_OUT))
+            return member.session_id in logged_out()
+
+        def logged_out():
+            """The shared venue may also log out the sessions of earlier tests."""
+            return [event.session_id for event in rig.seen(EventKind.SESSION_LOGGED_OUT)]
 
         rig.wait(is_out, "the logout")
-        assert rig.seen(EventKind.SESSION_LOGGED_OUT)[0].session_id == member.session_id
+        assert logged_out().count(member.session_id) == 1
 
 
 def test_a_second_process_on_one_data_folder_is_refused(venue):

@@ -16,6 +16,8 @@ from oms.client.blocking import Client
 from oms.local.samples import GUEST
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages import link, views
+from oms.plane.log import pack_record
+from oms.plane.log_constants import KIND_ENTRY, RECORD_HEADER_BYTES
 from oms.replication import journal_format as fmt
 from oms.replication import snapshot_file
 from oms.replication.journal import DiskJournal
@@ -236,18 +238,18 @@ def tear(venue, node_id, load, *, is_header_whole):
     cluster_id = int(venue.folder.venue.cluster_id, 16)
     journal = DiskJournal(folder, cluster_id=cluster_id, node_id=node_id)
     payload = load.draw.randbytes(400)
-    header, _ = fmt.pack_record_header(
+    record = pack_record(
         journal._writer.chain,
         log_index=journal.last_index + 1,
         term=journal.term_at(journal.last_index),
         synced_records=journal._writer.records,
-        kind=fmt.KIND_ENTRY,
+        kind=KIND_ENTRY,
         payload=payload,
     )
     number, offset = journal.position
     path = segment_path(folder, number)
     journal.close(clean=False)
-    record = header + payload
+    header = record[:RECORD_HEADER_BYTES]
     least = len(header) if is_header_whole else 1
     most = len(record) - 1 if is_header_whole else len(header) - 1
     fd = os.open(path, os.O_WRONLY)

@@ -21,9 +21,10 @@ MAKE = (
 )
 
 
-def test_each_machine_is_upgraded_while_the_others_trade(tmp_path):
+@pytest.mark.parametrize("release", released.RELEASES)
+def test_each_machine_is_upgraded_while_the_others_trade(release, tmp_path):
     old, new = tmp_path / "old", released.ROOT
-    released.build(old)
+    released.build(old, released.RELEASES[release])
     make = [sys.executable, "-c", MAKE]
     environment = {"PYTHONPATH": str(old)}
     password = subprocess.check_output(make, cwd=tmp_path, env=environment, text=True).strip()

@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from tests.mutants import plane
 from tests.mutants.engine_faults import CHANGES
 from tests.mutants.groups import Fault, Hunt
 from tests.mutants.planting import FAULT_VARIABLE, plant
@@ -46,9 +47,13 @@ def faults() -> list[Fault]:
 
 @contextlib.contextmanager
 def planted() -> Iterator[Path]:
-    """A tree whose build has all faults. Raises: NoSanitizers, RuntimeError, StaleFault."""
+    """A tree whose build has the faults of the engine and of the data plane.
+
+    Raises: NoSanitizers, RuntimeError, StaleFault.
+    """
     with sanitized.copied() as tree:
         plant(tree / "oms" / "_core", CHANGES)
+        plane.plant(tree / "oms" / "plane")
         sanitized.build(tree)
         yield tree
 

@@ -17,7 +17,7 @@ from gateways.session_stream import Joiner, Ready
 from gateways.tcp.actions import Action, Replay
 from oms.bounds import EVENT_BYTES
 from oms.link.event_order import EventOrder
-from oms.link.window import Courier, LoggedIn, Window
+from oms.link.window import Courier, LoggedIn
 from oms.messages import link
 from oms.node.egress import Egress
 from oms.node.event_file import EventFile
@@ -26,6 +26,8 @@ from oms.node.feed import Feed
 from oms.node.reads import Reads
 from oms.node.replies import Asker
 from oms.node.snapshots import Snapshots, Taken
+from oms.plane.link import Window
+from oms.plane.log_constants import LEADER
 from oms.replication import (
     journal,
     journal_archive,
@@ -38,7 +40,7 @@ from oms.replication.agreement import take_entries
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_writer import JournalWriter
 from oms.replication.members import Members
-from oms.replication.raft_core import LEADER, OnFatal, RaftCore
+from oms.replication.raft_core import OnFatal, RaftCore
 from oms.replication.raft_messages import AppendEntries, AppendReply
 from oms.replication.raft_rules import RaftRules
 from oms.replication.raft_transport import RankedNode
@@ -104,7 +106,7 @@ def count_unsynced(self: RaftCore) -> None:
     """A leader counts itself for what is not on its disk."""
     if self.role == LEADER:
         self._count()
-    self._SyncObj__applyLogEntries()
+    self._apply_committed()
 
 
 def confirm_early(self: RaftRules, node: RankedNode, m: AppendEntries) -> None:

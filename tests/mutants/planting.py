@@ -65,6 +65,19 @@ def plant(core: Path, changes: list[Change]) -> None:
     names.write_text(names.read_text() + _SWITCH_PXD)
 
 
+def plant_in_plane(plane: Path, changes: list[Change], first_number: int) -> None:
+    """The same for oms/plane, where a module includes the files that begin with its name."""
+    for number, change in enumerate(changes, first_number):
+        path = plane / change.file
+        put = _put_expression if change.within else _put_lines
+        path.write_text(put(path.read_text(), change, number))
+    (plane / "fault.h").write_text("#ifndef QUORATE_FAULT\n#include <stdlib.h>" + _SWITCH_H)
+    for module in sorted({change.file.partition("_")[0] for change in changes}):
+        path = plane / f"{module}.pyx"
+        switch = f'cdef extern from "fault.h" nogil:\n{_SWITCH_PXD}\n'
+        path.write_text(path.read_text().replace("\ninclude ", f"\n{switch}include ", 1))
+
+
 def _find(core: Path, name: str) -> Path:
     """In whichever folder it lies: no two files of the engine have the same name."""
     (path,) = core.rglob(name)

@@ -15,7 +15,7 @@ from typing import Final
 
 import pytest
 
-from tests.mutants import engine
+from tests.mutants import engine, plane
 from tests.mutants.__main__ import AT_A_TIME, chosen, hunt_group
 from tests.mutants.engine_faults import CHANGES
 from tests.mutants.groups import GROUPS, load_group
@@ -42,6 +42,7 @@ def test_every_fault_can_still_be_planted(tmp_path: Path) -> None:
     shutil.copytree(ROOT / "oms" / "_core", core)
     plant(core, CHANGES)
     assert len(CHANGES) >= FAULTS_MIN
+    plane.plant(shutil.copytree(ROOT / "oms" / "plane", tmp_path / "plane"))
 
 
 def test_a_stale_fault_says_so(tmp_path: Path) -> None:
@@ -100,6 +101,27 @@ def test_a_sample_of_the_engines_faults_is_caught(planted: Path) -> None:
     with ThreadPoolExecutor(AT_A_TIME) as pool:
         caught_by = list(pool.map(partial(engine.hunt, planted), [one.name for one in faults]))
     assert all(caught_by), [one.name for one, by in zip(faults, caught_by, strict=True) if not by]
+
+
+@pytest.mark.before_merge
+@pytest.mark.property
+@pytest.mark.timeout(1_800)
+def test_the_data_plane_passes_under_the_sanitizers(planted: Path) -> None:
+    done = subprocess.run(
+        [sys.executable, *sanitized.PYTEST, "--timeout=900", *sanitized.PLANE_TESTS],
+        cwd=planted, env=sanitized.environment(planted), capture_output=True, text=True,
+        check=False,
+    )  # fmt: skip
+    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
+    assert " passed" in done.stdout
+
+
+@pytest.mark.before_merge
+@pytest.mark.property
+@pytest.mark.timeout(1_800)
+@pytest.mark.parametrize("name", [fault.name for fault in plane.faults()])
+def test_each_fault_of_the_data_plane_is_caught(planted: Path, name: str) -> None:
+    assert plane.hunt(planted, name)
 
 
 @pytest.mark.before_merge

@@ -27,6 +27,7 @@ from tests.simulation.faults import Fault
 from tests.simulation.hits import archive, some_node, start_later
 from tests.simulation.member import Member, SaidLog, WatchedLog
 from tests.simulation.seams import SEGMENT_BYTES
+from tests.simulation.steady_turns import SteadyTurns
 from tests.simulation.world import MS, NEVER, SECOND
 
 DURATION_NS: Final = 8 * SECOND
@@ -119,6 +120,8 @@ class LogNode(Member):
             )  # fmt: skip
         except OSError as error:
             self.refuse(str(error))
+            return
+        self._turns = SteadyTurns(self._log, self.seams.tcp, self.world.monotonic_s)
 
     def died(self, *, is_power_lost: bool) -> None:
         """With everything in memory."""
@@ -129,10 +132,9 @@ class LogNode(Member):
         """What a node's loop does with its log."""
         log = self._log
         assert log is not None
-        for fd, is_readable, is_writable in self.seams.tcp.ready(log):
-            log.on_ready(fd, readable=is_readable, writable=is_writable)
+        self._turns.read()
         self._propose(log)
-        log.tick()
+        self._turns.tick()
         self._note_role(log)
         if self._is_snapshot_due:
             self._write_snapshot()
@@ -142,7 +144,7 @@ class LogNode(Member):
             return NEVER
         if self.seams.tcp.ready(log):
             return self.world.now_ns
-        due_ns = self.world.monotonic_ns() + int(log.next_deadline_s() * SECOND) + 1
+        due_ns = self.world.monotonic_ns() + int(self._turns.wait_s() * SECOND) + 1
         return due_ns if self._logs.is_healing else min(due_ns, self._load_at_ns)
 
     def _take(self, log_index: int, term: int, entry: bytes) -> None:

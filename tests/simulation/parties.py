@@ -27,12 +27,20 @@ from tests.simulation.world import MS, NEVER, SECOND, Process, World
 class TurnedLoop(Loop):
     """Turned from outside: it never sleeps in a turn, and is asked afterwards for how long."""
 
-    def _sleep_ms(self) -> int:
-        return 0
+    def _turn(self) -> None:
+        """One turn of the steady loop if it is active, and then a general turn if one is due."""
+        if self._steady.is_active:
+            ready = self._steady.turn()
+            if ready is None:
+                return
+        else:
+            ready = self._polling.wait(0)
+        self._general_turn(ready)
+        self._prepare_wait()
 
     def sleep_ms(self) -> int:
         """Until when nothing needs doing."""
-        return super()._sleep_ms()
+        return self._steady.sleep_ms() if self._steady.is_active else self._sleep_ms()
 
 
 class NodeClock(Clock):

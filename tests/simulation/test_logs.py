@@ -14,7 +14,7 @@ from tests.simulation.logs import FAULTS, KINDS, Logs
 pytestmark = pytest.mark.property
 RARE = (
     "accepted on the reserve", "died at an IO", "exchanged", "handed over", "joined", "replaced",
-    "segments archived", "snapshot installed",
+    "segments archived", "snapshot installed", "steady confirmation", "steady proposal",
 )  # fmt: skip
 
 ONCE_FAILED = (

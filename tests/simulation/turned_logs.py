@@ -15,6 +15,7 @@ from oms.replication.journal import DiskJournal
 from oms.replication.port import SnapshotOffer
 from oms.replication.raft_log import RaftLog
 from tests.simulation.seams import Seams
+from tests.simulation.steady_turns import SteadyTurns
 from tests.simulation.world import MS, NEVER, SECOND, Process, World
 from tests.support.raft_cluster import CLUSTER_ID, KEY, raise_fatal
 
@@ -71,8 +72,12 @@ class Machine(Process):
 class TurnedLogs:
     """n1, n2, ...; a context in which the simulation's seams are in place."""
 
-    def __init__(self, folder, count=3, memory_bytes_max=1 << 20, segment_bytes=SEGMENT_BYTES):
+    def __init__(
+        self, folder, count=3, memory_bytes_max=1 << 20, segment_bytes=SEGMENT_BYTES, *, steady=True
+    ):
         self.folder = folder
+        self.steady = steady  # Whether the logs enter the steady state when they can.
+        self.turns = {}
         self.segment_bytes = segment_bytes
         self.memory_bytes_max = memory_bytes_max
         self.installed = []  # (name, log_index)
@@ -134,6 +139,9 @@ class TurnedLogs:
         except BaseException:
             machine.kill()
             raise
+        self.turns[name] = SteadyTurns(
+            self.logs[name], self._seams.tcp, self.clock, is_enabled=self.steady
+        )
         return self.logs[name]
 
     def _on_installed(self, name, log_index):
@@ -202,14 +210,17 @@ class TurnedLogs:
         spent_ns = max((machine.spent_ns for machine in self._machines.values()), default=0)
         self.world.run(self.world.now_ns + max(MS, spent_ns))
 
+    def acting(self, name):
+        """A context in which IO is that of this node."""
+        return self.world.acting(self._machines[name])
+
     def turn(self):
         """Every node's loop goes round once."""
         self.wait()
-        for name, log in list(self.logs.items()):
-            with self.world.acting(self._machines[name]):
-                for fd, is_readable, is_writable in self._seams.tcp.ready(log):
-                    log.on_ready(fd, readable=is_readable, writable=is_writable)
-                log.tick()
+        for name in list(self.logs):
+            with self.acting(name):
+                self.turns[name].read()
+                self.turns[name].tick()
         while self._to_restart:
             name = self._to_restart.pop()
             self.kill(name)
@@ -244,8 +255,9 @@ class TurnedLogs:
         for entry in entries:
             while not (leader := self.leader()).propose(entry):
                 self.turn()  # small segments are full sooner than the next one is made
-            with self.world.acting(self._machines[leader.status().node_id]):
-                leader.tick()
+            name = leader.status().node_id
+            with self.acting(name):
+                self.turns[name].tick()
         self.until(lambda: self.leader().pending() == 0)
 
     def settle(self):

@@ -14,7 +14,7 @@ import msgspec
 from oms.bounds import EVENT_BYTES
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.link.commands import VenueLink
-from oms.link.window import LoggedIn, Window
+from oms.link.window import LoggedIn
 from oms.local.gateway_kinds import named
 from oms.local.genesis import build_genesis
 from oms.messages.admin_commands import EndDay, StartDay
@@ -35,6 +35,7 @@ from oms.messages.link import (
     Status,
 )
 from oms.messages.packing import pack_batch
+from oms.plane.link import Window
 from oms.process_log import Log
 from oms.reference.engine import Engine
 from oms.transport import topics

@@ -222,6 +222,7 @@ class MemoryLog:
         self._on_skip = on_skip
         self.entries: list[bytes] = []
         self.committed = 0
+        self.steady_entries = 0
         self.holds = False
         self.refuses = False
         self.role = "leader"
@@ -245,6 +246,14 @@ class MemoryLog:
         while not self.holds and self.committed < len(self.entries):
             self.committed += 1
             self._on_commit(self.committed, self.term, self.entries[self.committed - 1])
+
+    def begin_steady(self, wanted_s: float) -> float:
+        """This log has no steady state."""
+        del wanted_s
+        return 0.0
+
+    def end_steady(self) -> None:
+        """There is none to end."""
 
     def fds(self) -> list[tuple[int, bool, bool]]:
         """None."""

@@ -8,19 +8,20 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASED = "981934dd"  # 0.16.0: the first one that can be upgraded from without a stop
+RELEASES = {
+    "0.16.0": "981934dd",  # The first that can be upgraded without a stop.
+    "0.28.0": "d0890ce7",  # The last without the compiled data plane.
+}
 BUILD_S = 1_200
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
 
 
-def build(tree: Path) -> None:
+def build(tree: Path, commit: str) -> None:
     """Its sources, from git, and its compiled modules. Skips where there is no history."""
     tree.mkdir()
-    archive = subprocess.run(
-        ["git", "archive", RELEASED], cwd=ROOT, capture_output=True, check=False
-    )
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
-        pytest.skip(f"this clone has no commit {RELEASED}: {archive.stderr.decode().strip()}")
+        pytest.skip(f"this clone has no commit {commit}: {archive.stderr.decode().strip()}")
     subprocess.run(["tar", "-x"], cwd=tree, input=archive.stdout, check=True)
     subprocess.run(
         [sys.executable, "setup.py", "-q", "build_ext", "--inplace"],

@@ -24,7 +24,23 @@ BUILT: Final = ("*.so", "*.c", "__pycache__")
 BUILD_SECONDS: Final = 1_500
 NOT_HERE: Final = 77  # exit status where the compiler has no sanitizers
 PYTEST: Final = ("-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:faulthandler")
+PLANE_TESTS: Final = (
+    "tests/unit/replication/test_steady_state.py",
+    "tests/unit/replication/test_steady_equivalence.py",
+    "tests/unit/replication/test_compiled_links.py",
+    "tests/unit/replication/test_compiled_records.py",
+    "tests/unit/replication/test_journal.py",
+    "tests/unit/replication/test_raft_transport.py",
+    "tests/unit/node/test_compiled_packing.py",
+    "tests/unit/node/test_poller.py",
+    "tests/unit/node/loop",
+    "tests/unit/link",
+    "tests/unit/gateways/test_compiled_session.py",
+    "tests/unit/wire/test_ouch_path.py",
+    "tests/model/test_streams.py",
+)
 TESTS: Final = (
+    *PLANE_TESTS,
     "tests/scenarios", "tests/unit/core", "tests/properties/test_random_logs.py",
     "tests/properties/test_shrinking.py", "tests/properties/test_extremes.py",
     *sorted(str(path.relative_to(ROOT)) for path in ROOT.glob("tests/properties/test_*bounds.py")),

@@ -116,6 +116,7 @@ def add_places_of_a_node():
 
     wrap(RaftLog, "propose", propose)
     wrap(RaftLog, "tick", tick)
+    wrap(RaftLog, "tick_steady", tick)
     wrap(Replica, "on_commit", on_commit)
     wrap(Egress, "publish_events", publish_events)
 

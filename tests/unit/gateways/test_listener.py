@@ -111,6 +111,7 @@ def test_client_that_does_not_read_is_closed(monkeypatch: pytest.MonkeyPatch) ->
         connection = served.listener.connections[0]
         for _ in range(200):
             connection._send(bytes(1 << 16))
+            served.venue.link.output.flush()
             await asyncio.sleep(0)
             if "does not read" in served.log.getvalue():
                 break

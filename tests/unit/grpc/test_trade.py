@@ -9,10 +9,11 @@ from gateways.grpc.trade import Trade
 from oms.bounds import EVENT_BYTES
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
-from oms.link.window import LoggedIn, Window
+from oms.link.window import LoggedIn
 from oms.messages.admin_commands import SetSession
 from oms.messages.enums import EventKind, Protocol, SelfTrade, SessionOption
 from oms.messages.event_records import pick, unpack_terms
+from oms.plane.link import Window
 from tests.unit.gateways.test_http_who import administrator
 from tests.unit.grpc.served_grpc import ServedGrpc, order, play
 

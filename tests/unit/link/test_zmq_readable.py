@@ -4,7 +4,8 @@ import asyncio
 
 import zmq
 
-from oms.link.zmq_readable import BYTES_PER_TURN, Readable
+from oms.link.zmq_readable import Readable
+from oms.plane.link import BYTES_PER_TURN
 
 COUNT = 6
 

@@ -5,8 +5,8 @@ import pytest
 from tests.simulation.turned_logs import TurnedLogs
 
 
-@pytest.fixture
-def cluster(tmp_path):
-    """Three logs; none has been started."""
-    with TurnedLogs(tmp_path) as cluster:
+@pytest.fixture(params=["general", "steady"])
+def cluster(request, tmp_path):
+    """Three logs; none has been started. Each test runs without and with the steady state."""
+    with TurnedLogs(tmp_path, steady=request.param == "steady") as cluster:
         yield cluster

@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
+from oms.plane.log import record_bytes
+from oms.plane.log_constants import RECORD_HEADER_BYTES
 from oms.replication.journal import DiskJournal
-from oms.replication.journal_format import RECORD_HEADER_BYTES, SEGMENT_HEADER_BYTES, record_bytes
+from oms.replication.journal_format import SEGMENT_HEADER_BYTES
 from oms.replication.journal_reader import JournalReader
 from oms.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip

@@ -6,6 +6,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.raft_messages import (
     AppendEntries,
     AppendReply,
@@ -21,7 +22,7 @@ from oms.replication.raft_messages import (
     decode,
     encode,
 )
-from oms.replication.raft_session import FRAME_HEAD, RaftSession
+from oms.replication.raft_session import RaftSession
 
 GOLDEN = json.loads((Path(__file__).parents[2] / "golden" / "raft_link.json").read_text())
 MESSAGES: dict[str, Message] = {
@@ -87,10 +88,10 @@ def test_sealed_frames_have_their_bytes_and_are_opened_by_the_other_end() -> Non
     frames = {}
     for name, source in (("dialer", dialer), ("acceptor", acceptor)):
         frame = source.seal(encode(MESSAGES["heartbeat"]), term=7, trading_date=20261122)
-        frames[name] = b"".join(frame).hex()
+        frames[name] = frame.hex()
     assert frames == GOLDEN["sealed heartbeat"]
     for name, target in (("dialer", acceptor), ("acceptor", dialer)):
-        opened, date = target.open(memoryview(bytes.fromhex(GOLDEN["sealed heartbeat"][name])))
+        opened, date = target.open(bytes.fromhex(GOLDEN["sealed heartbeat"][name]))
         assert (decode(opened), date) == (MESSAGES["heartbeat"], 20261122)
 
 

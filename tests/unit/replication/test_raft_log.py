@@ -223,6 +223,19 @@ class Watched:
         return self.real_send(node, message)
 
 
+def watched_confirm(log, promises):
+    """The steady state sends its replies without the transport's `send`."""
+    confirm = log._confirm
+
+    def watched(log_index):
+        assert not log._journal.is_dirty
+        assert log_index <= log._journal.last_index
+        promises.append("reply")
+        confirm(log_index)
+
+    return watched
+
+
 def test_replies_leave_only_after_the_sync_that_makes_them_true(
     cluster: TurnedLogs, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -230,6 +243,7 @@ def test_replies_leave_only_after_the_sync_that_makes_them_true(
     promises: list[str] = []
     for log in cluster.logs.values():
         monkeypatch.setattr(log._transport, "send", Watched(log, promises))
+        monkeypatch.setattr(log, "_confirm", watched_confirm(log, promises))
     for entry in numbered(1, 10):
         cluster.put(entry)
     cluster.settle()

@@ -2,8 +2,8 @@
 
 import pytest
 
+from oms.plane.log_constants import NO_RESERVE, NO_ROOM, ROOM
 from oms.replication import raft_voter, room
-from oms.replication.raft_messages import NO_RESERVE, NO_ROOM, ROOM
 from tests.simulation.turned_logs import TurnedLogs
 
 

@@ -5,7 +5,9 @@ import itertools
 
 import pytest
 
-from oms.replication.raft_session import FRAME_HEAD, SEALED_HEAD, TAG_BYTES, LinkError, RaftSession
+from oms.plane.log import LinkError
+from oms.plane.log_constants import FRAME_HEAD, SEALED_HEAD, TAG_BYTES
+from oms.replication.raft_session import RaftSession
 
 KEY = b"k" * 32
 NAMES = ("n1", "n2", "n3")
@@ -41,11 +43,11 @@ def pair() -> tuple[RaftSession, RaftSession]:
 
 
 def sealed(source: RaftSession, message: bytes) -> bytes:
-    return b"".join(source.seal(message, term=3, trading_date=20261122))
+    return source.seal(message, term=3, trading_date=20261122)
 
 
 def opened(end: RaftSession, frame: bytes) -> bytes:
-    message, trading_date = end.open(memoryview(frame))
+    message, trading_date = end.open(frame)
     assert trading_date == 20261122
     return bytes(message)
 
@@ -133,7 +135,7 @@ def test_frame_of_another_cluster_is_refused_though_its_seal_is_right() -> None:
     dialer, acceptor = pair()
     dialer._cluster_id = 8
     with pytest.raises(LinkError, match="frame of cluster 0000000000000008"):
-        acceptor.open(memoryview(sealed(dialer, b"1")))
+        acceptor.open(sealed(dialer, b"1"))
 
 
 @pytest.mark.parametrize("name", ["n2", "n3", "n9"])
@@ -177,7 +179,7 @@ def test_every_changed_bit_of_a_frame_is_refused() -> None:
         changed = bytearray(frame)
         changed[bit // 8] ^= 1 << (bit % 8)
         with pytest.raises(LinkError):
-            acceptor.open(memoryview(changed))
+            acceptor.open(bytes(changed))
     assert opened(acceptor, frame) == b"message"
 
 
@@ -194,10 +196,10 @@ def test_a_message_cannot_be_read_on_its_way_and_never_looks_the_same() -> None:
 def test_repeated_lost_and_reordered_frames_are_refused() -> None:
     dialer, acceptor = pair()
     first, second, third = (sealed(dialer, message) for message in (b"1", b"2", b"3"))
-    acceptor.open(memoryview(first))
+    acceptor.open(first)
     for frame in (first, third):
         with pytest.raises(LinkError, match="after 1"):
-            acceptor.open(memoryview(frame))
+            acceptor.open(frame)
     assert opened(acceptor, second) == b"2"
 
 
@@ -205,18 +207,18 @@ def test_frames_of_one_direction_or_connection_are_worth_nothing_on_another() ->
     dialer, _ = pair()
     frame = sealed(dialer, b"1")
     with pytest.raises(LinkError, match="wrong seal"):
-        dialer.open(memoryview(frame))
+        dialer.open(frame)
     other_dialer, other_acceptor = session("n1", "n2", nonce=5), session("n2", None, nonce=6)
     connect(other_dialer, other_acceptor)
     with pytest.raises(LinkError, match="wrong seal"):
-        other_acceptor.open(memoryview(frame))
+        other_acceptor.open(frame)
 
 
 def test_short_frames_and_handshakes_of_any_length_are_refused() -> None:
     _, acceptor = pair()
     for length in range(SEALED_HEAD.size + TAG_BYTES):
         with pytest.raises(LinkError):
-            acceptor.open(memoryview(bytes(length)))
+            acceptor.open(bytes(length))
     for length, own in itertools.product(range(0, 200, 7), ("n1", "n2")):
         fresh = session(own, "n2" if own == "n1" else None)
         fresh.start()

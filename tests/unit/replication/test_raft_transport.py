@@ -12,10 +12,12 @@ import pytest
 
 from oms import bounds
 from oms.config import SettingsError
+from oms.plane.log import LinkError
+from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.frame_stamps import FrameStamps
 from oms.replication.raft_link import Link
 from oms.replication.raft_messages import AppendEntries, Message, Vote
-from oms.replication.raft_session import FRAME_HEAD, LinkError, RaftSession
+from oms.replication.raft_session import RaftSession
 from oms.replication.raft_transport import RaftTransport, RankedNode
 from tests.support.raft_cluster import free_addresses
 from tests.support.surroundings import no_file_left
@@ -184,7 +186,7 @@ def test_finding_05_newer_connection_replaces_the_older_which_is_not_read_again(
     one.transport._by_fd.clear()
     one.transport._changed()
     wire.until(lambda: two.seen == ["+n1", "-n1", "+n1"])
-    frame = b"".join(old.session.seal(b"\x92\x02\x05", term=0, trading_date=0))
+    frame = old.session.seal(b"\x92\x02\x05", term=0, trading_date=0)
     assert is_closed(old.sock, wire)
     with contextlib.suppress(ConnectionError):
         old.sock.send(frame)
@@ -264,7 +266,7 @@ def test_frame_over_the_bound_ends_the_link(wire: Wire) -> None:
 def test_replayed_frame_ends_the_link(wire: Wire) -> None:
     two = wire.end("n2")
     sock, session = authenticated(wire, two)
-    frame = b"".join(session.seal(b"\x92\x02\x05", term=0, trading_date=0))
+    frame = session.seal(b"\x92\x02\x05", term=0, trading_date=0)
     sock.sendall(frame)
     wire.until(lambda: two.got == [Vote(5)])
     sock.sendall(frame)
@@ -278,7 +280,7 @@ def test_finding_12_message_that_is_not_in_the_list_ends_the_link(wire: Wire, bo
     """Sealed with the right key, and still not decoded into anything but the known messages."""
     two = wire.end("n2")
     sock, session = authenticated(wire, two)
-    sock.sendall(b"".join(session.seal(body, term=0, trading_date=0)))
+    sock.sendall(session.seal(body, term=0, trading_date=0))
     wire.until(lambda: two.seen == ["+n1", "-n1"])
     assert two.got == []
     sock.close()

@@ -133,6 +133,16 @@ ORDERS = st.builds(
 )  # fmt: skip
 
 
+CHANGES = st.builds(
+    ouch_messages.ReplaceRequest,
+    orig_user_ref_num=U32, user_ref_num=U32, qty=U32, price=PRICED,
+    time_in_force=letters("03", "65E?"), display=letters("Y", "NZ"), iso=letters("N", "Y"),
+    cl_ord_id=TEXTS, appendage=st.just(b"") | APPENDAGES,
+) | st.builds(
+    ouch_messages.CancelRequest, user_ref_num=U32, qty=U32, appendage=st.none() | APPENDAGES
+)  # fmt: skip
+
+
 def translator() -> Translator:
     """A translator for a session with two accounts."""
     return Translator(
@@ -174,6 +184,21 @@ def test_packets_of_any_length_are_read_within_it(size: int, more: bytes) -> Non
     made, twin = translator(), translator()
     packet = PACKET[:size] + more
     assert outcome(made.command, packet, 1, 9) == outcome(twin.translate, packet, 1, 1, 9)
+
+
+@given(CHANGES, st.integers(0, 3), st.sampled_from([b"", b"", b"\0", b"\0\0", b"\0\1"]))
+def test_replaces_and_cancels_become_the_commands_of_the_twin(request, cut, more):
+    whole = b"U" + ouch.encode(request)
+    for packet in (whole, whole[: len(whole) - cut] + more):
+        expected = outcome(translator().translate, packet, 1, 4, 9)
+        assert outcome(translator().command, packet, 4, 9) == expected
+
+
+@pytest.mark.parametrize(
+    "message", [ouch_messages.CancelRequest(1), ouch_messages.ReplaceRequest(1, 2, 100, 5)]
+)
+def test_plain_replaces_and_cancels_are_read_by_compiled_code(message):
+    assert translator()._plain.read(b"U" + ouch.encode(message), 1, 9) is not None
 
 
 def test_names_follow_the_directory() -> None:

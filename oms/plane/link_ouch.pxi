@@ -1,0 +1,85 @@
+# The bases of the OUCH gateway's Session, Translator and SessionStream: packets become commands,
+# and events become packets. The session's state table remains in gateways/binary/session.py.
+
+from libc.stdint cimport int64_t, uint8_t
+
+from oms.bounds import CLIENT_FRAME_BYTES_MAX
+from oms.wire import soupbin
+from oms.wire.errors import ProtocolError
+from oms.wire.ouch_path import encode_run
+
+cdef int64_t client_frame_bytes_max = CLIENT_FRAME_BYTES_MAX
+
+cdef uint8_t unsequenced = soupbin.UNSEQUENCED
+
+
+cdef class StreamBase:
+    cdef public object client_seq, next_out_seq, _joiner
+
+
+cdef class TranslatorBase:
+    cdef public object _plain
+
+    cpdef object command(self, packet, client_seq, not_after_ns):
+        plain = self._plain.read(packet, client_seq, not_after_ns)
+        return self.translate(packet, 1, client_seq, not_after_ns) if plain is None else plain
+
+
+cdef class OuchSessionBase:
+    cdef public StreamBase _stream
+    cdef public TranslatorBase _translator
+    cdef public object session_id, _symbols, _midnight_ns, _heard_ns, _sent_ns
+    cdef bytes incomplete  # The start of a packet whose end has not arrived.
+    cdef int64_t position  # The offset of `incomplete` in the stream.
+
+    def receive(self, bytes data not None, now_ns, not_after_ns):
+        cdef list actions = []
+        self._heard_ns = now_ns
+        if self.incomplete:
+            data = self.incomplete + data
+        try:
+            self.take_packets(data, actions, not_after_ns)
+        except ProtocolError as error:
+            self._close(actions, f"malformed input: {error}", is_fault=True)
+        return actions
+
+    cdef object take_packets(self, bytes data, list actions, not_after_ns):
+        """Split the stream as `soupbin.FrameSplitter` does. A test compares the two."""
+        cdef Py_ssize_t start = 0, length, end
+        cdef bytes packet
+        while len(data) - start >= 2:
+            length = <uint8_t> data[start] << 8 | <uint8_t> data[start + 1]
+            if not 0 < length <= client_frame_bytes_max:
+                reason = f"packet of {length} bytes, allowed are 1 to {CLIENT_FRAME_BYTES_MAX}"
+                raise ProtocolError(self.position + start, reason)
+            end = start + 2 + length
+            if end > len(data):
+                break
+            packet = data[start + 2:end]
+            if packet[0] == unsequenced and self._stream is not None:
+                self.submit(packet, actions, not_after_ns)
+            else:
+                self._receive_other(packet, actions, not_after_ns)
+                if self.is_closed:
+                    return
+            start = end
+        self.incomplete = data[start:]
+        self.position += start
+
+    cpdef object submit(self, frame, list actions, not_after_ns):
+        client_seq = self._stream.client_seq + 1
+        actions.append(self._translator.command(frame, client_seq, not_after_ns))
+        self._stream.client_seq = client_seq
+
+    def deliver_run(self, data, start, end):
+        cdef list packets = []
+        cdef StreamBase stream = self._stream
+        if stream is not None and stream._joiner is None:
+            stream.next_out_seq, start = encode_run(
+                data, start, end, self.session_id, stream.next_out_seq, self._symbols,
+                self._midnight_ns, packets,
+            )
+        return packets, start
+
+    def sent(self, now_ns):
+        self._sent_ns = now_ns

@@ -1,0 +1,148 @@
+# Appending to the journal: a record is packed, written and synced, and its entry is cached.
+#
+# These are the bases of JournalWriter, LogMap, EntryCache and DiskJournal. Starting a segment,
+# truncating and reading back remain in those classes.
+
+from cpython cimport array
+from libc.stdint cimport int64_t, uint32_t, uint64_t
+
+from oms.plane.checksums cimport crc32
+from oms.plane.clocks cimport system_monotonic_ns
+from oms.plane.histogram cimport Histogram
+
+from oms.plane.log_constants import ENTRY_OVERHEAD_BYTES, KIND_BASE, KIND_ENTRY, MARGIN_BYTES
+
+cdef Histogram syncs = Histogram()
+SYNCS = syncs
+cdef int entry_kind = KIND_ENTRY
+cdef int64_t margin_bytes = MARGIN_BYTES
+cdef int64_t entry_overhead_bytes = ENTRY_OVERHEAD_BYTES
+
+
+cdef class MakerBase:
+    """The fields of SegmentMaker that are checked for every entry. Its thread sets them."""
+
+    cdef public object fault, broken
+
+
+cdef class WriterBase:
+    cdef public int fd, _mark_fd
+    cdef public uint64_t _cluster_id, number, chain
+    cdef public uint32_t _crc
+    cdef public MakerBase _maker
+    cdef public object _on_fatal
+    cdef public int64_t offset, capacity, records, _synced_records
+    cdef public int64_t _hurry_at
+    cdef public int64_t _notify_at  # A write beyond this offset notifies the segment maker.
+    cdef public bint is_dirty
+
+    cpdef int64_t write(self, bytes payload, uint64_t log_index, uint64_t term, int kind) except -1:
+        cdef int64_t offset, size = record_bytes(len(payload)), written = 0
+        if self.offset + size > self.capacity:
+            self._next_segment()
+        cdef bytes record = pack_record(
+            self.chain, payload, log_index, term, self._synced_records, kind
+        )
+        self.chain = chain_of(record)
+        offset = self.offset
+        try:
+            written = write_at(self.fd, <const char*> record, size, offset)
+        except OSError as error:
+            self._on_fatal("journal_io_error", str(error))
+        if written != size:
+            self._on_fatal("journal_io_error", f"short write of {written} bytes")
+        self._crc = crc32(<const char*> record, size, self._crc, zlib_crc32)
+        self.records += 1
+        self.offset += size
+        self.is_dirty = True
+        if kind != entry_kind:
+            self.span.note_end(log_index, term if kind == KIND_BASE else None)
+        if self.offset > self._notify_at:
+            is_urgent = self.offset > self._hurry_at
+            self._notify_at = self.capacity if is_urgent else self._hurry_at
+            self._is_next_ready(hurry=is_urgent)
+        return offset
+
+    cpdef object sync(self):
+        if not self.is_dirty:
+            return
+        cdef int64_t began_ns = system_monotonic_ns()
+        try:
+            sync_data(self.fd)
+        except OSError as error:
+            self._on_fatal("journal_io_error", str(error))
+        syncs.note(system_monotonic_ns() - began_ns)
+        self.is_dirty = False
+        self._synced_records = self.records
+        self._write_mark()
+
+    cpdef object _write_mark(self):
+        cdef Mark mark
+        fill_mark(&mark, self._cluster_id, self._synced_records)
+        try:
+            write_at(self._mark_fd, &mark, sizeof(mark), 0)
+        except OSError as error:
+            self._on_fatal("journal_io_error", str(error))
+
+    cdef bint is_healthy(self) except -1:
+        """Whether the segment maker has reported neither a full disk nor an error."""
+        return self._maker.fault is None and self._maker.broken is None
+
+    cdef bint fits(self, int64_t size) except -1:
+        """Whether records of this total size fit into the open segment. If so, `has_room` is true
+        for each of them.
+        """
+        return self.offset + size + margin_bytes <= self.capacity and self.is_healthy()
+
+
+cdef class MapBase:
+    cdef public int64_t base_index
+    cdef public array.array _positions  # Of type code Q.
+    cdef public list _run_starts, _run_terms
+
+    @property
+    def last_term(self):
+        return self.get_last_term()
+
+    cdef uint64_t get_last_term(self) except? 0:
+        return self._run_terms[len(self._run_terms) - 1]
+
+    cpdef object append(self, uint64_t position, uint64_t term):
+        cdef Py_ssize_t count = len(self._positions)
+        if term != self.get_last_term():
+            self._run_starts.append(self.base_index + count + 1)
+            self._run_terms.append(term)
+        array.resize_smart(self._positions, count + 1)
+        self._positions.data.as_ulonglongs[count] = position
+
+
+cdef class CacheBase:
+    cdef public dict _memory
+    cdef public int64_t _bytes, _low, _memory_bytes_max
+
+    cpdef object put(self, tuple entry):
+        self._memory[entry[1]] = entry
+        self._bytes += len(<bytes?> entry[0]) + entry_overhead_bytes
+        while self._bytes > self._memory_bytes_max and len(self._memory) > 1:
+            self._drop_from_memory(self._low)
+            self._low += 1
+
+    cpdef object _drop_from_memory(self, log_index):
+        self._bytes -= len(self._memory.pop(log_index)[0]) + entry_overhead_bytes
+
+
+cdef class JournalBase:
+    cdef public int64_t last_index, base_index
+    cdef public WriterBase _writer
+    cdef public MapBase _map
+    cdef public CacheBase _cache
+    cdef public object _last, _on_fatal
+
+    cpdef object add(self, bytes command, int64_t idx, uint64_t term):
+        if idx != self.last_index + 1:
+            self._on_fatal("journal_misuse", f"entry {idx} after {self.last_index}")
+        offset = self._writer.write(command, idx, term, entry_kind)
+        self._map.append(pack_position(self._writer.number, offset), term)
+        self.last_index = idx
+        self._last = entry = (command, idx, term)
+        self._cache.put(entry)

@@ -1,0 +1,94 @@
+# The bases of EventLog, Feed and Egress: an entry's events are stored and published.
+
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
+from libc.stdint cimport int64_t, uint8_t, uint32_t
+from libc.string cimport memcpy
+
+from oms._core.layout.event_records cimport EventRecord
+from oms.plane.checksums cimport crc32
+from oms.plane.frame_header cimport FrameHeader
+from oms.plane.zmq_socket cimport ZmqSocket
+
+import zlib
+
+from oms.bounds import ENGINE_FRAME_BYTES_MAX
+from oms.messages.event_records import whole_end
+from oms.transport import topics
+from oms.wire import frames
+
+cdef object zlib_crc32 = zlib.crc32
+cdef bytes engine_topic = topics.ENGINE
+cdef uint8_t frame_version = frames.VERSION
+cdef uint8_t engine_frame = frames.FrameKind.ENGINE
+
+
+cdef inline const EventRecord* first_event(bytes data) except NULL:
+    if <size_t> len(data) < sizeof(EventRecord):
+        raise ValueError(f"{len(data)} bytes are too few for an event")
+    return <const EventRecord*> PyBytes_AS_STRING(data)
+
+
+cdef class EventLogBase:
+    cdef public list _buffer
+    cdef public int64_t event_seq, _buffered_bytes, _flush_bytes
+    cdef public uint32_t day_crc
+    cdef public bint _is_flushed
+
+    cpdef object append(self, bytes data):
+        cdef int64_t first_seq = first_event(data).event_seq
+        if first_seq != self.event_seq + 1:
+            raise ValueError(f"event {first_seq} does not follow event {self.event_seq}")
+        self._buffer.append(data)
+        self._buffered_bytes += len(data)
+        self.event_seq += len(data) // sizeof(EventRecord)
+        self.day_crc = crc32(<const char*> data, len(data), self.day_crc, zlib_crc32)
+        # After a flush that failed, only the loop's periodic work tries again.
+        if self._buffered_bytes >= self._flush_bytes and self._is_flushed:
+            self.flush()
+
+
+cdef class FeedBase:
+    cdef public bint has_readers
+
+
+cdef class EgressBase:
+    cdef public ZmqSocket _publisher
+    cdef public FeedBase _feed
+    cdef public list _pending
+    cdef public Py_ssize_t _pending_bytes
+    cdef public uint32_t term
+    cdef public bint is_leading
+
+    cpdef object add(self, bytes data, int64_t timestamp_ns):
+        if not self.is_leading:
+            return
+        if self._pending and self._pending_bytes + len(data) > <Py_ssize_t> ENGINE_FRAME_BYTES_MAX:
+            self.publish_events(timestamp_ns)
+        self._pending.append(data)
+        self._pending_bytes += len(data)
+
+    cpdef object publish_events(self, int64_t timestamp_ns):
+        cdef Py_ssize_t start = 0, end
+        if not self._pending:
+            return
+        cdef bytes data = self._pending[0] if len(self._pending) == 1 else b"".join(self._pending)
+        del self._pending[:]
+        self._pending_bytes = 0
+        while start < len(data):
+            end = start + <Py_ssize_t> ENGINE_FRAME_BYTES_MAX
+            end = len(data) if end >= len(data) else whole_end(data, end)
+            self.send_frame(data[start:end], timestamp_ns)
+            start = end
+        if self._feed.has_readers:
+            self._feed.publish(data)
+
+    cdef object send_frame(self, bytes events, int64_t timestamp_ns):
+        cdef bytes frame = PyBytes_FromStringAndSize(NULL, sizeof(FrameHeader) + len(events))
+        cdef FrameHeader* header = <FrameHeader*> PyBytes_AS_STRING(frame)
+        header[0] = FrameHeader(
+            frame_version, engine_frame, 0, self.term, first_event(events).event_seq, timestamp_ns
+        )
+        memcpy(header + 1, <const char*> events, len(events))
+        # A PUB socket never blocks: it drops frames for a subscriber that is too slow.
+        self._publisher.send(engine_topic, True)
+        self._publisher.send(frame, False)

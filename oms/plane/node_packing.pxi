@@ -1,0 +1,132 @@
+# Packs orders, replaces and cancels into a log entry, with or without client order IDs.
+#
+# This is a special case of oms/messages/packing.py, which packs any batch with another command.
+# tests/unit/node/test_compiled_packing.py compares the two.
+
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
+from libc.stdint cimport int64_t, uint8_t
+from libc.string cimport memcpy, memset
+
+from oms._core.layout.types cimport (
+    BATCH_MARKER, BATCH_VERSION, COMMAND_CANCEL_ORDER, COMMAND_NAMED_CANCEL_ORDER,
+    COMMAND_NAMED_NEW_ORDER, COMMAND_NAMED_REPLACE_ORDER, COMMAND_NEW_ORDER, COMMAND_ORDER_NAME,
+    COMMAND_REPLACE_ORDER, NAME_ROLE_MEANT, NAME_ROLE_OWN, BatchHeader, OrderNameRecord,
+    OrderRecord,
+)
+
+from oms.messages.commands import CancelOrder, Named, NewOrder, ReplaceOrder
+
+cdef object new_order = NewOrder
+cdef object replace_order = ReplaceOrder
+cdef object cancel_order = CancelOrder
+cdef object named_request = Named
+
+
+cpdef bytes pack_orders(int64_t timestamp_ns, list commands):
+    cdef Py_ssize_t count = 0, size
+    cdef BatchHeader* header
+    cdef OrderRecord* record
+    for command in commands:
+        if is_order_request(command):
+            count += 1
+        elif type(command) is named_request and is_order_request(command.request):
+            if command.echo:
+                return None
+            count += 2 if command.meant is None else 3
+        else:
+            return None
+    size = sizeof(BatchHeader) + count * sizeof(OrderRecord)
+    entry = PyBytes_FromStringAndSize(NULL, size)
+    header = <BatchHeader*> memset(PyBytes_AS_STRING(entry), 0, size)
+    header.marker = BATCH_MARKER
+    header.version = BATCH_VERSION
+    header.count = count
+    header.timestamp_ns = timestamp_ns
+    record = <OrderRecord*> (header + 1)
+    for command in commands:
+        if type(command) is named_request:
+            record = pack_named(record, command)
+        else:
+            pack_request(record, command, is_named=False)
+        record.session_id = command.session_id
+        record.conn_epoch = command.conn_epoch
+        record.client_seq = command.client_seq
+        record.not_after_ns = command.not_after_ns
+        record += 1
+    return entry
+
+
+cdef inline bint is_order_request(command) except -1:
+    kind = type(command)
+    return kind is new_order or kind is cancel_order or kind is replace_order
+
+
+cdef inline object put_text(void* field, Py_ssize_t field_bytes, bytes text):
+    memcpy(field, <const char*> text, min(len(text), field_bytes))
+
+
+cdef OrderRecord* pack_named(OrderRecord* first, named) except NULL:
+    """Pack the name records and the request. Return the request's record."""
+    cdef OrderNameRecord* name = <OrderNameRecord*> first
+    cdef OrderRecord* record
+    meant = named.meant
+    if meant is not None:
+        pack_name(name, NAME_ROLE_MEANT, meant)
+        name.order_id = meant.order_id
+        name.of_session_id = meant.of_session_id
+        name.of_user_ref_num = meant.of_user_ref_num
+        name += 1
+    pack_name(name, NAME_ROLE_OWN, named)
+    name.msg_seq = named.msg_seq
+    name.asker_session_id = named.asker_session_id
+    name.enter_before_ns = named.enter_before_ns
+    record = <OrderRecord*> (name + 1)
+    pack_request(record, named.request, is_named=True)
+    if meant is not None and record.kind != COMMAND_NAMED_NEW_ORDER:
+        record.side = meant.side
+        record.account_id = meant.account_id
+        record.instrument_id = meant.instrument_id
+    return record
+
+
+cdef object pack_name(OrderNameRecord* record, uint8_t role, owner):
+    record.kind = COMMAND_ORDER_NAME
+    record.role = role
+    record.options = owner.options
+    put_text(record.client_order_id, sizeof(record.client_order_id), owner.client_order_id)
+
+
+cdef object pack_request(OrderRecord* record, request, bint is_named):
+    record.policy = request.policy
+    record.user_ref_num = request.user_ref_num
+    record.order_qty = request.order_qty
+    if type(request) is cancel_order:
+        record.kind = COMMAND_NAMED_CANCEL_ORDER if is_named else COMMAND_CANCEL_ORDER
+        return
+    if type(request) is replace_order:
+        record.kind = COMMAND_NAMED_REPLACE_ORDER if is_named else COMMAND_REPLACE_ORDER
+        record.orig_user_ref_num = request.orig_user_ref_num
+    else:
+        record.kind = COMMAND_NAMED_NEW_ORDER if is_named else COMMAND_NEW_ORDER
+        record.account_id = request.account_id
+        record.instrument_id = request.instrument_id
+        record.side = request.side
+        record.ord_type = request.ord_type
+        record.capacity = request.capacity
+        record.cross_type = request.cross_type
+        put_text(&record.firm, sizeof(record.firm), request.firm)
+    record.time_in_force = request.time_in_force
+    record.price = request.price
+    put_text(record.cl_ord_id, sizeof(record.cl_ord_id), request.cl_ord_id)
+    record.display = request.display
+    record.iso = request.iso
+    record.refuse_reason = request.refuse_reason
+    record.min_qty = request.min_qty
+    record.self_trade = request.self_trade
+    record.post_only = request.post_only
+    record.expire_ns = request.expire_ns
+    record.display_qty = request.display_qty
+    record.stop_price = request.stop_price
+    record.trigger = request.trigger
+    record.trail = request.trail
+    record.peg_offset = request.peg_offset

@@ -1,0 +1,104 @@
+# The bases of Replica, DigestWatch and ApplyNote: a committed entry is applied to the engine.
+
+from cpython.bytes cimport PyBytes_AS_STRING
+from libc.stdint cimport int64_t, uint8_t, uint64_t
+
+from oms._core.layout.types cimport BATCH_HEADER_BYTES, COMMAND_BYTES, COMMAND_START_DAY
+from oms.plane.clocks cimport Clocks
+
+from oms.bounds import SCRUB_EVERY_ENTRIES
+
+
+cpdef bint may_start_day(bytes entry) except -1:
+    cdef Py_ssize_t offset, size = len(entry)
+    for offset in range(BATCH_HEADER_BYTES, size, COMMAND_BYTES):
+        if <uint8_t> PyBytes_AS_STRING(entry)[offset] == COMMAND_START_DAY:
+            return True
+    return False
+
+
+cdef class DigestsBase:
+    cdef public list _indexes, _digests
+
+    cpdef object note(self, log_index, digest):
+        cdef Py_ssize_t slot = <uint64_t> log_index % len(self._indexes)
+        self._indexes[slot] = log_index
+        self._digests[slot] = digest
+
+
+cdef class ApplyNoteBase:
+    cdef public object _noted  # A view of the file's word for the entry that is being applied.
+    cdef public uint64_t suspect
+
+    cpdef object begin(self, uint64_t log_index):
+        self._noted[0] = log_index
+
+    cpdef object end(self, uint64_t log_index):
+        self._noted[0] = 0
+        if log_index == self.suspect:
+            self.clear()
+
+
+cdef class ReplicaBase:
+    cdef public object engine, guard, days, scrub, clock, say, on_submits_applied
+    cdef public EventLogBase event_log
+    cdef public EgressBase egress
+    cdef public SequencerBase sequencer
+    cdef public DigestsBase digests
+    cdef public Tally tally
+    cdef public int64_t entries_applied
+    cdef Clocks clocks
+    cdef ApplyNoteBase note
+    cdef object engine_apply, engine_events, engine_digest
+    cdef bint has_skip_orders
+    cdef bint needs_general_turn  # Set by an entry with effects that the steady loop cannot handle.
+
+    def _prepare(self):
+        self.clocks = Clocks(self.clock.monotonic_ns, self.clock.now_ns)
+        self.tally = Tally(self.clocks.wall_ns())
+        self.note = self.guard.note
+        self.has_skip_orders = self.guard.order_count
+        self.engine_apply = self.engine.apply
+        self.engine_events = self.engine.events
+        self.engine_digest = self.engine.digest
+
+    def on_commit(self, log_index, term, bytes entry not None):
+        cdef bytes data = b""
+        cdef int64_t now_ns
+        applied = self.engine.applied_index
+        if <int64_t> log_index <= <int64_t> applied:
+            self.say.error("entry_refused", log_index=log_index, term=term, applied=applied)
+            return
+        if self.has_skip_orders and self.guard.must_skip(log_index, entry):
+            self.engine.skip_to(log_index)
+        elif may_start_day(entry):
+            self.needs_general_turn = True
+            day_end = self.days.day_end()
+            data = self.apply(log_index, entry)
+            self.days.after(day_end, data)
+        else:
+            data = self.apply(log_index, entry)
+        if data:
+            self.event_log.append(data)
+            now_ns = self.clocks.wall_ns()
+            self.egress.add(data, now_ns)
+            self.tally.note(data, now_ns, self.egress.is_leading)
+        self.entries_applied += 1
+        self._note_digests(log_index)
+        if self.sequencer._flying:
+            self.needs_general_turn = True
+            tokens = self.sequencer.on_applied(entry)
+            if tokens:
+                self.on_submits_applied(tokens, data)
+
+    cdef bytes apply(self, log_index, bytes entry):
+        """Return the entry's events. If the process dies here, the next start knows the entry."""
+        self.note.begin(log_index)
+        data = self.engine_events() if self.engine_apply(log_index, entry) else b""
+        self.note.end(log_index)
+        return data
+
+    cpdef object _note_digests(self, log_index):
+        self.digests.note(log_index, self.engine_digest())
+        if <int64_t> log_index % <int64_t> SCRUB_EVERY_ENTRIES == 0:
+            self.scrub.run(log_index)

@@ -1,0 +1,117 @@
+"""Non-blocking calls on a pyzmq socket, made directly through libzmq's C functions.
+
+pyzmq's methods convert options to enums and raise an exception when nothing can be read, which
+costs more than the call itself. The C functions come from the library that pyzmq has loaded, so the
+build needs no header and the process has no second copy. The socket's own methods are used for any
+error other than EAGAIN, for a simulated socket, and if pyzmq does not export the functions.
+"""
+
+cimport cython
+from cpython.bytes cimport PyBytes_FromStringAndSize
+from libc.errno cimport EAGAIN, errno
+from libc.stdint cimport uint64_t
+
+from oms.plane.pyzmq_symbols cimport find, open_pyzmq
+
+import zmq
+
+
+cdef struct Message:  # zmq_msg_t is 64 opaque bytes with the alignment of a pointer.
+    uint64_t opaque[8]
+
+
+ctypedef int (*SendFunction)(void*, const void*, size_t, int) noexcept nogil
+ctypedef int (*OptionFunction)(void*, int, void*, size_t*) noexcept nogil
+ctypedef int (*ReceiveFunction)(Message*, void*, int) noexcept nogil
+ctypedef int (*MessageFunction)(Message*) noexcept nogil
+ctypedef char* (*DataFunction)(Message*) noexcept nogil
+ctypedef size_t (*SizeFunction)(Message*) noexcept nogil
+
+cdef void* library = open_pyzmq()
+cdef SendFunction zmq_send = <SendFunction> find(library, b"zmq_send")
+cdef OptionFunction zmq_getsockopt = <OptionFunction> find(library, b"zmq_getsockopt")
+cdef ReceiveFunction zmq_msg_recv = <ReceiveFunction> find(library, b"zmq_msg_recv")
+cdef MessageFunction zmq_msg_init = <MessageFunction> find(library, b"zmq_msg_init")
+cdef MessageFunction zmq_msg_close = <MessageFunction> find(library, b"zmq_msg_close")
+cdef MessageFunction zmq_msg_more = <MessageFunction> find(library, b"zmq_msg_more")
+cdef DataFunction zmq_msg_data = <DataFunction> find(library, b"zmq_msg_data")
+cdef SizeFunction zmq_msg_size = <SizeFunction> find(library, b"zmq_msg_size")
+
+HAS_LIBZMQ = (
+    zmq_send != NULL and zmq_getsockopt != NULL and zmq_msg_recv != NULL and zmq_msg_init != NULL
+    and zmq_msg_close != NULL and zmq_msg_more != NULL and zmq_msg_data != NULL
+    and zmq_msg_size != NULL
+)
+
+cdef int DONTWAIT = zmq.DONTWAIT
+cdef int SNDMORE = zmq.SNDMORE
+cdef int EVENTS = zmq.EVENTS
+cdef int POLLIN = zmq.POLLIN
+
+
+@cython.final
+cdef class ZmqSocket:
+    def __init__(self, socket):
+        self.socket = socket
+        self.is_native = HAS_LIBZMQ and type(socket) is zmq.Socket
+
+    cdef void* handle(self) except? NULL:
+        """Return libzmq's socket, or NULL if the Python object must be used.
+
+        The handle is not cached, because it becomes invalid when the socket is closed.
+        """
+        return <void*> <size_t> self.socket.underlying if self.is_native else NULL
+
+    cpdef bint has_message(self) except -1:
+        cdef void* handle = self.handle()
+        cdef int events = 0
+        cdef size_t size = sizeof(events)
+        if handle == NULL or zmq_getsockopt(handle, EVENTS, &events, &size) != 0:
+            events = self.socket.get(zmq.EVENTS)
+        return events & POLLIN != 0
+
+    cpdef bytes receive(self):
+        cdef void* handle = self.handle()
+        cdef Message message
+        if handle != NULL:
+            zmq_msg_init(&message)
+            try:
+                if zmq_msg_recv(&message, handle, DONTWAIT) >= 0:
+                    self.has_more = zmq_msg_more(&message)
+                    return PyBytes_FromStringAndSize(zmq_msg_data(&message), zmq_msg_size(&message))
+                if errno == EAGAIN:
+                    return None
+            finally:
+                zmq_msg_close(&message)
+        try:
+            frame = self.socket.recv(DONTWAIT)
+        except zmq.Again:
+            return None
+        self.has_more = handle != NULL and self.socket.get(zmq.RCVMORE)
+        return frame
+
+    cpdef list receive_message(self):
+        cdef list frames
+        if not self.is_native:
+            return self.socket.recv_multipart(DONTWAIT) if self.has_message() else None
+        frame = self.receive()
+        if frame is None:
+            return None
+        frames = [frame]
+        while self.has_more:  # ZeroMQ delivers all frames of a message or none.
+            frames.append(self.receive())
+        return frames
+
+    cpdef bint send(self, bytes frame, bint has_more=False) except -1:
+        cdef void* handle = self.handle()
+        cdef int flags = DONTWAIT | SNDMORE if has_more else DONTWAIT
+        if handle != NULL:
+            if zmq_send(handle, <const char*> frame, len(frame), flags) >= 0:
+                return True
+            if errno == EAGAIN:
+                return False
+        try:
+            self.socket.send(frame, flags)
+        except zmq.Again:
+            return False
+        return True
