@@ -17,10 +17,12 @@ from oms.cli import status as status_verb
 from oms.cli import up as verb
 from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, OrderRejected
+from oms.client.feed import FeedReader
 from oms.local.gateway_kinds import named, new_venues_others
 from oms.local.ports import free_ports
 from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
+from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient
 from tests.support.prometheus import complaints, get, program, values
 
@@ -125,6 +127,49 @@ def test_each_metric_says_what_it_counts_and_the_manual_names_no_other(addresses
     described = set(re.findall(r"`((?:quorate|process)_\w+)`", page))
     assert described
     assert described <= there
+
+
+def replace_and_cancel_by_ouch(venue):
+    with Client.connect(venue.gateway_addresses, GUEST, PASSWORD) as client:
+        for _ in range(30):
+            order = client.enter("ALDER", "BUY", 7, "90.00")
+            order.outcome(PATIENCE_S)
+            order = client.replace(order, 8, "90.01")
+            order.outcome(PATIENCE_S)
+            client.cancel(order)
+            order.wait(PATIENCE_S)
+
+
+def enter_by_fix(venue):
+    with contextlib.closing(FixClient(venue.addresses_of("fix")[0], GUEST, PASSWORD)) as fix:
+        fix.log_on((b"141", b"Y"))
+        for _ in range(90):
+            now_ns = time.time_ns()
+            fix.send(
+                b"D", (b"11", b"%d" % now_ns), (b"55", b"ALDER"), (b"54", b"1"), (b"38", b"7"),
+                (b"40", b"2"), (b"44", b"90.00"), (b"59", b"3"), (b"60", write_time(now_ns)),
+            )  # fmt: skip
+            assert [fix.next()[b"150"] for _ in range(2)] == [b"0", b"4"]
+
+
+@pytest.mark.parametrize("send", [replace_and_cancel_by_ouch, enter_by_fix])
+def test_real_traffic_takes_the_fast_path_beside_a_feed_reader(venue, addresses, send):
+    """Each of the 90 requests is an entry of its own. The few that meet periodic work are not
+    counted. The test repeats the traffic, because a node that stalls has to catch up first.
+    """
+
+    def steady_entries():
+        pages = [get(addresses[name], "/metrics")[1] for name in ("n1", "n2", "n3")]
+        return [values(page)["quorate_node_steady_entries_total"] for page in pages]
+
+    with FeedReader(venue.nodes, venue.keys, "md.ALDER|"):
+        for _ in range(5):
+            before = steady_entries()
+            send(venue)
+            counted = [now - then for now, then in zip(steady_entries(), before, strict=True)]
+            if min(counted) >= 70:
+                break
+    assert min(counted) >= 70
 
 
 class Prometheus:

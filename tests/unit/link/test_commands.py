@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from oms.bounds import EVENT_BYTES, PUSH_COMMANDS_MAX, SESSION_IN_FLIGHT_MAX
+from oms.bounds import EVENT_BYTES, PUSH_AT_ONCE_AFTER_NS, PUSH_COMMANDS_MAX, SESSION_IN_FLIGHT_MAX
 from oms.messages.admin_commands import AddInstrument
 from oms.messages.commands import Login, NewOrder
 from oms.messages.enums import EventFlag, EventKind, Phase
@@ -39,6 +39,20 @@ def test_commands_of_one_turn_go_out_in_one_push(venue: LinkVenue) -> None:
     assert venue.frames_pushed == before + 1
     venue.step()
     assert recorder.accepted == list(range(1, 10))
+
+
+def test_the_first_command_after_a_pause_is_pushed_at_once(venue: LinkVenue) -> None:
+    recorder = venue.log_in()
+    venue.run()
+    venue.link._pushed_ns = venue.clock.monotonic_ns() - PUSH_AT_ONCE_AFTER_NS
+    before = venue.frames_pushed
+    venue.enter(recorder, 1, 1)
+    assert venue.frames_pushed == before + 1
+    venue.enter(recorder, 2, 2)
+    venue.enter(recorder, 3, 3)
+    assert venue.frames_pushed == before + 1
+    venue.run()
+    assert venue.frames_pushed == before + 2
 
 
 def test_one_push_has_at_most_its_bound_of_commands(venue: LinkVenue) -> None:
