@@ -352,7 +352,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "second vote", "two votes in one term",
         [(RaftCore, "_library_vote", vote_again)],
-        seed=20,
+        seed=28,
     ),
     LogFault(
         "vote for shorter", "a vote for a log that lacks entries",
@@ -401,12 +401,12 @@ LOG_FAULTS: Final = [
     LogFault(
         "read unproven", "a linearizable read is answered by a leader that may be deposed",
         [(Reads, "take", read_unproven)],
-        seed=63,
+        seed=70,
     ),
     LogFault(
         "seam", "what came while a replay was fetched is left out",
         [(Joiner, "replayed", join_late)],
-        seed=11,
+        seed=16,
         kinds=("links break", "client flap", "slow way", "double login"),
     ),
     LogFault(
