@@ -26,6 +26,20 @@ __attribute__((constructor)) static void quorate_read_fault(void)
 #endif
 """
 _SWITCH_PXD: Final = '    bint FAULT "QUORATE_FAULT"(int number) noexcept\n'
+# The data plane also includes the engine's header, so its switch has another name.
+_PLANE_SWITCH_H: Final = f"""
+#include <stdlib.h>
+static inline int quorate_plane_fault(int wanted)
+{{
+    const char *number = getenv("{FAULT_VARIABLE}");
+    return number && atoi(number) == wanted;
+}}
+"""
+_PLANE_SWITCH_PXD: Final = """
+cdef extern from "fault.h" nogil:
+    bint FAULT "quorate_plane_fault"(int number) noexcept
+
+"""
 
 
 class StaleFault(Exception):
@@ -71,11 +85,10 @@ def plant_in_plane(plane: Path, changes: list[Change], first_number: int) -> Non
         path = plane / change.file
         put = _put_expression if change.within else _put_lines
         path.write_text(put(path.read_text(), change, number))
-    (plane / "fault.h").write_text("#ifndef QUORATE_FAULT\n#include <stdlib.h>" + _SWITCH_H)
+    (plane / "fault.h").write_text(_PLANE_SWITCH_H)
     for module in sorted({change.file.partition("_")[0] for change in changes}):
         path = plane / f"{module}.pyx"
-        switch = f'cdef extern from "fault.h" nogil:\n{_SWITCH_PXD}\n'
-        path.write_text(path.read_text().replace("\ninclude ", f"\n{switch}include ", 1))
+        path.write_text(path.read_text().replace("\ninclude ", f"{_PLANE_SWITCH_PXD}include ", 1))
 
 
 def _find(core: Path, name: str) -> Path:
