@@ -36,6 +36,16 @@ def _commit() -> str:
     return done.stdout.strip()
 
 
+def _assert_passes(tree: Path, *arguments: str) -> None:
+    """Run pytest in a sanitized tree."""
+    done = subprocess.run(
+        [sys.executable, *sanitized.PYTEST, *arguments],
+        cwd=tree, env=sanitized.environment(tree), capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
+    assert " passed" in done.stdout
+
+
 def test_every_fault_can_still_be_planted(tmp_path: Path) -> None:
     """A fault whose text has changed is not there, and what is not there is not caught."""
     core = tmp_path / "core"
@@ -81,13 +91,7 @@ def planted() -> Iterator[Path]:
 @pytest.mark.timeout(1_800)
 def test_scenarios_pass_under_the_sanitizers(planted: Path) -> None:
     """A slot beyond an array's end may hold the right number by chance; here it cannot."""
-    done = subprocess.run(
-        [sys.executable, *sanitized.PYTEST, "tests/scenarios", "-k", "core"],
-        cwd=planted, env=sanitized.environment(planted), capture_output=True, text=True,
-        check=False,
-    )  # fmt: skip
-    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
-    assert " passed" in done.stdout
+    _assert_passes(planted, "tests/scenarios", "-k", "core")
 
 
 @pytest.mark.before_merge
@@ -107,13 +111,7 @@ def test_a_sample_of_the_engines_faults_is_caught(planted: Path) -> None:
 @pytest.mark.property
 @pytest.mark.timeout(1_800)
 def test_the_data_plane_passes_under_the_sanitizers(planted: Path) -> None:
-    done = subprocess.run(
-        [sys.executable, *sanitized.PYTEST, "--timeout=900", *sanitized.PLANE_TESTS],
-        cwd=planted, env=sanitized.environment(planted), capture_output=True, text=True,
-        check=False,
-    )  # fmt: skip
-    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
-    assert " passed" in done.stdout
+    _assert_passes(planted, "--timeout=900", *sanitized.PLANE_TESTS)
 
 
 @pytest.mark.before_merge
