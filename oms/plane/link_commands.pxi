@@ -7,6 +7,7 @@ from oms._core.layout.types cimport (
     EVENT_SESSION_LOGGED_OUT,
 )
 from oms.plane.clocks cimport Clocks
+from oms.plane.slices cimport rest
 
 from oms.bounds import COMMAND_TTL_NS, PUSH_AT_ONCE_AFTER_NS, PUSH_COMMANDS_MAX
 from oms.messages.link import Push
@@ -121,4 +122,4 @@ cdef bytes lead_at_end(bytes data):
         if data[start - EVENT_BYTES] not in (EVENT_ORDER_NAME, EVENT_ORDER_TERMS):
             break
         start -= EVENT_BYTES
-    return data[start:]
+    return rest(data, start)

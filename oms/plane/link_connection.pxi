@@ -69,7 +69,7 @@ cdef class ConnectionBase(RunListener):
         if transport is None or not out:
             return
         try:
-            transport.write(b"".join(out))
+            transport.write(out[0] if len(out) == 1 else b"".join(out))
             self.session.sent(now_ns)
             if transport.get_write_buffer_size() > bounds.SEND_BUFFER_BYTES_MAX:
                 self._carry_out(self.session.voided("the client does not read"))

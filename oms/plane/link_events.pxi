@@ -8,6 +8,7 @@ from libc.stdint cimport int64_t, uint8_t
 from oms._core.layout.event_records cimport EventRecord
 from oms._core.layout.types cimport EVENT_BYTES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED
 from oms.plane.frame_header cimport FrameHeader
+from oms.plane.slices cimport part, rest
 
 from oms.bounds import ENGINE_FRAME_BYTES_MAX
 from oms.wire import frames
@@ -39,7 +40,7 @@ cdef class EventOrderBase:
     cpdef bytes _unseen_part(self, int64_t first_seq, bytes data):
         cdef Py_ssize_t known_bytes = (self.next_seq - first_seq) * EVENT_BYTES
         self.next_seq = first_seq + len(data) // EVENT_BYTES
-        return data[known_bytes:]
+        return rest(data, known_bytes)
 
 
 cdef class EventsBase:
@@ -67,7 +68,7 @@ cdef class EventsBase:
             event_seqs[node_id] = last_seq
         if size < engine_frame_bytes_max // 2:  # A longer one may be part of an entry.
             self.whole_seq = max(self.whole_seq, last_seq)
-        self._queue_events(self._order.offer(header.number, frame[sizeof(FrameHeader):]))
+        self._queue_events(self._order.offer(header.number, rest(frame, sizeof(FrameHeader))))
         if self._order._waiting:
             self._ask_for_missing()
 
@@ -93,10 +94,10 @@ cdef class EventsBase:
                     break
             end = (last + 1) * EVENT_BYTES
             if last + 1 < count:
-                self._inbox.appendleft(data[end:])
+                self._inbox.appendleft(rest(data, end))
             # A leader's clock may have been ahead of all others. Log time never goes back, so
             # commands with deadlines from a correct clock would all be late.
             self.log_time_ns = max(self.log_time_ns, events[last].timestamp_ns)
-            self._reader.take_events(data[:end])
+            self._reader.take_events(part(data, 0, end))
             if is_change:
                 self._on_change(data, last * EVENT_BYTES)

@@ -3,6 +3,8 @@
 
 from libc.stdint cimport int64_t, uint8_t
 
+from oms.plane.slices cimport part, rest
+
 from oms.bounds import CLIENT_FRAME_BYTES_MAX
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
@@ -55,7 +57,7 @@ cdef class OuchSessionBase:
             end = start + 2 + length
             if end > len(data):
                 break
-            packet = data[start + 2:end]
+            packet = part(data, start + 2, end)
             if packet[0] == unsequenced and self._stream is not None:
                 self.submit(packet, actions, not_after_ns)
             else:
@@ -63,7 +65,7 @@ cdef class OuchSessionBase:
                 if self.is_closed:
                     return
             start = end
-        self.incomplete = data[start:]
+        self.incomplete = rest(data, start)
         self.position += start
 
     cpdef object submit(self, frame, list actions, not_after_ns):

@@ -6,6 +6,8 @@
 cimport cython
 from libc.stdint cimport int64_t, uint64_t
 
+from oms.plane.slices cimport rest
+
 from oms.plane.log_constants import (
     APPLY_ENTRIES, APPLY_SLICE_S, COMMIT_NOTICE_S, LEADER, MESSAGE_BYTES, NEVER, RAW, ROOM,
     TIMEOUT_MAX_S, TIMEOUT_MIN_S,
@@ -121,7 +123,7 @@ cdef class CoreBase:
         """
         try:
             if is_raw(command):
-                self._on_commit(log_index, term, command[1:])
+                self._on_commit(log_index, term, rest(command, 1))
             else:
                 self.own_entries_applied += 1
                 self._apply_own_entry(command, log_index)

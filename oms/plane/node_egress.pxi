@@ -7,6 +7,7 @@ from libc.string cimport memcpy
 from oms._core.layout.event_records cimport EventRecord
 from oms.plane.checksums cimport crc32
 from oms.plane.frame_header cimport FrameHeader
+from oms.plane.slices cimport part
 from oms.plane.zmq_socket cimport ZmqSocket
 
 import zlib
@@ -77,7 +78,7 @@ cdef class EgressBase:
         while start < len(data):
             end = start + <Py_ssize_t> ENGINE_FRAME_BYTES_MAX
             end = len(data) if end >= len(data) else whole_end(data, end)
-            self.send_frame(data[start:end], timestamp_ns)
+            self.send_frame(part(data, start, end), timestamp_ns)
             start = end
         if self._feed.has_readers:
             self._feed.publish(data)

@@ -4,6 +4,7 @@ from oms.plane.zmq_socket cimport ZmqSocket
 
 from oms.bounds import GATEWAYS_MAX, PULL_FRAMES_PER_TURN, PUSH_COMMANDS_MAX, SEQUENCER_QUEUE_MAX
 
+cdef int64_t gateways_max = GATEWAYS_MAX
 cdef int64_t push_commands_max = PUSH_COMMANDS_MAX
 cdef int64_t sequencer_queue_max = SEQUENCER_QUEUE_MAX
 cdef int64_t pull_frames_per_turn = PULL_FRAMES_PER_TURN
@@ -13,7 +14,7 @@ cdef class LeasesBase:
     cdef public dict _heard
 
     cpdef bint heard(self, gateway_id, now_ns) except -1:
-        if gateway_id not in self._heard and len(self._heard) >= <Py_ssize_t> GATEWAYS_MAX:
+        if len(self._heard) >= gateways_max and gateway_id not in self._heard:
             return False
         self._heard[gateway_id] = now_ns
         return True

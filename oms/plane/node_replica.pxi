@@ -10,10 +10,11 @@ from oms.bounds import SCRUB_EVERY_ENTRIES
 
 
 cpdef bint may_start_day(bytes entry) except -1:
-    cdef Py_ssize_t offset, size = len(entry)
-    for offset in range(BATCH_HEADER_BYTES, size, COMMAND_BYTES):
+    cdef Py_ssize_t offset = BATCH_HEADER_BYTES
+    while offset < len(entry):  # Cython would use a Python `range` for this step.
         if <uint8_t> PyBytes_AS_STRING(entry)[offset] == COMMAND_START_DAY:
             return True
+        offset += COMMAND_BYTES
     return False
 
 

@@ -8,6 +8,7 @@ error other than EAGAIN, for a simulated socket, and if pyzmq does not export th
 
 cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
+from cpython.object cimport Py_TYPE
 from libc.errno cimport EAGAIN, errno
 from libc.stdint cimport uint64_t
 
@@ -47,6 +48,8 @@ cdef int DONTWAIT = zmq.DONTWAIT
 cdef int SNDMORE = zmq.SNDMORE
 cdef int EVENTS = zmq.EVENTS
 cdef int POLLIN = zmq.POLLIN
+# The property is called directly, because a socket's `__getattr__` makes every lookup slow.
+cdef object underlying = zmq.Socket.underlying
 
 
 @cython.final
@@ -60,7 +63,9 @@ cdef class ZmqSocket:
 
         The handle is not cached, because it becomes invalid when the socket is closed.
         """
-        return <void*> <size_t> self.socket.underlying if self.is_native else NULL
+        if not self.is_native:
+            return NULL
+        return <void*> <size_t> Py_TYPE(underlying).tp_descr_get(underlying, self.socket, None)
 
     cpdef bint has_message(self) except -1:
         cdef void* handle = self.handle()
