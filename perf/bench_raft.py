@@ -123,6 +123,8 @@ def run_commit_node(options: argparse.Namespace) -> None:
             wait_s = log.next_deadline_s()
             if load.rate:
                 wait_s = min(wait_s, load.next_due_s() - time.perf_counter())
+            elif log.pending() < options.pipeline:  # The tick itself has committed an entry.
+                wait_s = 0
         poll(log, wait_s)
         log.tick()
     ended_s = time.perf_counter()
@@ -176,7 +178,8 @@ def run_engine_node(options: argparse.Namespace) -> None:
                     break
                 proposed += 1
             log.tick()
-        poll(log, log.next_deadline_s())
+        has_room = started_s and proposed < total and log.pending() < options.pipeline
+        poll(log, 0 if has_room else log.next_deadline_s())
         log.tick()
     say({
         "started_s": started_s, "ended_s": ended_s, "cpu_s": round(cpu_s, 2),

@@ -13,13 +13,18 @@ import os
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
 import zmq
 
+from oms.cli import up_metrics
+from oms.local.gateway_kinds import new_venues_others
+from oms.local.guardian import guarded_folder
 from oms.local.ports import free_ports
+from oms.local.processes import HISTORY
 from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL, OuchLine, Side
@@ -42,14 +47,27 @@ class Measured(NamedTuple):
 
 
 @contextlib.contextmanager
-def venue(*, has_reader: bool) -> Iterator[Measured]:
-    """Three nodes and an OUCH gateway, configured as `oms up` configures them."""
+def venue(*, has_reader: bool, is_full: bool) -> Iterator[Measured]:
+    """Three nodes and an OUCH gateway as `oms up` configures them, or all that `oms up` starts."""
     with (
-        LocalVenue.temporary(_CONFIG, is_test=False) as made,
+        full_venue() if is_full else LocalVenue.temporary(_CONFIG, is_test=False) as made,
         feed_reader(made.folder.path) if has_reader else contextlib.nullcontext(),
     ):
         pids = [pid for pid in made.pids().values() if pid is not None]
         yield Measured(made.gateway_addresses[0], lambda: sum(map(processor_s, pids)))
+
+
+@contextlib.contextmanager
+def full_venue() -> Iterator[LocalVenue]:
+    """Every gateway, the process that keeps the reporting database, and the metrics endpoints."""
+    with (
+        guarded_folder() as path,
+        LocalVenue.format(path / "venue", _CONFIG, others=new_venues_others()) as made,
+    ):
+        made.settings_of(HISTORY).touch()
+        up_metrics.keep(made)
+        made.start()
+        yield made
 
 
 @contextlib.contextmanager
@@ -128,15 +146,18 @@ def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> 
     }
 
 
-def in_turn(rate: int, seconds: int, rounds: int, recording: Path | None) -> dict[str, object]:
+def in_turn(
+    rate: int, seconds: int, rounds: int, recording: Path | None, *, is_full: bool
+) -> dict[str, object]:
     """Measure both in each round, alternating which goes first."""
     firms = [account.firm for account in _CONFIG.accounts]
     requests = read_requests(recording, WARM_UP + rate * seconds, firms) if recording else []
+    systems = {"floor": floor, "venue": partial(venue, has_reader=bool(requests), is_full=is_full)}
     pairs: list[tuple[Run, Run]] = []
     for number in range(rounds):
         runs: dict[str, Run] = {}
-        for name in sorted(("floor", "venue"), reverse=number % 2 == 0):
-            with floor() if name == "floor" else venue(has_reader=bool(requests)) as measured:
+        for name in sorted(systems, reverse=number % 2 == 0):
+            with systems[name]() as measured:
                 if requests:
                     runs[name] = measure_recorded(measured, requests, rate)
                 else:
