@@ -59,7 +59,7 @@ docs: build ## are the links in the documents good?
 lock: build ## write requirements.lock from what is installed now
 	@{ sed -n '/^#/p' requirements.lock; \
 	   $(PY) -m pip freeze --all --exclude-editable \
-	     | grep -viE '^(pip|wheel|quorate)([ =@]|$$)'; } >requirements.lock.new
+	     | grep -viE '^(pip|wheel|quorate.venue)([ =@]|$$)'; } >requirements.lock.new
 	@mv requirements.lock.new requirements.lock
 
 release: build ## the source distribution and a wheel for each CPython found, into dist/
@@ -67,7 +67,7 @@ release: build ## the source distribution and a wheel for each CPython found, in
 
 clean: ## remove what builds leave behind; .venv stays
 	rm -rf build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis
-	find oms gateways tests scripts perf -name __pycache__ -type d -prune -exec rm -rf {} +
+	find oms gateways pytest_quorate tests scripts perf -name __pycache__ -type d -prune -exec rm -rf {} +
 	find oms gateways -name '*.so' -delete
 	rm -f oms/_core/*.c
 	@rm -f .venv/.setup-stamp.sources

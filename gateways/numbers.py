@@ -8,9 +8,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final, Protocol, runtime_checkable
 
-from gateways.certificate import Certificate
-from gateways.order_timer import OrderTimer
-from gateways.tcp.listener import TcpListener
+from oms.gateways.certificate import Certificate
+from oms.gateways.order_timer import OrderTimer
+from oms.gateways.tcp.listener import TcpListener
 from oms.link.commands import VenueLink
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog

@@ -18,7 +18,7 @@ from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.faults import Passed, Reply, Way, Wish, Wishes
 from oms.link.directory import DirectoryIndex
 from oms.process_log import Log
-from oms.transport.unix_path import short
+from oms.system import short_socket_path
 
 _BLANKS: Final = "\0 "
 UserOf = Callable[[], str]  # the user that is logged in
@@ -39,7 +39,7 @@ class Provoked(Wishes):
     async def open(self) -> None:
         """Listen for requests, a line each. If that fails, clients are served all the same."""
         try:
-            with short(self._path) as name:
+            with short_socket_path(self._path) as name:
                 self._server = await asyncio.start_unix_server(self._serve_test, name)
         except OSError as error:
             self._log.warning("nothing_provoked", reason=str(error))

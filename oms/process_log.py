@@ -16,10 +16,11 @@ import time
 import traceback
 from datetime import UTC, datetime
 from itertools import pairwise
-from pathlib import Path
 from typing import Final, TextIO
 
 import msgspec
+
+from oms import system
 
 LOG_BYTES_MAX: Final = 16 << 20  # of `logs/NAME.log`; beyond, it becomes `logs/NAME.log.1`
 OLD_LOGS_KEPT: Final = 3  # `.1` to `.3`; the oldest is deleted
@@ -120,7 +121,7 @@ def _begin_new_file(fd: int, name: str) -> None:
     """Rename the log file that `oms up` opened, and write to a new one of that name. Does nothing
     if `fd` is anything else (a terminal, a journal's socket, a file chosen by the user).
     """
-    path = Path(f"/proc/self/fd/{fd}").readlink()
+    path = system.path_of(fd)
     if path.name != name or path.parent.name != "logs":
         return
     old = os.fstat(fd)

@@ -7,7 +7,7 @@ Figures are per message.
 
 import pyperf
 
-from gateways.binary.translate import Translator
+from oms.gateways.binary.translate import Translator
 from oms.messages.enums import EventFlag, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import EVENT
 from oms.wire import ouch, outbound, soupbin

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
-from gateways.http.protocol import BoundedHttp
+from oms.gateways.http.protocol import BoundedHttp
 
 ROOT = Path(__file__).parent.parent
 

@@ -10,11 +10,11 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from gateways.api import contract as c
-from gateways.api.calls import Answer, Call, NoParameters, since_ns
-from gateways.api.fields import Time, TradingDate
-from gateways.api.minutes import MINUTE_NS, Bar, join
-from gateways.api.text import write_decimal, write_time
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
+from oms.gateways.api.fields import Time, TradingDate
+from oms.gateways.api.minutes import MINUTE_NS, Bar, join
+from oms.gateways.api.text import write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
 _E4: Final = 4  # digits of every amount in the tables

@@ -8,9 +8,9 @@ import asyncio
 from struct import iter_unpack
 from typing import Final
 
-from gateways.api.problems import Refusal
-from gateways.api.questions import Questions
-from gateways.itch.days import Days
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.questions import Questions
+from oms.gateways.itch.days import Days
 from oms.link.event_order import EventOrder
 from oms.link.events import VenueEvents
 from oms.messages.event_records import pick

@@ -9,16 +9,16 @@ from typing import Annotated, Final, NamedTuple, TypeVar
 import msgspec
 from msgspec import Meta
 
-from gateways.api import limits
-from gateways.api.contract import ENTER_WITHIN_MS, PAGE_ROWS_MAX
-from gateways.api.faults import wrong
-from gateways.api.identity import signed_text
-from gateways.api.limits import Header, Limits
-from gateways.api.logins import Login, Logins
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal, wrong_field
-from gateways.api.text import read_time
-from gateways.api.venue import Venue
+from oms.gateways.api import limits
+from oms.gateways.api.contract import ENTER_WITHIN_MS, PAGE_ROWS_MAX
+from oms.gateways.api.faults import wrong
+from oms.gateways.api.identity import signed_text
+from oms.gateways.api.limits import Header, Limits
+from oms.gateways.api.logins import Login, Logins
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import read_time
+from oms.gateways.api.venue import Venue
 from oms.link.events import Clock
 from oms.messages.enums import Entitlement
 from oms.process_log import Log, trace_of

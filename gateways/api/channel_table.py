@@ -10,15 +10,15 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
-from gateways.api.channels import AccountContent, Channel, Content, GetNames, MarketContent
-from gateways.api.followed_topic import FollowedTopic
-from gateways.api.live_orders import LiveOrders
-from gateways.api.names import Asker
-from gateways.api.order_states import OrderStates
-from gateways.api.problems import Refusal
-from gateways.api.questions import Questions
-from gateways.api.reader import EventReader
-from gateways.api.requests import Requests
+from oms.gateways.api.channels import AccountContent, Channel, Content, GetNames, MarketContent
+from oms.gateways.api.followed_topic import FollowedTopic
+from oms.gateways.api.live_orders import LiveOrders
+from oms.gateways.api.names import Asker
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.questions import Questions
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.requests import Requests
 from oms.process_log import Log, trace_of
 from oms.transport import topics
 

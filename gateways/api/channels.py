@@ -11,12 +11,12 @@ from typing import Final, Protocol
 
 import msgspec
 
-from gateways.api import describe
-from gateways.api.followed_topic import FollowedTopic
-from gateways.api.names import Names
-from gateways.api.order_states import OrderStates
-from gateways.api.problems import Refusal
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api import describe
+from oms.gateways.api.followed_topic import FollowedTopic
+from oms.gateways.api.names import Names
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.problems import Refusal
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.messages.link import Records

@@ -10,7 +10,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
-from gateways.api import fields
+from oms.gateways.api import fields
 
 ENTER_WITHIN_MS: Final = 5_000  # after its arrival a request takes effect within this time or never
 PAGE_ROWS: Final = 100

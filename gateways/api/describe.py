@@ -9,12 +9,12 @@ from typing import Final, cast
 from msgspec import convert
 from msgspec.structs import replace
 
-from gateways.api import contract as c
-from gateways.api import fields
-from gateways.api import stream_messages as m
-from gateways.api.names import Label, Names
-from gateways.api.order_states import Fill
-from gateways.api.text import write_decimal, write_time
+from oms.gateways.api import contract as c
+from oms.gateways.api import fields
+from oms.gateways.api import stream_messages as m
+from oms.gateways.api.names import Label, Names
+from oms.gateways.api.order_states import Fill
+from oms.gateways.api.text import write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_auction, unpack_book_top, unpack_event

@@ -12,9 +12,16 @@ from urllib.parse import parse_qsl
 
 import msgspec
 
-from gateways.api.contract import Fault
-from gateways.api.fields import ClientOrderId, Decimal, SeqText, SignedDecimal, Time, TradingDate
-from gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.contract import Fault
+from oms.gateways.api.fields import (
+    ClientOrderId,
+    Decimal,
+    SeqText,
+    SignedDecimal,
+    Time,
+    TradingDate,
+)
+from oms.gateways.api.problems import Refusal, wrong_field
 
 _WHERE: Final = re.compile(r" - at `(?:key in )?\$(.*)`$")
 _UNKNOWN: Final = re.compile(r"unknown field `(.+)`")

@@ -7,7 +7,7 @@ from typing import Annotated, Final, Literal, TypeAlias
 
 from msgspec import Meta
 
-from gateways.api.text import TIME
+from oms.gateways.api.text import TIME
 
 
 def _form(pattern: str, description: str, example: str) -> Meta:

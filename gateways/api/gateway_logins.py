@@ -6,8 +6,8 @@ Called by `venue.py` and `state_channels.py`. Pure. A gateway without logins is 
 from collections.abc import Iterable
 from typing import Final
 
-from gateways.api import contract as c
-from gateways.api.reader import EventReader
+from oms.gateways.api import contract as c
+from oms.gateways.api.reader import EventReader
 from oms.local.gateway_kinds import KINDS
 from oms.messages.enums import EventKind, Protocol, SessionOption
 from oms.messages.event_records import pick

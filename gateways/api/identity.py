@@ -15,8 +15,8 @@ from typing import Final
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
-from gateways.api.names import Asker, Names
-from gateways.api.problems import Refusal
+from oms.gateways.api.names import Asker, Names
+from oms.gateways.api.problems import Refusal
 from oms.messages.enums import CredentialKind
 
 TOKEN_MS: Final = 900_000

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from gateways.api.problems import Refusal
+from oms.gateways.api.problems import Refusal
 
 WINDOW_S: Final = 10  # unused requests are saved up for so long
 _NS: Final = 1_000_000_000

@@ -9,10 +9,10 @@ import asyncio
 from collections.abc import Iterable
 from typing import Final
 
-from gateways.api.order_states import OrderStates
-from gateways.api.past_days import PastDays
-from gateways.api.questions import Questions
-from gateways.api.reader import EventReader
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.questions import Questions
+from oms.gateways.api.reader import EventReader
 from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory

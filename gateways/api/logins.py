@@ -8,14 +8,14 @@ import asyncio
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from gateways.api import contract as c
-from gateways.api.identity import TOKEN_MS, Identity
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal
-from gateways.api.text import write_time
-from gateways.api.venue import Venue
-from gateways.tcp.actions import CheckPassword
-from gateways.tcp.password_pool import PasswordPool
+from oms.gateways.api import contract as c
+from oms.gateways.api.identity import TOKEN_MS, Identity
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_time
+from oms.gateways.api.venue import Venue
+from oms.gateways.tcp.actions import CheckPassword
+from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.directory import NOBODY, Credentials, DirectoryIndex
 from oms.link.events import Clock
 from oms.messages.enums import Protocol

@@ -7,8 +7,8 @@ trades, the newest. After a trade was busted, all events are read again without 
 import asyncio
 from typing import Final, NamedTuple
 
-from gateways.api.channels import Channel
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.channels import Channel
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, unpack_auction
 

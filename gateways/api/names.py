@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from itertools import islice
 from typing import Final, NamedTuple
 
-from gateways.api.problems import wrong_field
+from oms.gateways.api.problems import wrong_field
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.views import Directory, InstrumentView, UserView
 

@@ -6,13 +6,13 @@ Called by the route. Nodes keep the events of two days; a binary search finds th
 from collections.abc import AsyncIterator
 from typing import Final
 
-from gateways.api import contract as c
-from gateways.api import describe
-from gateways.api.channels import Channel
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal
-from gateways.api.venue import Venue
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.venue import Venue
 from oms.messages.event_records import pick
 from oms.messages.order import REPLACED, Orders, OrderState
 

@@ -13,13 +13,13 @@ from typing import Annotated, Final, TypeVar
 import msgspec
 from msgspec import Meta
 
-from gateways.api import contract as c
-from gateways.api import describe
-from gateways.api.calls import Answer, Call, Limit, NoParameters, Route, since_ns
-from gateways.api.fields import ClientOrderId, Name, Time, TradingDate
-from gateways.api.order_life import order_life
-from gateways.api.past_days import DayQuery
-from gateways.api.problems import Refusal
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe
+from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route, since_ns
+from oms.gateways.api.fields import ClientOrderId, Name, Time, TradingDate
+from oms.gateways.api.order_life import order_life
+from oms.gateways.api.past_days import DayQuery
+from oms.gateways.api.problems import Refusal
 from oms.messages.enums import Entitlement
 
 Cursor = Annotated[int, Meta(ge=0, le=(1 << 62), description="`next` of the page before")]

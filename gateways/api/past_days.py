@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 
 from msgspec import json
 
-from gateways.api import contract as c
-from gateways.api import describe
-from gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar
-from gateways.api.problems import Refusal
-from gateways.api.text import write_decimal, write_time
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe
+from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_decimal, write_time
 from oms.history.standings import COLUMNS, standing_of
 from oms.messages import words
 from oms.messages.order import StoredOrder

@@ -7,7 +7,7 @@ venue's own reasons (RejectReason, NameReject) are codes under their names.
 from dataclasses import KW_ONLY, dataclass
 from typing import Final, NamedTuple
 
-from gateways.api.contract import Fault, Order
+from oms.gateways.api.contract import Fault, Order
 from oms.messages import words
 from oms.messages.refusals import Refusal as Measured
 from oms.messages.refusals import refusal_of

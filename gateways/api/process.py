@@ -5,10 +5,10 @@ Called by their `main.py`, which bring the server that clients connect to.
 
 from pathlib import Path
 
-from gateways import process
-from gateways.api.problems import Refusal
-from gateways.api.service import ApiService
 from oms.config import GatewaySettings, SettingsError
+from oms.gateways import process
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
 from oms.link.directory import DirectoryIndex
 from oms.local.folder import VENUE_FILE, read_venue

@@ -10,8 +10,8 @@ from typing import Final, TypeVar
 
 import msgspec
 
-from gateways.api.problems import Refusal
-from gateways.api.reader import EventReader
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.reader import EventReader
 from oms.link.commands import VenueLink
 from oms.messages import link as node
 

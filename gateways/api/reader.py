@@ -7,8 +7,8 @@ events are handed on in order, answers to requests included; a fault in one topi
 from collections.abc import Callable
 from typing import Final
 
-from gateways.api.followed_topic import FollowedTopic
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.followed_topic import FollowedTopic
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of
 

@@ -9,9 +9,9 @@ Promises: a request that took effect within the last REPEATED_WITHIN_S is recogn
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from gateways.api import translate
-from gateways.api.contract import OrderChange
-from gateways.api.order_states import OrderStates
+from oms.gateways.api import translate
+from oms.gateways.api.contract import OrderChange
+from oms.gateways.api.order_states import OrderStates
 from oms.messages.commands import NewOrder
 from oms.messages.order import OrderState
 from oms.messages.views import InstrumentView

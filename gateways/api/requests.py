@@ -9,11 +9,11 @@ import asyncio
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal
-from gateways.api.reader import EventReader
-from gateways.api.text import write_time
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.text import write_time
 from oms.link.asking import Answer, AskingSession, NoRoom
 from oms.link.commands import VenueLink
 from oms.link.events import Clock

@@ -8,13 +8,13 @@ from typing import Annotated, Final
 from msgspec import Meta
 from msgspec.structs import replace
 
-from gateways.api import contract as c
-from gateways.api.bars import BarsWanted, bars, statistics
-from gateways.api.calls import Answer, Call, Limit, NoParameters, Route
-from gateways.api.hours import CalendarWanted, calendar, clock
-from gateways.api.order_routes import ORDER_ROUTES
-from gateways.api.problems import Refusal
-from gateways.api.state_channels import cluster
+from oms.gateways.api import contract as c
+from oms.gateways.api.bars import BarsWanted, bars, statistics
+from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route
+from oms.gateways.api.hours import CalendarWanted, calendar, clock
+from oms.gateways.api.order_routes import ORDER_ROUTES
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.state_channels import cluster
 from oms.messages.enums import Entitlement
 
 

@@ -6,14 +6,14 @@ Called by the servers of HTTP and gRPC, which bring connections.
 from collections.abc import Iterable
 from pathlib import Path
 
-from gateways.api.calls import Shared
-from gateways.api.identity import Identity
-from gateways.api.limits import Limits
-from gateways.api.logins import Logins
-from gateways.api.past_days import NO_TABLES
-from gateways.api.stream import Streams
-from gateways.api.venue import Venue
-from gateways.tcp.password_pool import PasswordPool
+from oms.gateways.api.calls import Shared
+from oms.gateways.api.identity import Identity
+from oms.gateways.api.limits import Limits
+from oms.gateways.api.logins import Logins
+from oms.gateways.api.past_days import NO_TABLES
+from oms.gateways.api.stream import Streams
+from oms.gateways.api.venue import Venue
+from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock

@@ -6,22 +6,22 @@ client needs no earlier one. One question to a node serves all subscribers of a 
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from importlib.metadata import version
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
-from gateways.api import contract as c
-from gateways.api import stream_messages as m
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal
-from gateways.api.text import write_time
-from gateways.api.venue import Venue
+from oms.gateways.api import contract as c
+from oms.gateways.api import stream_messages as m
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_time
+from oms.gateways.api.venue import Venue
 from oms.messages.words import NS_PER_MS
+from oms.release import installed_version
 
 LEVELS: Final = 20  # of each side of a book
-_VERSION: Final = version("quorate")
+_VERSION: Final = installed_version()
 _encode = msgspec.json.Encoder().encode
 
 Say = Callable[[bytes], object]

@@ -15,14 +15,14 @@ from typing import Final
 
 import msgspec
 
-from gateways.api import stream_messages as m
-from gateways.api.calls import Shared, fault
-from gateways.api.channels import Channel
-from gateways.api.faults import read_json
-from gateways.api.logins import Login
-from gateways.api.problems import Refusal
-from gateways.api.state_channels import KINDS, StateChannels
 from oms.bounds import SEND_BUFFER_BYTES_MAX
+from oms.gateways.api import stream_messages as m
+from oms.gateways.api.calls import Shared, fault
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.faults import read_json
+from oms.gateways.api.logins import Login
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.state_channels import KINDS, StateChannels
 from oms.transport import topics
 
 HEARTBEAT_S: Final = 1.0

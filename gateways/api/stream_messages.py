@@ -8,8 +8,8 @@ from typing import Literal
 
 import msgspec
 
-from gateways.api.contract import Account, Cluster
-from gateways.api.fields import SeqText
+from oms.gateways.api.contract import Account, Cluster
+from oms.gateways.api.fields import SeqText
 
 
 class Subscribe(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):

@@ -5,9 +5,9 @@ Called by `venue.py` before the log, which would refuse them, too, but use up th
 
 from typing import Final
 
-from gateways.api.names import Names
-from gateways.api.problems import Refusal, wrong_field
-from gateways.api.text import write_decimal
+from oms.gateways.api.names import Names
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import write_decimal
 from oms.messages.commands import NewOrder, ReplaceOrder
 from oms.messages.enums import OrdType
 from oms.messages.views import InstrumentView

@@ -7,12 +7,12 @@ every other. Fields that contradict each other are refused here, by name.
 
 from typing import Final
 
-from gateways.api.contract import MassCancel as MassCancelRequest
-from gateways.api.contract import Order, OrderChange, OrderEntry
-from gateways.api.names import NO_INSTRUMENT
-from gateways.api.problems import Refusal, wrong_field
-from gateways.api.text import read_decimal, read_time
 from oms.bounds import ORDER_QTY_MAX
+from oms.gateways.api.contract import MassCancel as MassCancelRequest
+from oms.gateways.api.contract import Order, OrderChange, OrderEntry
+from oms.gateways.api.names import NO_INSTRUMENT
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import read_decimal, read_time
 from oms.messages import kept_terms, words
 from oms.messages.commands import CancelOrder, MassCancel, Meant, NewOrder, ReplaceOrder
 from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce

@@ -12,24 +12,24 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from gateways.api import contract as c
-from gateways.api import describe, ticks, translate
-from gateways.api.books import INSTRUMENT_ID_MAX, Books
-from gateways.api.channel_table import ChannelTable
-from gateways.api.channels import Channel, MarketContent
-from gateways.api.gateway_logins import GatewayLogins
-from gateways.api.live_orders import LiveOrders
-from gateways.api.minutes import Minutes
-from gateways.api.names import Asker, Names
-from gateways.api.order_states import OrderStates
-from gateways.api.past_days import PastDays
-from gateways.api.problems import CODES, Refusal, wrong_field
-from gateways.api.questions import Questions
-from gateways.api.reader import EventReader
-from gateways.api.repeats import Repeats
-from gateways.api.requests import Outcome, Requests
-from gateways.api.text import write_time
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe, ticks, translate
+from oms.gateways.api.books import INSTRUMENT_ID_MAX, Books
+from oms.gateways.api.channel_table import ChannelTable
+from oms.gateways.api.channels import Channel, MarketContent
+from oms.gateways.api.gateway_logins import GatewayLogins
+from oms.gateways.api.live_orders import LiveOrders
+from oms.gateways.api.minutes import Minutes
+from oms.gateways.api.names import Asker, Names
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.problems import CODES, Refusal, wrong_field
+from oms.gateways.api.questions import Questions
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.repeats import Repeats
+from oms.gateways.api.requests import Outcome, Requests
+from oms.gateways.api.text import write_time
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock

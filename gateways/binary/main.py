@@ -1,13 +1,13 @@
 """The gateway for OUCH over SoupBinTCP.
 
-Run as `python -m gateways.binary.main --settings <gateway.toml>`.
+Run as `python -m oms.gateways.binary.main --settings <gateway.toml>`.
 """
 
 import sys
 
-from gateways import process
-from gateways.binary.session import Session
-from gateways.tcp.listener import TcpListener
+from oms.gateways import process
+from oms.gateways.binary.session import Session
+from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
 
 
@@ -23,7 +23,7 @@ class Gateway(process.GatewayProcess):
 
 def main() -> int:
     """Run the process; the exit code."""
-    return process.run(Gateway, program="gateways.binary.main", description=__doc__)
+    return process.run(Gateway, program="oms.gateways.binary.main", description=__doc__)
 
 
 if __name__ == "__main__":

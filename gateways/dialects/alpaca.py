@@ -15,13 +15,13 @@ from zoneinfo import ZoneInfo
 
 import msgspec
 
-from gateways.api import contract as c
-from gateways.api.calls import Asked, JsonObject
-from gateways.api.faults import read_query
-from gateways.api.problems import Refusal, wrong_field
-from gateways.api.text import write_time
-from gateways.dialects import desk
-from gateways.dialects.table import Answers, Ask, Dialect, Does, number, read_words
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import Asked, JsonObject
+from oms.gateways.api.faults import read_query
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import write_time
+from oms.gateways.dialects import desk
+from oms.gateways.dialects.table import Answers, Ask, Dialect, Does, number, read_words
 from oms.messages.words import NS_PER_MS
 
 WORDS: Final = read_words("alpaca.toml")

@@ -12,15 +12,15 @@ from typing import Any, Final, TypeVar
 
 import msgspec
 
-from gateways.api import contract as c
-from gateways.api.calls import Asked
-from gateways.api.problems import Refusal
-from gateways.api.stream import Stream
-from gateways.api.text import write_time
-from gateways.dialects import alpaca, desk
-from gateways.dialects.endpoint import DialectEndpoint
-from gateways.dialects.table import Ask
-from gateways.dialects.talk import Talk, Told, encode, wait_for_answer
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import Stream
+from oms.gateways.api.text import write_time
+from oms.gateways.dialects import alpaca, desk
+from oms.gateways.dialects.endpoint import DialectEndpoint
+from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects.talk import Talk, Told, encode, wait_for_answer
 from oms.messages.words import NS_PER_MS
 
 _ACCOUNT: Final = "stream"

@@ -7,12 +7,12 @@ import hmac
 from collections.abc import Mapping
 from typing import Final
 
-from gateways.api.calls import Asked
-from gateways.api.faults import read_query
-from gateways.api.problems import Refusal, wrong_field
-from gateways.dialects.binance_market import MARKET, WORDS
-from gateways.dialects.binance_orders import ORDERS
-from gateways.dialects.table import Dialect, number
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.faults import read_query
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.binance_market import MARKET, WORDS
+from oms.gateways.dialects.binance_orders import ORDERS
+from oms.gateways.dialects.table import Dialect, number
 
 AHEAD_MS: Final = 1_000  # that a request's clock may be
 WINDOW_MS: Final = 5_000  # how old a request may be that does not say it

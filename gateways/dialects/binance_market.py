@@ -11,12 +11,12 @@ from typing import Final
 
 import msgspec
 
-from gateways.api import contract as c
-from gateways.api.names import Names
-from gateways.api.problems import Refusal, wrong_field
-from gateways.dialects.desk import CURRENCY, MINUTE_MS, candles, ms, now_ms, plain
-from gateways.dialects.table import Answers, Ask, Does, Picture, number, read_words
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.gateways.api import contract as c
+from oms.gateways.api.names import Names
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.desk import CURRENCY, MINUTE_MS, candles, ms, now_ms, plain
+from oms.gateways.dialects.table import Answers, Ask, Does, Picture, number, read_words
 
 WORDS: Final = read_words("binance.toml")
 ROWS: Final = 500

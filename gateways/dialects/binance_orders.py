@@ -6,14 +6,14 @@ Used by the table in `binance.py`.
 from decimal import Decimal
 from typing import Final
 
-from gateways.api import contract as c
-from gateways.api import ticks, translate
-from gateways.api.calls import JsonObject, convert
-from gateways.api.problems import Refusal, wrong_field
-from gateways.dialects import desk
-from gateways.dialects.binance_market import WORDS, assets, rows_asked_for
-from gateways.dialects.desk import ms, plain
-from gateways.dialects.table import Ask, Does
+from oms.gateways.api import contract as c
+from oms.gateways.api import ticks, translate
+from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects import desk
+from oms.gateways.dialects.binance_market import WORDS, assets, rows_asked_for
+from oms.gateways.dialects.desk import ms, plain
+from oms.gateways.dialects.table import Ask, Does
 from oms.messages.words import REFUSALS
 
 _BY_ID: Final = "/v1/orders/{order_id}"

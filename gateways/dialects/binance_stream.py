@@ -12,16 +12,16 @@ from urllib.parse import parse_qs
 
 import msgspec
 
-from gateways.api import contract as c
-from gateways.api.calls import Asked
-from gateways.api.problems import Refusal
-from gateways.api.stream import Stream
-from gateways.dialects import binance_market as market
-from gateways.dialects import binance_orders as orders
-from gateways.dialects import desk
-from gateways.dialects.endpoint import DialectEndpoint
-from gateways.dialects.table import Ask, Picture, Side
-from gateways.dialects.talk import STREAMS_MAX, Talk, Told, encode, wait_for_answer
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import Stream
+from oms.gateways.dialects import binance_market as market
+from oms.gateways.dialects import binance_orders as orders
+from oms.gateways.dialects import desk
+from oms.gateways.dialects.endpoint import DialectEndpoint
+from oms.gateways.dialects.table import Ask, Picture, Side
+from oms.gateways.dialects.talk import STREAMS_MAX, Talk, Told, encode, wait_for_answer
 
 LEVELS: Final = 20  # of a book that is watched
 _LOG_IN: Final = "userDataStream.subscribe.signature"

@@ -10,12 +10,12 @@ from typing import Final, TypeVar
 
 import msgspec
 
-from gateways.api import contract as c
-from gateways.api.faults import wrong
-from gateways.api.fields import Decimal as Amount
-from gateways.api.problems import Refusal
-from gateways.api.text import read_time, write_time
-from gateways.dialects.table import Ask
+from oms.gateways.api import contract as c
+from oms.gateways.api.faults import wrong
+from oms.gateways.api.fields import Decimal as Amount
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import read_time, write_time
+from oms.gateways.dialects.table import Ask
 from oms.messages.words import NS_PER_MS
 
 DAYS_MAX: Final = 31  # before today, of which candles are looked for

@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterable, Mapping
 from ipaddress import ip_address
 from typing import Final
 
-from gateways.api import limits
-from gateways.api.calls import Asked, Call, NoParameters, Route, Shared, fault
-from gateways.api.logins import Login
-from gateways.api.names import Asker
-from gateways.api.problems import Refusal, wrong_field
-from gateways.dialects.table import Ask, Dialect, Does, Pictures
+from oms.gateways.api import limits
+from oms.gateways.api.calls import Asked, Call, NoParameters, Route, Shared, fault
+from oms.gateways.api.logins import Login
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.table import Ask, Dialect, Does, Pictures
 from oms.messages.views import UserView
 
 # Requests without a key: no login has this number, and they share one limit.

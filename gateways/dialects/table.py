@@ -12,8 +12,8 @@ from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
-from gateways.api.calls import Asked, Call, RequestParts, Route, carry_out
-from gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.calls import Asked, Call, RequestParts, Route, carry_out
+from oms.gateways.api.problems import Refusal, wrong_field
 
 _DIGITS_MAX: Final = 18
 _NOTHING: Final[Mapping[str, object]] = {}

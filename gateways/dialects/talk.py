@@ -11,11 +11,11 @@ from typing import Any, Final
 
 import msgspec
 
-from gateways.api.calls import Asked
-from gateways.api.stream import Stream
-from gateways.dialects import desk
-from gateways.dialects.endpoint import DialectEndpoint
-from gateways.dialects.table import Ask
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.stream import Stream
+from oms.gateways.dialects import desk
+from oms.gateways.dialects.endpoint import DialectEndpoint
+from oms.gateways.dialects.table import Ask
 
 STREAMS_MAX: Final = 1_024  # of one connection; bots open no second one before that
 BEHIND_MS: Final = 20  # the answer to a request, which its program is to read first

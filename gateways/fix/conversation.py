@@ -9,17 +9,17 @@ from typing import Final
 
 import msgspec
 
-from gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
-from gateways.fix.head import SENDING_TIME, check_head, check_ids, check_repeat
-from gateways.fix.inbound import Inbound, Taken, read_number
-from gateways.fix.logon import Terms
-from gateways.fix.outbound import Outbound
-from gateways.fix.parties import WITH_PARTIES, check_parties, parties_of
-from gateways.fix.plain import order_reader
-from gateways.fix.proposal import Proposal, asks_to_begin_anew
-from gateways.fix.rejects import NO_TAG, pack_reject
-from gateways.fix.translate import REQUESTS, TEXT_BYTES_MAX, Fields, Translator
-from gateways.tcp.actions import Action, Replay
+from oms.gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
+from oms.gateways.fix.head import SENDING_TIME, check_head, check_ids, check_repeat
+from oms.gateways.fix.inbound import Inbound, Taken, read_number
+from oms.gateways.fix.logon import Terms
+from oms.gateways.fix.outbound import Outbound
+from oms.gateways.fix.parties import WITH_PARTIES, check_parties, parties_of
+from oms.gateways.fix.plain import order_reader
+from oms.gateways.fix.proposal import Proposal, asks_to_begin_anew
+from oms.gateways.fix.rejects import NO_TAG, pack_reject
+from oms.gateways.fix.translate import REQUESTS, TEXT_BYTES_MAX, Fields, Translator
+from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Named, SessionMessage
 from oms.wire.fix import Field

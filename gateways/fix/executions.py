@@ -5,10 +5,10 @@ Called by `reports.py`. Pure. `oms/wire/fix_reports.pyx` writes most reports, th
 
 from typing import Final
 
-from gateways.fix import reasons
-from gateways.fix.order_terms import TermsWriter, terms_at
-from gateways.fix.parties import as_sent, read_parties
-from gateways.fix.subjects import EXPIRED, Subject, subject_of
+from oms.gateways.fix import reasons
+from oms.gateways.fix.order_terms import TermsWriter, terms_at
+from oms.gateways.fix.parties import as_sent, read_parties
+from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick

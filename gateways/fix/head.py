@@ -5,8 +5,8 @@ Called by the FIX session. Pure. Missing and empty fields are refused later, by 
 
 from typing import Final
 
-from gateways.fix.dictionary import REQUIRED_MISSING, WRONG_VALUE, Fault, fault_of
-from gateways.fix.translate import QUESTION_MARK, TEXT_BYTES_MAX, Fields
+from oms.gateways.fix.dictionary import REQUIRED_MISSING, WRONG_VALUE, Fault, fault_of
+from oms.gateways.fix.translate import QUESTION_MARK, TEXT_BYTES_MAX, Fields
 from oms.wire.fix_values import read_time
 
 CLOCKS_APART_NS: Final = 120_000_000_000  # at most, between 52 and the log's time

@@ -8,8 +8,8 @@ from types import MappingProxyType
 from typing import Final, NamedTuple
 from typing import Protocol as Interface
 
-from gateways.fix.dictionary import load
-from gateways.fix.proposal import VERSIONS
+from oms.gateways.fix.dictionary import load
+from oms.gateways.fix.proposal import VERSIONS
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
 

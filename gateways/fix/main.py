@@ -1,19 +1,19 @@
 """The gateway for FIX 4.4 and 4.2.
 
-Run as `python -m gateways.fix.main --settings <gateway.toml>`.
+Run as `python -m oms.gateways.fix.main --settings <gateway.toml>`.
 """
 
 import functools
 import sys
 from pathlib import Path
 
-from gateways import process
-from gateways.fix.logon import Shared
-from gateways.fix.own_fields import read_own_fields
-from gateways.fix.session import Session
-from gateways.fix.venue_link import FixLink
-from gateways.tcp.listener import TcpListener
 from oms.config import GatewaySettings
+from oms.gateways import process
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.own_fields import read_own_fields
+from oms.gateways.fix.session import Session
+from oms.gateways.fix.venue_link import FixLink
+from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
 from oms.process_log import Log
 
@@ -36,4 +36,4 @@ class Gateway(process.GatewayProcess):
 
 
 if __name__ == "__main__":
-    sys.exit(process.run(Gateway, program="gateways.fix.main", description=__doc__))
+    sys.exit(process.run(Gateway, program="oms.gateways.fix.main", description=__doc__))

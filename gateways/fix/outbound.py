@@ -9,14 +9,14 @@ events wait behind what is sent again, and behind one whose message needs more t
 from collections import deque
 from typing import Final
 
-from gateways.fix.copies import Originals, read_copies
-from gateways.fix.logon import UnnamedOrders
-from gateways.fix.plain import Head, report_writer
-from gateways.fix.refused_changes import is_about_refused_change
-from gateways.fix.reports import Message, Reporter
-from gateways.fix.totals import needs_total
-from gateways.session_stream import SessionStream
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.copies import Originals, read_copies
+from oms.gateways.fix.logon import UnnamedOrders
+from oms.gateways.fix.plain import Head, report_writer
+from oms.gateways.fix.refused_changes import is_about_refused_change
+from oms.gateways.fix.reports import Message, Reporter
+from oms.gateways.fix.totals import needs_total
+from oms.gateways.session_stream import SessionStream
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.event_records import pick

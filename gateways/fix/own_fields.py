@@ -13,9 +13,9 @@ from typing import Final
 
 import msgspec
 
-from gateways.fix.dictionary import USER_TAGS_FROM
-from gateways.fix.inbound import read_number
 from oms.config import SettingsError, read_utf8
+from oms.gateways.fix.dictionary import USER_TAGS_FROM
+from oms.gateways.fix.inbound import read_number
 
 FILE_NAME: Final = "fix.toml"
 TYPES: Final = (

@@ -8,7 +8,7 @@ venue cannot read a value, or has no such name, the refusal repeats the value.
 from collections.abc import Mapping
 from typing import Final
 
-from gateways.fix.dictionary import WRONG_VALUE, Fault
+from oms.gateways.fix.dictionary import WRONG_VALUE, Fault
 from oms.messages.event_records import echo_of
 from oms.messages.signed import ECHO_BYTES_MAX
 from oms.wire.fix import SOH, Field

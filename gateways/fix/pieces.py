@@ -6,10 +6,10 @@ records stay in order, each after those that lead it; the piece ends before one 
 
 from typing import Final
 
-from gateways.fix.copies import Entry, Originals, read_copies
-from gateways.fix.refused_changes import LastEventSearch, is_about_refused_change
-from gateways.fix.totals import Command, Total, TotalSearch, command_of, needs_total, with_total
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.copies import Entry, Originals, read_copies
+from oms.gateways.fix.refused_changes import LastEventSearch, is_about_refused_change
+from oms.gateways.fix.totals import Command, Total, TotalSearch, command_of, needs_total, with_total
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 

@@ -5,12 +5,12 @@ Called by `conversation.py` and `outbound.py`. `translate.py` and `reports.py` h
 
 from typing import Final
 
-from gateways.fix.executions import LIQUIDITY, OVER
-from gateways.fix.head import CLOCKS_APART_NS
-from gateways.fix.order_terms import ORD_TYPES_42, TIMES_42, WITH_LIMIT
-from gateways.fix.reasons import CANCEL_TEXTS
-from gateways.fix.subjects import EXPIRED
-from gateways.fix.translate import ORD_TYPE_OF, POLICY, TIME_OF, Translator
+from oms.gateways.fix.executions import LIQUIDITY, OVER
+from oms.gateways.fix.head import CLOCKS_APART_NS
+from oms.gateways.fix.order_terms import ORD_TYPES_42, TIMES_42, WITH_LIMIT
+from oms.gateways.fix.reasons import CANCEL_TEXTS
+from oms.gateways.fix.subjects import EXPIRED
+from oms.gateways.fix.translate import ORD_TYPE_OF, POLICY, TIME_OF, Translator
 from oms.messages.enums import OrdType, TimeInForce
 from oms.wire.fix_orders import OrderReader
 from oms.wire.fix_reports import ReportWriter

@@ -8,7 +8,7 @@ import struct
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from gateways.fix.inbound import NUMBER_MAX, read_number
+from oms.gateways.fix.inbound import NUMBER_MAX, read_number
 from oms.messages.enums import FixVersion, LoginOption
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time

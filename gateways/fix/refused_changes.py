@@ -8,8 +8,8 @@ answer are searched, the newest first; an order without any among them is report
 
 from typing import Final
 
-from gateways.fix.order_terms import copy_terms
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.order_terms import copy_terms
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus
 from oms.messages.event_records import lead_of, pick, place_of
 

@@ -8,8 +8,8 @@ an SOH after each field; the explanation follows if it fits, and is otherwise fo
 from collections.abc import Mapping
 from typing import Final
 
-from gateways.fix.dictionary import TEXTS, Fault
-from gateways.fix.translate import TEXT_BYTES_MAX
+from oms.gateways.fix.dictionary import TEXTS, Fault
+from oms.gateways.fix.translate import TEXT_BYTES_MAX
 from oms.wire.fix import SOH, Field
 
 NO_TAG: Final = 0  # 371 is left out

@@ -7,13 +7,13 @@ Promises: every numbered event has a message, or None: then a SequenceReset fill
 
 from typing import Final
 
-from gateways.fix.executions import NOTHING_KNOWN, ORDER, ExecutionWriter, fill_id
-from gateways.fix.logon import UnnamedOrders
-from gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
-from gateways.fix.rejects import NO_TAG, read_tag, unpack_text
-from gateways.fix.subjects import is_unnamed
-from gateways.fix.totals import read_total
-from gateways.fix.translate import UNNAMED
+from oms.gateways.fix.executions import NOTHING_KNOWN, ORDER, ExecutionWriter, fill_id
+from oms.gateways.fix.logon import UnnamedOrders
+from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
+from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
+from oms.gateways.fix.subjects import is_unnamed
+from oms.gateways.fix.totals import read_total
+from oms.gateways.fix.translate import UNNAMED
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import CommandKind, EventKind, OrdStatus, StatusFlag
 from oms.messages.event_records import OrderName, called_as, lead_of, names_at, pick, place_of

@@ -17,19 +17,19 @@ twice with different messages; whatever a client sends, others are not affected.
 from enum import IntEnum, unique
 from typing import Final
 
-from gateways.fix.conversation import Conversation, Now
-from gateways.fix.head import CLOCKS_APART_NS, is_in_time
-from gateways.fix.inbound import Inbound, read_number
-from gateways.fix.logon import Shared, Terms, credentials_of, password_of, terms_of
-from gateways.fix.outbound import Outbound
-from gateways.fix.proposal import Proposal, refuse_version
-from gateways.fix.pulse import Due, Pulse
-from gateways.fix.translate import Fields, Translator
-from gateways.session_stream import BrokenStream
-from gateways.tcp import actions as tcp
-from gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
-from gateways.tcp.held import Held
 from oms import bounds
+from oms.gateways.fix.conversation import Conversation, Now
+from oms.gateways.fix.head import CLOCKS_APART_NS, is_in_time
+from oms.gateways.fix.inbound import Inbound, read_number
+from oms.gateways.fix.logon import Shared, Terms, credentials_of, password_of, terms_of
+from oms.gateways.fix.outbound import Outbound
+from oms.gateways.fix.proposal import Proposal, refuse_version
+from oms.gateways.fix.pulse import Due, Pulse
+from oms.gateways.fix.translate import Fields, Translator
+from oms.gateways.session_stream import BrokenStream
+from oms.gateways.tcp import actions as tcp
+from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
+from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.wire.errors import ProtocolError

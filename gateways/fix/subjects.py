@@ -6,9 +6,9 @@ session, OUCH's UserRefNum. The log keeps no sums for it: reports have the event
 
 from typing import Final, NamedTuple
 
-from gateways.fix.totals import read_total
-from gateways.fix.translate import ASKED_MARK, QUESTION_MARK, UNNAMED
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.totals import read_total
+from oms.gateways.fix.translate import ASKED_MARK, QUESTION_MARK, UNNAMED
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
 from oms.messages.reasons import CancelReason, RejectReason

@@ -7,8 +7,8 @@ the total. Pure. The total is put into the answer's record in place of `match_id
 import struct
 from typing import Final, NamedTuple
 
-from gateways.fix.translate import QUESTION_MARK
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.translate import QUESTION_MARK
 from oms.messages.enums import EventKind, StatusFlag
 from oms.messages.event_records import lead_of, pick, place_of
 

@@ -10,9 +10,9 @@ from typing import Final
 
 import msgspec
 
-from gateways.fix import other_orders
-from gateways.fix.parties import with_unread
 from oms.bounds import ORDER_QTY_MAX
+from oms.gateways.fix import other_orders
+from oms.gateways.fix.parties import with_unread
 from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import kept_terms

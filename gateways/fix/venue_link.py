@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from gateways.fix.pieces import Piece, Totals
+from oms.gateways.fix.pieces import Piece, Totals
 from oms.link.asker import Question
 from oms.link.commands import Gateway, VenueLink
 from oms.messages.link import Records, ReplayEvents

@@ -12,14 +12,14 @@ from urllib.parse import unquote
 
 from grpc.aio import ServicerContext
 
-from gateways.api.calls import Call, NoParameters, Shared, carry_out, convert, fault, identify
-from gateways.api.contract import ENTER_WITHIN_MS
-from gateways.api.limits import Header
-from gateways.api.logins import Login
-from gateways.api.problems import Refusal
-from gateways.grpc.messages import read, to_message
-from gateways.grpc.methods import Method
-from gateways.grpc.refusals import DETAILS, TEXT_MAX, details_of, status_of
+from oms.gateways.api.calls import Call, NoParameters, Shared, carry_out, convert, fault, identify
+from oms.gateways.api.contract import ENTER_WITHIN_MS
+from oms.gateways.api.limits import Header
+from oms.gateways.api.logins import Login
+from oms.gateways.api.problems import Refusal
+from oms.gateways.grpc.messages import read, to_message
+from oms.gateways.grpc.methods import Method
+from oms.gateways.grpc.refusals import DETAILS, TEXT_MAX, details_of, status_of
 
 SEQ: Final = "quorate-seq"
 MIN_SEQ: Final = "quorate-min-seq"

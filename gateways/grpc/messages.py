@@ -10,9 +10,9 @@ import msgspec
 from google.protobuf.message import DecodeError, Message
 from google.protobuf.unknown_fields import UnknownFieldSet
 
-from gateways.api import contract as c
-from gateways.api.calls import JsonObject
-from gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.problems import Refusal, wrong_field
 from oms.grpc import quorate_pb2 as pb
 
 _decode: Final = msgspec.json.Decoder(dict[str, Any]).decode

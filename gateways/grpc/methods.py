@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 
 from google.protobuf.message import Message
 
-from gateways.api.calls import JsonObject, RequestParts, Route
-from gateways.api.routes import ROUTES
+from oms.gateways.api.calls import JsonObject, RequestParts, Route
+from oms.gateways.api.routes import ROUTES
 from oms.grpc import quorate_pb2 as pb
 
 _ROUTES: Final = {f"{route.method} {route.path}": route for route in ROUTES}

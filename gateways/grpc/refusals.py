@@ -10,8 +10,8 @@ from google.rpc.error_details_pb2 import BadRequest, ErrorInfo, RetryInfo
 from google.rpc.status_pb2 import Status
 from grpc import StatusCode
 
-from gateways.api.problems import CODES, REFUSED, Refusal
-from gateways.grpc.messages import to_message
+from oms.gateways.api.problems import CODES, REFUSED, Refusal
+from oms.gateways.grpc.messages import to_message
 
 DOMAIN: Final = "quorate"
 TEXT_MAX: Final = 1_000  # characters: a client takes 8 KiB of metadata, and a detail may quote it

@@ -17,14 +17,14 @@ from grpc_health.v1.health import aio as health
 from grpc_health.v1.health_pb2_grpc import add_HealthServicer_to_server
 from grpc_reflection.v1alpha import reflection
 
-from gateways.api.library_log import LibraryLog
-from gateways.api.process import ApiProcess
-from gateways.api.service import ApiService
-from gateways.grpc import calls
-from gateways.grpc.methods import METHODS
-from gateways.grpc.trade import Trades
-from gateways.grpc.watch import watch
-from gateways.numbers import GatewayLog
+from oms.gateways.api.library_log import LibraryLog
+from oms.gateways.api.process import ApiProcess
+from oms.gateways.api.service import ApiService
+from oms.gateways.grpc import calls
+from oms.gateways.grpc.methods import METHODS
+from oms.gateways.grpc.trade import Trades
+from oms.gateways.grpc.watch import watch
+from oms.gateways.numbers import GatewayLog
 from oms.grpc import quorate_pb2 as pb
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex

@@ -14,15 +14,15 @@ from typing import Final
 from grpc import StatusCode
 from grpc.aio import ServicerContext
 
-from gateways.api.calls import JsonObject, Shared, fault
-from gateways.api.names import Asker
-from gateways.api.order_states import OrderStates
-from gateways.api.problems import Refusal
-from gateways.grpc.calls import caller, refuse, write_until
-from gateways.grpc.messages import read
-from gateways.grpc.methods import part
-from gateways.grpc.trade_messages import Translator, event_of
-from gateways.session_stream import BrokenStream, SessionStream, is_new_day
+from oms.gateways.api.calls import JsonObject, Shared, fault
+from oms.gateways.api.names import Asker
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.problems import Refusal
+from oms.gateways.grpc.calls import caller, refuse, write_until
+from oms.gateways.grpc.messages import read
+from oms.gateways.grpc.methods import part
+from oms.gateways.grpc.trade_messages import Translator, event_of
+from oms.gateways.session_stream import BrokenStream, SessionStream, is_new_day
 from oms.grpc import quorate_pb2 as pb
 from oms.link.asker import Question
 from oms.link.commands import VenueLink

@@ -7,14 +7,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from gateways.api import contract as c
-from gateways.api import describe, translate
-from gateways.api.calls import JsonObject, convert
-from gateways.api.names import Asker, Names
-from gateways.api.problems import Refusal, wrong_field
-from gateways.api.requests import Request
-from gateways.grpc.messages import to_message
-from gateways.grpc.methods import part
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe, translate
+from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.names import Asker, Names
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.requests import Request
+from oms.gateways.grpc.messages import to_message
+from oms.gateways.grpc.methods import part
 from oms.grpc import quorate_pb2 as pb
 from oms.messages import kept_terms
 from oms.messages.commands import Named

@@ -11,11 +11,11 @@ import msgspec
 from grpc import StatusCode
 from grpc.aio import ServicerContext
 
-from gateways.api.calls import Shared
-from gateways.api.problems import Refusal
-from gateways.api.stream import End, Stream, Streams
-from gateways.grpc.calls import caller, refuse_stream, write_until
-from gateways.grpc.messages import read, write_stream
+from oms.gateways.api.calls import Shared
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import End, Stream, Streams
+from oms.gateways.grpc.calls import caller, refuse_stream, write_until
+from oms.gateways.grpc.messages import read, write_stream
 from oms.grpc import quorate_pb2 as pb
 
 NAME: Final = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/Watch"

@@ -9,10 +9,10 @@ from typing import Final
 
 from starlette.types import Receive, Scope, Send
 
-from gateways.api.calls import Shared
-from gateways.api.problems import Refusal
-from gateways.http.endpoint import JSON, login_of, respond, respond_problem
-from oms.transport.unix_path import short
+from oms.gateways.api.calls import Shared
+from oms.gateways.api.problems import Refusal
+from oms.gateways.http.endpoint import JSON, login_of, respond, respond_problem
+from oms.system import short_socket_path
 
 ANSWERS_S: Final = 2.0
 
@@ -36,7 +36,7 @@ async def answer_of_demo(
 
 
 async def _ask_demo(socket: Path, word: bytes) -> bytes:
-    with short(socket) as name:
+    with short_socket_path(socket) as name:
         reader, writer = await asyncio.open_unix_connection(name)
     writer.write(word)
     try:

@@ -12,12 +12,12 @@ from urllib.parse import unquote
 import msgspec
 from starlette.types import Receive, Scope, Send
 
-from gateways.api import contract as c
-from gateways.api.calls import Answer, Asked, Call, Route, Shared, convert, fault, identify
-from gateways.api.faults import read_json, read_query
-from gateways.api.limits import Header
-from gateways.api.logins import Login
-from gateways.api.problems import CODES, Refusal
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import Answer, Asked, Call, Route, Shared, convert, fault, identify
+from oms.gateways.api.faults import read_json, read_query
+from oms.gateways.api.limits import Header
+from oms.gateways.api.logins import Login
+from oms.gateways.api.problems import CODES, Refusal
 
 BODY_BYTES_MAX: Final = 64 << 10
 JSON: Final = (b"content-type", b"application/json")

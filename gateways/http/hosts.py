@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
-from gateways.api.problems import Refusal
+from oms.gateways.api.problems import Refusal
 
 _LOOPBACK: Final = ("127.0.0.1", "localhost", "[::1]")
 _NAMES_KEPT: Final = 1_024  # in the cache: the same headers come again and again

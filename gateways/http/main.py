@@ -1,13 +1,13 @@
 """The gateway for HTTP and WebSocket.
 
-Run as `python -m gateways.http.main --settings <gateway.toml>`.
+Run as `python -m oms.gateways.http.main --settings <gateway.toml>`.
 """
 
 import sys
 
-from gateways import process
-from gateways.api.process import ApiProcess
-from gateways.http.server import HttpServer
+from oms.gateways import process
+from oms.gateways.api.process import ApiProcess
+from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
 
 
@@ -25,4 +25,4 @@ class Gateway(ApiProcess):
 
 
 if __name__ == "__main__":
-    sys.exit(process.run(Gateway, program="gateways.http.main", description=__doc__))
+    sys.exit(process.run(Gateway, program="oms.gateways.http.main", description=__doc__))

@@ -5,14 +5,14 @@ Called by the server for `/openapi.json`. The same types, bounds and words check
 
 import json
 import re
-from importlib.metadata import version
 from typing import Final
 
 import msgspec
 
-from gateways.api.calls import Route
-from gateways.api.contract import Order, Problem
-from gateways.api.problems import CODES
+from oms.gateways.api.calls import Route
+from oms.gateways.api.contract import Order, Problem
+from oms.gateways.api.problems import CODES
+from oms.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
 _ALWAYS: Final = (
@@ -42,7 +42,7 @@ def describe(routes: tuple[Route, ...]) -> Json:
         paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, schemas)
     return {
         "openapi": "3.1.0",
-        "info": {"title": "Quorate", "version": version("quorate")},
+        "info": {"title": "Quorate", "version": installed_version()},
         "paths": paths,
         "components": {
             "schemas": {name: schema for name, schema in schemas.items() if name not in parameters},

@@ -13,9 +13,9 @@ from typing import Any, ClassVar, Final, cast
 
 from uvicorn.protocols.http import httptools_impl as uvicorns_http
 
-from gateways.api.calls import Asked
-from gateways.api.problems import Refusal
-from gateways.http.endpoint import BODY_BYTES_MAX, NOT_KEPT, Reply, reply_problem
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.problems import Refusal
+from oms.gateways.http.endpoint import BODY_BYTES_MAX, NOT_KEPT, Reply, reply_problem
 
 HEADER_BYTES_MAX: Final = 16 << 10  # the request's line included; beyond: refused, and closed
 HEADERS_WITHIN_S: Final = 10.0  # from connecting, or from a request's first byte; beyond: closed

@@ -7,10 +7,10 @@ from typing import Final
 
 import msgspec
 
-from gateways.api.calls import Answer, Call, Route, Shared, identify
-from gateways.api.problems import CODES, Refusal
-from gateways.api.text import write_time
-from gateways.provoked import Provoked
+from oms.gateways.api.calls import Answer, Call, Route, Shared, identify
+from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.text import write_time
+from oms.gateways.provoked import Provoked
 
 _ENTERS: Final = ("POST", "/v1/orders")
 

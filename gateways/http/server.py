@@ -22,27 +22,27 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import Config
 from uvicorn.server import ServerState
 
-from gateways.api.calls import Asked
-from gateways.api.faults import others_words
-from gateways.api.library_log import LibraryLog
-from gateways.api.limits import Header
-from gateways.api.problems import CODES, Refusal
-from gateways.api.routes import ROUTES
-from gateways.api.service import ApiService
-from gateways.dialects.alpaca import ALPACA
-from gateways.dialects.alpaca_stream import AlpacaTalk
-from gateways.dialects.binance import BINANCE
-from gateways.dialects.binance_stream import BinanceTalk
-from gateways.dialects.endpoint import DialectEndpoint, SecretOf
-from gateways.http import openapi
-from gateways.http.demo import answer_of_demo
-from gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
-from gateways.http.hosts import Hosts
-from gateways.http.pages import PAGES
-from gateways.http.protocol import Answer, BoundedHttp, Heads
-from gateways.http.provoked import user_of, with_faults
-from gateways.http.stream import DialectStreamRoute, StreamRoute
-from gateways.provoked import Provoked
+from oms.gateways.api.calls import Asked
+from oms.gateways.api.faults import others_words
+from oms.gateways.api.library_log import LibraryLog
+from oms.gateways.api.limits import Header
+from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.service import ApiService
+from oms.gateways.dialects.alpaca import ALPACA
+from oms.gateways.dialects.alpaca_stream import AlpacaTalk
+from oms.gateways.dialects.binance import BINANCE
+from oms.gateways.dialects.binance_stream import BinanceTalk
+from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
+from oms.gateways.http import openapi
+from oms.gateways.http.demo import answer_of_demo
+from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
+from oms.gateways.http.hosts import Hosts
+from oms.gateways.http.pages import PAGES
+from oms.gateways.http.protocol import Answer, BoundedHttp, Heads
+from oms.gateways.http.provoked import user_of, with_faults
+from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
+from oms.gateways.provoked import Provoked
 from oms.metrics.sheet import Sheet
 from oms.process_log import Log
 

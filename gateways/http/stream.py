@@ -9,13 +9,13 @@ from typing import Final
 import msgspec
 from starlette.types import Receive, Scope, Send
 
-from gateways.api.calls import Shared
-from gateways.api.problems import Refusal
-from gateways.api.stream import End, Stream, Streams
-from gateways.api.stream_messages import StreamError
-from gateways.dialects.endpoint import ANYBODY, DialectEndpoint
-from gateways.dialects.talk import Talk
-from gateways.http.endpoint import asked_of, login_of
+from oms.gateways.api.calls import Shared
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import End, Stream, Streams
+from oms.gateways.api.stream_messages import StreamError
+from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
+from oms.gateways.dialects.talk import Talk
+from oms.gateways.http.endpoint import asked_of, login_of
 
 SUBPROTOCOL: Final = "quorate"  # of browsers, which cannot set headers: the token is the next one
 _UNKNOWN: Final = 4001

@@ -5,7 +5,7 @@ Called by the gateway's process, its connections and `zmq_feed.py`. It sends no 
 
 from collections.abc import Callable
 
-from gateways.itch.days import Days
+from oms.gateways.itch.days import Days
 from oms.link.asker import Question
 from oms.link.commands import Gateway, VenueLink
 from oms.link.directory import DirectoryIndex

@@ -1,6 +1,6 @@
 """The publisher of market data: ITCH over SoupBinTCP, ITCH and books over ZeroMQ.
 
-Run as `python -m gateways.itch.main --settings <gateway.toml>`. ZeroMQ has the next port.
+Run as `python -m oms.gateways.itch.main --settings <gateway.toml>`. ZeroMQ has the next port.
 """
 
 import sys
@@ -9,11 +9,11 @@ from pathlib import Path
 
 import zmq
 
-from gateways import process
-from gateways.itch.link import PublisherLink
-from gateways.itch.session import Session
-from gateways.itch.zmq_feed import ZmqFeed
-from gateways.tcp.listener import TcpListener
+from oms.gateways import process
+from oms.gateways.itch.link import PublisherLink
+from oms.gateways.itch.session import Session
+from oms.gateways.itch.zmq_feed import ZmqFeed
+from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
 
 
@@ -57,4 +57,4 @@ class Gateway(process.GatewayProcess):
 
 
 if __name__ == "__main__":
-    sys.exit(process.run(Gateway, program="gateways.itch.main", description=__doc__))
+    sys.exit(process.run(Gateway, program="oms.gateways.itch.main", description=__doc__))

@@ -8,10 +8,10 @@ can resume. It logs in to no session of the venue, so it disturbs none.
 from collections.abc import Mapping
 from typing import Final
 
-from gateways.binary import session
-from gateways.binary.session import State
-from gateways.itch.days import Day
-from gateways.tcp.actions import Action, Replay, StartLogin
+from oms.gateways.binary import session
+from oms.gateways.binary.session import State
+from oms.gateways.itch.days import Day
+from oms.gateways.tcp.actions import Action, Replay, StartLogin
 from oms.link.directory import DirectoryIndex
 from oms.wire import soupbin
 

@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from gateways.itch.days import PLACES, Days
+from oms.gateways.itch.days import PLACES, Days
 from oms.messages.book_topics import Best, BookMessage, Depth, Statistics, Trades
 from oms.messages.link import Frames
 from oms.transport.topics import ITCH, parse_book

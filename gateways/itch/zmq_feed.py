@@ -14,9 +14,9 @@ from typing import Final, NamedTuple
 import msgspec
 import zmq
 
-from gateways.itch.days import Days
-from gateways.itch.topics import answer
 from oms.bounds import SYMBOL_BYTES_MAX
+from oms.gateways.itch.days import Days
+from oms.gateways.itch.topics import answer
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.zmq_readable import Readable

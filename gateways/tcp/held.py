@@ -4,8 +4,8 @@ Called by the sessions of the protocols. Pure. Promises: nothing is lost; with m
 LOGIN_HELD_BYTES_MAX here the socket is not read until the login is decided.
 """
 
-from gateways.tcp.actions import Action, PauseReading
 from oms import bounds
+from oms.gateways.tcp.actions import Action, PauseReading
 
 
 class Held:

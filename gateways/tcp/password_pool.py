@@ -8,15 +8,15 @@ clients log in again on a new day. Bounds: a connection waits for one check at a
 import asyncio
 import contextlib
 import hmac
-import os
 import secrets
 from collections import deque
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final, Protocol
 
-from gateways.tcp.actions import CheckPassword
+from oms import system
 from oms.bounds import USERS_MAX
+from oms.gateways.tcp.actions import CheckPassword
 from oms.link.events import Clock
 from oms.messages.passwords import compared, is_right_password
 
@@ -131,7 +131,7 @@ class PasswordPool:
 def _pin_thread(cores: frozenset[int]) -> None:
     if cores:
         with contextlib.suppress(OSError):  # they were taken away from this process meanwhile
-            os.sched_setaffinity(0, cores)
+            system.run_on(cores)
 
 
 def _is_right(check: CheckPassword) -> bool:

@@ -14,6 +14,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms import system
 from oms.backup.kept import FILE, FORMAT_VERSION, NODE, READ, SETTINGS, VENUE, Backup
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
@@ -130,7 +131,7 @@ def _copy_if_changed(source: Path, target: Path) -> None:
         while piece := old.read(PIECE_BYTES):
             new.write(piece)
             new.flush()
-            os.fdatasync(new.fileno())
+            system.sync_data(new.fileno())
             time.sleep(REST * (time.monotonic() - began))
             began = time.monotonic()
     os.utime(making, ns=with_times)

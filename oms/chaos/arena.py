@@ -8,7 +8,6 @@ network namespaces a relay is put on every link (`why_no_networks`). Used by one
 
 import shutil
 import subprocess
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
@@ -21,6 +20,7 @@ from oms.chaos.networks import Links, Networks
 from oms.chaos.relay import Relays
 from oms.chaos.switch import FOLDER, Switch, path_of
 from oms.config import VenueConfig
+from oms.local.children import module_command
 from oms.local.gateway_kinds import new_venues_others
 from oms.local.guardian import marked
 from oms.local.venue import LocalVenue, VenueError, never
@@ -108,7 +108,7 @@ class Arena:
         """Give a command for the venue. Returns what it printed. Raises: VenueError."""
         venue = self.venue.folder.path
         done = subprocess.run(  # noqa: S603  # our own program
-            [sys.executable, "-m", "oms.cli.main", *words, "--data", str(venue)],
+            [*module_command("oms.cli.main"), *words, "--data", str(venue)],
             capture_output=True,
             text=True,
             check=False,

@@ -11,7 +11,6 @@ holds, and every use of the mounted folder fails until `restore` mounts it again
 
 import os
 import subprocess
-import sys
 from pathlib import Path
 from typing import Final, Self
 
@@ -20,6 +19,7 @@ import msgspec
 from oms.chaos.disk import fuse
 from oms.chaos.disk.file_system import DiskAnswer
 from oms.chaos.disk.fuse import why_not as why_not  # noqa: PLC0414  # for callers
+from oms.local.children import module_command
 from oms.local.guardian import marked
 
 END_S: Final = 10.0
@@ -94,7 +94,7 @@ class ForgetfulDisk:
         return self._command("count")
 
     def _start(self) -> "subprocess.Popen[bytes]":
-        command = [sys.executable, "-m", _MODULE, str(self.backing), str(self.mountpoint)]
+        command = [*module_command(_MODULE), str(self.backing), str(self.mountpoint)]
         process = subprocess.Popen(  # noqa: S603  # our own program
             command,
             stdin=subprocess.PIPE,

@@ -8,7 +8,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Final
@@ -21,6 +20,7 @@ from oms.client.aio import AsyncClient
 from oms.client.errors import ClientError
 from oms.config import NodeSettings, load
 from oms.local import new_keys
+from oms.local.children import module_command
 from oms.local.folder import to_toml
 from oms.local.guardian import marked
 from oms.messages.link import Status
@@ -212,7 +212,7 @@ def _start_on_wrong_folder(control: FaultControl, node_id: str, follower: str) -
     file.write_text(to_toml(wrong))
     try:
         done = subprocess.run(  # noqa: S603  # our own program
-            [sys.executable, "-m", _PRODUCT_NODE, "--settings", str(file)],
+            [*module_command(_PRODUCT_NODE), "--settings", str(file)],
             capture_output=True,
             text=True,
             timeout=PATIENCE_S,

@@ -35,6 +35,7 @@ from typing import BinaryIO, Final, Self
 
 import msgspec
 
+from oms import system
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
 
@@ -302,6 +303,6 @@ def as_text(text: str) -> bytes:
 def _boot_id() -> str:
     """The machine's last start: monotonic times of one start can be compared."""
     try:
-        return Path("/proc/sys/kernel/random/boot_id").read_text("ascii").strip()
+        return system.boot_id() or "this machine"
     except OSError:
         return "this machine"

@@ -23,6 +23,7 @@ from oms.chaos.run import SPOKEN, Outcome, Plan, Run
 from oms.check.history import HistoryError
 from oms.check.verdict import Kind
 from oms.cli.demo import EXIT_INTERRUPTED, Interrupts
+from oms.cli.linux_only import require_linux
 from oms.cli.options import Json
 from oms.cli.tables import print_tables, table
 from oms.cli.texts import say
@@ -69,6 +70,7 @@ def chaos(
     Exit code 1 if anything was lost, duplicated or reordered, 3 if the run proves nothing: fewer
     than 1,000 orders a minute acknowledged, or none in flight at the kills.
     """
+    require_linux("chaos", "network namespaces and FUSE")
     if report is not None:
         _check_new_file(report)
     if unknown := [name for name in only or () if name not in KINDS]:

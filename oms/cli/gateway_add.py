@@ -114,7 +114,7 @@ def open_sessions(admin: AdminSession, gateway: Gateway) -> list[str]:
         raise SettingsError(
             what="no gateway was added",
             why=f"the library for {kind.spoken} is not installed",
-            do=f"pip install 'quorate[{kind.extra}]', then give the command again",
+            do=f"pip install 'quorate-venue[{kind.extra}]', then give the command again",
             read="docs/protocols/grpc.md",
         )
     directory = admin.read(link.GetDirectory(), views.Directory)

@@ -14,6 +14,7 @@ import typer
 from oms.cli import up_metrics
 from oms.cli.up_service import services_files
 from oms.local import listening
+from oms.local.children import child_environment, module_command
 from oms.local.cluster_file import HostedNode, place
 from oms.local.host import Host
 from oms.local.ports import is_answered
@@ -166,5 +167,5 @@ def _print_next_step(host: Host, verb: str, name: str) -> None:
 
 def _become_process(host: Host, name: str) -> NoReturn:
     sys.stdout.flush()
-    command = [sys.executable, "-m", _START, "--data", str(host.path), name]
-    os.execv(command[0], command)  # noqa: S606  # our own program
+    command = [*module_command(_START), "--data", str(host.path), name]
+    os.execve(command[0], command, child_environment())  # noqa: S606  # our own program

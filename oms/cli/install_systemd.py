@@ -11,6 +11,7 @@ from typing import Annotated, Final
 import typer
 
 import oms
+from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import is_service, wanted_units
 from oms.config import SettingsError, plain_path
@@ -40,6 +41,7 @@ def install_systemd(
 
     With an operator's folder: for the processes beside it, timetable and history.
     """
+    require_linux("install-systemd", "systemd")
     data = plain_path(data)
     venue, place = LocalVenue.open(data), Place(sys.executable, str(data))
     is_operators = venue.folder.is_operators

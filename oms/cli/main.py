@@ -49,10 +49,11 @@ add_later(
 def version() -> None:
     """Print the version."""
     from importlib.metadata import PackageNotFoundError
-    from importlib.metadata import version as installed
+
+    from oms.release import installed_version
 
     try:
-        typer.echo(f"quorate {installed('quorate')}")
+        typer.echo(f"quorate {installed_version()}")
     except PackageNotFoundError:
         typer.echo("quorate (running from a source tree that is not installed)")
 

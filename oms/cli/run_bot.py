@@ -11,6 +11,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 
 PAUSES_S: Final = (0.1, 0.2, 0.5, 1.0, 2.0, 5.0)  # for other administrators, before another try
@@ -32,6 +33,7 @@ def run_bot(
 
     Example: oms run-bot --as ALICE -- python bot.py
     """
+    require_linux("run-bot", "a network namespace")
     from oms.bots.launch import run
     from oms.local.venue import LocalVenue
 

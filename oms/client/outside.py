@@ -12,12 +12,11 @@ Trust = ssl.SSLContext | str | PathLike[str] | bool | None
 DIAL_S: Final = 2.0
 READ_BYTES: Final = 1 << 18
 UNHEARD_MS: Final = 600  # a client sends something every second
-_HAS_LIMIT: Final = hasattr(socket, "TCP_USER_TIMEOUT")  # Linux has it
 
 
 def give_up_early(connection: socket.socket, *, has_others: bool) -> None:
     """End a connection whose other machine is off after UNHEARD_MS, not after minutes."""
-    if has_others and _HAS_LIMIT:
+    if has_others and hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, UNHEARD_MS)
 
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Final, Self
 
-from gateways.itch.days import TIME_AT, Days
-from gateways.itch.topics import answer
 from oms.bounds import EVENT_BYTES
 from oms.client.feed import FeedMessage, decode, read_topics
+from oms.gateways.itch.days import TIME_AT, Days
+from oms.gateways.itch.topics import answer
 from oms.lab.venue import PLAYED_EACH, Venue
 from oms.messages.link import Frames
 from oms.node.queries import FRAMES_MAX, CannotAnswer

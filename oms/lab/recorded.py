@@ -152,7 +152,7 @@ class RecordedDay(Market):
         """Report the line in which the strategy keeps time from passing. Raises: SettingsError."""
         caller = frame
         while caller is not None and caller.f_code is not RecordedDay.play.__code__:
-            if caller.f_globals.get("__name__", "").startswith(("oms.", "gateways.")):
+            if caller.f_globals.get("__name__", "").startswith("oms."):
                 frame = caller.f_back  # the product's caller: at last that is the strategy
             caller = caller.f_back
         now = clock(self._venue.now_ns - self._venue.directory.midnight_ns)

@@ -7,10 +7,10 @@ events. Bytes travel both ways in order, as on TCP, each with the delay `latency
 from functools import partial
 from typing import Final, NamedTuple
 
-from gateways.binary.session import Session
-from gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
 from oms.bounds import COMMAND_TTL_NS
 from oms.faults import Passed, Way, Wishes
+from oms.gateways.binary.session import Session
+from oms.gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
 from oms.lab.venue import Member, Venue
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn

@@ -91,7 +91,7 @@ def _logon_tags(login: FixLogin) -> str:
 
 def fix_dictionary(version: str) -> bytes:
     """All messages of the venue in the XML with which FIX engines check what they receive."""
-    file = resources.files("gateways.fix") / f"{version.lower().replace('.', '')}.toml"
+    file = resources.files("oms.gateways.fix") / f"{version.lower().replace('.', '')}.toml"
     table = tomllib.loads(file.read_text("utf-8"))
     fields = {int(tag): words.split(" ") for tag, words in table["fields"].items()}
     groups = {int(tag): members for tag, members in table["groups"].items()}

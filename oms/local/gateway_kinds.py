@@ -23,7 +23,7 @@ class GatewayKind(NamedTuple):
 KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for it
     "binary": GatewayKind(
         letter="g",
-        module="gateways.binary.main",
+        module="oms.gateways.binary.main",
         spoken="SoupBinTCP, OUCH 5.0",
         log_on="a user's name and password",
         protocol=Protocol.OUCH,
@@ -31,7 +31,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "fix": GatewayKind(
         letter="f",
-        module="gateways.fix.main",
+        module="oms.gateways.fix.main",
         spoken="FIX 4.4 and 4.2",
         log_on="SenderCompID a user's name, TargetCompID {venue}, Password its password",
         protocol=Protocol.FIX,
@@ -39,7 +39,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "http": GatewayKind(
         letter="h",
-        module="gateways.http.main",
+        module="oms.gateways.http.main",
         spoken="HTTP and WebSocket",
         log_on=(
             "open {web}://{address}/, or"
@@ -50,7 +50,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "grpc": GatewayKind(
         letter="r",
-        module="gateways.grpc.main",
+        module="oms.gateways.grpc.main",
         spoken="gRPC",
         log_on=(
             """grpcurl {plain}-d '{{"user": "USER", "password": "PASSWORD"}}' {address}"""
@@ -68,7 +68,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "itch": GatewayKind(
         letter="i",
-        module="gateways.itch.main",
+        module="oms.gateways.itch.main",
         spoken="SoupBinTCP, ITCH 5.0",
         log_on="a user's name and password",
         protocol=Protocol.OUCH,

@@ -6,13 +6,12 @@ in any way, every process of a venue in the folder is killed, what is mounted be
 unmounted, and the folder is removed. A child between fork and exec still holds the pipe open, so
 the guardian misses none.
 
-It finds the processes by a variable in their environment (`marked`), which children inherit. Only
-the standard library is imported: the guardian starts quickly and needs little memory.
+It finds the processes by a variable in their environment (`marked`), which children inherit. It
+imports no large library, so it starts quickly and needs little memory.
 """
 
 import contextlib
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -23,20 +22,23 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from oms import system
+from oms.local.children import child_environment, module_command
+
 _MARK: Final = "QUORATE_VENUE"
 _LOOK_S: Final = 0.01
-_MOUNTPOINT_FIELD: Final = 4  # in a line of /proc/self/mountinfo
 
 
 def marked(venue: Path) -> dict[str, str]:
     """The environment for a process of the venue in this folder, by which the guardian finds it."""
-    return {**os.environ, _MARK: str(venue.absolute())}
+    return {**child_environment(), _MARK: str(venue.absolute())}
 
 
 @contextlib.contextmanager
 def guarded_folder() -> Iterator[Path]:
     guardian = subprocess.Popen(  # noqa: S603  # this file
-        [sys.executable, "-I", "-S", __file__],
+        module_command(__name__),
+        env=child_environment(),
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         start_new_session=True,
@@ -63,38 +65,25 @@ def main() -> None:
     os.read(sys.stdin.fileno(), 1)
     while _kill_all(folder):
         time.sleep(_LOOK_S)
-    for mountpoint in reversed(_mounted_below(folder)):
-        subprocess.run(["umount", "--lazy", mountpoint], check=False)  # noqa: S603, S607
+    for mountpoint in reversed(system.mount_points()):
+        if mountpoint.startswith(f"{folder}/"):
+            subprocess.run(["umount", "--lazy", mountpoint], check=False)  # noqa: S603, S607
     shutil.rmtree(folder, ignore_errors=True)
 
 
 def _kill_all(folder: Path) -> int:
     """SIGKILL to every process of a venue in the folder; returns how many there still were."""
-    begins = f"{_MARK}={folder}/".encode()
+    begins = f"{_MARK}={folder}/"
     found = 0
-    for entry in Path("/proc").iterdir():
-        if not entry.name.isdigit():
-            continue
-        with contextlib.suppress(OSError):  # it has ended, or belongs to another user
-            descriptor = os.pidfd_open(int(entry.name))  # opened first: the pid may be reused
-            try:
-                words = (entry / "environ").read_bytes().split(b"\0")
-                if any(word.startswith(begins) for word in words):
-                    found += 1
-                    signal.pidfd_send_signal(descriptor, signal.SIGKILL)
-            finally:
-                os.close(descriptor)
+    for pid in system.process_ids():
+        with (
+            contextlib.suppress(OSError),  # it has ended, or belongs to another user
+            contextlib.closing(system.ProcessHandle(pid)) as handle,  # first: pids are reused
+        ):
+            if any(entry.startswith(begins) for entry in system.environment_of(pid)):
+                found += 1
+                handle.send(signal.SIGKILL)
     return found
-
-
-def _mounted_below(folder: Path) -> list[str]:
-    lines = os.fsdecode(Path("/proc/self/mountinfo").read_bytes()).split("\n")[:-1]
-    places = [_without_escapes(line.split(" ")[_MOUNTPOINT_FIELD]) for line in lines]
-    return [place for place in places if place.startswith(f"{folder}/")]
-
-
-def _without_escapes(text: str) -> str:
-    return re.sub(r"\\(\d{3})", lambda found: chr(int(found[1], 8)), text)
 
 
 if __name__ == "__main__":

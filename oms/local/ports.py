@@ -1,6 +1,5 @@
-"""Finds free TCP ports below those of outgoing connections, and tells who listens on one."""
+"""Finds free TCP ports below those of outgoing connections, and checks whether a port is in use."""
 
-import contextlib
 import random
 import socket
 import threading
@@ -12,11 +11,6 @@ from typing import Final
 LOWEST: Final = 10_240
 _ANSWER_S: Final = 1.0
 _TRIES: Final = 2_000
-# Columns of /proc/net/tcp, and its code for a listening socket.
-_LOCAL: Final = 1
-_STATE: Final = 3
-_INODE: Final = 9
-_LISTEN: Final = "0A"
 
 
 def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) -> list[int]:
@@ -36,36 +30,6 @@ def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) 
         if len(chosen) == count:
             return chosen
     raise OSError(f"no {count} free ports between {LOWEST} and {highest} on 127.0.0.1")
-
-
-def is_listening(pid: int, port: int) -> bool:
-    """Whether this process itself listens there; another one on the port would answer, too."""
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the process ended
-        inodes = {f"socket:[{inode}]" for inode in _listening_inodes(pid, port)}
-        return any(_link_target(entry) in inodes for entry in Path(f"/proc/{pid}/fd").iterdir())
-    return False
-
-
-def _link_target(entry: Path) -> str:
-    try:
-        return str(entry.readlink())
-    except FileNotFoundError:  # the descriptor was closed meanwhile
-        return ""
-
-
-def _listening_inodes(pid: int, port: int) -> list[str]:
-    tables = [Path(f"/proc/{pid}/net/{name}") for name in ("tcp", "tcp6")]
-    rows = [
-        line.split()
-        for table in tables
-        if table.exists()  # without IPv6 there is only one table
-        for line in table.read_text("ascii").splitlines()[1:]
-    ]
-    return [
-        row[_INODE]
-        for row in rows
-        if row[_STATE] == _LISTEN and int(row[_LOCAL].rpartition(":")[2], 16) == port
-    ]
 
 
 def _ephemeral_from() -> int:

@@ -1,17 +1,14 @@
 """Starts and ends a venue's processes on this machine, which are found again by pid files.
 
 Called by `venue.py`. A pid file has the pid, the process's start time and the machine's boot id, so
-that no other process with the same number is ever signaled: the process is opened (pidfd),
-compared, and signaled through that descriptor only. Logs are appended to `<data>/logs/<name>.log`.
+that no other process with the same number is ever signaled: the process is opened, compared, and
+signaled only through that handle. Logs are appended to `<data>/logs/<name>.log`.
 """
 
 import contextlib
-import errno
 import fcntl
 import os
-import select
 import signal
-import sys
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -20,7 +17,8 @@ from typing import Final
 
 import msgspec
 
-import oms
+from oms import system
+from oms.local.children import module_command
 from oms.local.guardian import marked
 from oms.local.last_words import Ending, ending, readable
 
@@ -36,8 +34,6 @@ COMPANIONS: Final = {
 KILL_WAIT_S: Final = 5.0
 LOG_TAIL_LINES: Final = 12
 LOG_TAIL_BYTES: Final = 16_384
-_NO_PROCESS: Final = frozenset({errno.ESRCH, errno.EINVAL, errno.ENOENT})  # or a thread's number
-_START_TIME_FIELD: Final = 19  # in /proc/PID/stat, counted after the command's parenthesis
 
 
 class PidRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -58,7 +54,7 @@ class Program:
     enter: tuple[str, ...] = ()  # a command that runs the rest, in the same process
 
     def command(self) -> list[str]:
-        return [*self.enter, sys.executable, "-m", self.module, "--settings", str(self.settings)]
+        return [*self.enter, *module_command(self.module), "--settings", str(self.settings)]
 
 
 class Processes:
@@ -75,22 +71,9 @@ class Processes:
             return running
         self._run_dir.mkdir(mode=0o700, exist_ok=True)
         self._log_dir.mkdir(mode=0o700, exist_ok=True)
-        flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND
-        command = program.command()
+        environment = marked(self._run_dir.parent)
         with _uninterrupted():  # without a pid file the process could not be found again
-            pid = os.posix_spawn(
-                command[0],
-                command,
-                self._environment(),
-                file_actions=[
-                    (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
-                    (os.POSIX_SPAWN_OPEN, 1, str(self.log_file(program.name)), flags, 0o600),
-                    (os.POSIX_SPAWN_DUP2, 1, 2),
-                ],
-                setsid=True,
-                setsigmask=[],
-                setsigdef=[signal.SIGINT, signal.SIGTERM, signal.SIGQUIT, signal.SIGPIPE],
-            )
+            pid = system.spawn_detached(program.command(), environment, self.log_file(program.name))
             self.note(program.name, pid)
         return pid
 
@@ -102,21 +85,19 @@ class Processes:
     def signal(self, name: str, number: signal.Signals) -> bool:
         with self._open_if_alive(name) as found, contextlib.suppress(ProcessLookupError):
             if found:
-                signal.pidfd_send_signal(found[0], number)
+                found[0].send(number)
                 return True
         return False
 
     @contextlib.contextmanager
-    def _open_if_alive(self, name: str) -> Iterator[tuple[int, PidRecord] | None]:
+    def _open_if_alive(self, name: str) -> Iterator[tuple[system.ProcessHandle, PidRecord] | None]:
         record = self._read_pid_file(name)
-        descriptor = None if record is None else _open_living(record)
-        if record is None or descriptor is None:
+        handle = None if record is None else _open_living(record)
+        if record is None or handle is None:
             yield None
             return
-        try:
-            yield descriptor, record
-        finally:
-            os.close(descriptor)
+        with contextlib.closing(handle):
+            yield handle, record
 
     def kill(self, names: list[str]) -> list[str]:
         """SIGKILL to all at once. Returns those that ran, after they have left their ports."""
@@ -129,7 +110,7 @@ class Processes:
         with self._open_if_alive(name) as found:
             if found is None:
                 return True
-            if not _ends_within(found[0], timeout_s):
+            if not found[0].exits_within(timeout_s):
                 return False
             _reap(found[1])
             return True
@@ -183,22 +164,15 @@ class Processes:
             return []
         return lines[-LOG_TAIL_LINES:]
 
-    def _environment(self) -> dict[str, str]:
-        """This process' environment, with PYTHONPATH for a source tree that is not installed."""
-        environment = marked(self._run_dir.parent)
-        root = Path(oms.__file__).parent.parent
-        if root.name not in {"site-packages", "dist-packages"}:
-            known = environment.get("PYTHONPATH")
-            environment["PYTHONPATH"] = f"{root}{os.pathsep}{known}" if known else str(root)
-        return environment
-
     def _pid_file(self, name: str) -> Path:
         return self._run_dir / f"{name}.pid"
 
     def note(self, name: str, pid: int) -> None:
         """Write the pid file of the process `name`."""
-        ticks = _start_ticks(pid)
-        record = PidRecord(pid=pid, start_ticks=-1 if ticks is None else ticks, boot_id=_boot_id())
+        ticks = system.start_ticks(pid)
+        record = PidRecord(
+            pid=pid, start_ticks=-1 if ticks is None else ticks, boot_id=system.boot_id()
+        )
         path = self._pid_file(name)
         fresh = path.with_suffix(".new")
         fresh.write_bytes(msgspec.json.encode(record))
@@ -222,45 +196,24 @@ def _uninterrupted() -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def _boot_id() -> str:
-    return Path("/proc/sys/kernel/random/boot_id").read_text("ascii").strip()
-
-
-def _start_ticks(pid: int) -> int | None:
-    try:
-        text = Path(f"/proc/{pid}/stat").read_text("latin-1")  # a process' name may have any bytes
-    except (FileNotFoundError, ProcessLookupError):
-        return None
-    return int(text.rpartition(")")[2].split()[_START_TIME_FIELD])
-
-
-def _open_living(record: PidRecord) -> int | None:
+def _open_living(record: PidRecord) -> system.ProcessHandle | None:
     """Open the process and then compare it with its record, so that the pid cannot change between.
 
-    None when it has ended; a dead child is reaped. A process whose first thread has ended is a
-    zombie in /proc, but it lives and keeps its locks and ports until its last thread has ended.
+    Return None if it has exited. A dead child is reaped.
     """
     try:
-        descriptor = os.pidfd_open(record.pid)
-    except OSError as error:
-        if error.errno in _NO_PROCESS:
-            return None
-        raise
-    is_same = _start_ticks(record.pid) == record.start_ticks and record.boot_id == _boot_id()
-    if is_same and not _ends_within(descriptor, 0.0):
-        return descriptor
-    os.close(descriptor)
+        handle = system.ProcessHandle(record.pid)
+    except ProcessLookupError:
+        return None
+    is_same = handle.start_ticks == record.start_ticks and record.boot_id == system.boot_id()
+    if is_same and not handle.exits_within(0.0):
+        return handle
+    handle.close()
     _reap(record)
     return None
 
 
-def _ends_within(descriptor: int, timeout_s: float) -> bool:
-    poller = select.poll()
-    poller.register(descriptor, select.POLLIN)
-    return bool(poller.poll(max(0.0, timeout_s) * 1000))
-
-
 def _reap(record: PidRecord) -> None:
-    if _start_ticks(record.pid) == record.start_ticks:
+    if system.start_ticks(record.pid) == record.start_ticks:
         with contextlib.suppress(ChildProcessError):
             os.waitpid(record.pid, os.WNOHANG)

@@ -8,7 +8,7 @@ import msgspec
 from oms.config import SettingsError
 from oms.faults import FAULTS, Reply, Wish
 from oms.local.folder import DataFolder
-from oms.transport.unix_path import short
+from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
 _READ: Final = "docs/testing.md, Faults on demand"
@@ -44,7 +44,7 @@ def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
 def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:
     try:
         with (
-            short(folder.run / f"{gateway}.sock") as name,
+            short_socket_path(folder.run / f"{gateway}.sock") as name,
             socket.socket(socket.AF_UNIX) as connection,
         ):
             connection.settimeout(_WITHIN_S)

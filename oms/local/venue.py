@@ -21,12 +21,12 @@ from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
 from oms.local.last_words import Ending
-from oms.local.ports import is_listening
 from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE, Processes, Program
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
 from oms.messages.views import BookView, Directory
+from oms.system import is_listening
 
 START_TIMEOUT_S: Final = 30.0
 GRACE_S: Final = 10.0

@@ -4,18 +4,15 @@ Lines are rare, so that counting them costs an order nothing. The metrics have t
 Prometheus' own clients.
 """
 
-import os
 import time
 from collections import Counter
 from typing import Final, TextIO
 
+from oms import system
 from oms.metrics.sheet import Sheet
 from oms.process_log import Log, Value
 
 _STARTED_S: Final = time.time()  # this module is imported at the start
-_STATM: Final = "/proc/self/statm"  # numbers of pages: total, resident, ...
-_STATM_BYTES_MAX: Final = 256
-_PAGE_BYTES: Final = os.sysconf("SC_PAGE_SIZE")
 
 
 class CountedLog(Log):
@@ -52,12 +49,9 @@ def describe(sheet: Sheet, log: Log) -> None:
     """Add start time, processor time, memory, and the log's counters."""
     sheet.gauge("process_start_time_seconds", "When it started, since 1970.", _STARTED_S)
     sheet.counter("process_cpu_seconds_total", "Time on a core.", time.process_time())
-    descriptor = os.open(_STATM, os.O_RDONLY)  # the fastest way, because orders wait meanwhile
-    try:
-        resident = int(os.read(descriptor, _STATM_BYTES_MAX).split()[1]) * _PAGE_BYTES
-    finally:
-        os.close(descriptor)
-    sheet.gauge("process_resident_memory_bytes", "Memory that it occupies.", resident)
+    sheet.gauge(
+        "process_resident_memory_bytes", "Memory that it occupies.", system.resident_bytes()
+    )
     if isinstance(log, CountedLog):
         means = "Lines written to the log."
         sheet.counters("quorate_log_lines_total", means, "level", dict(log.levels))

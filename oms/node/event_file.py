@@ -16,6 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from oms import system
 from oms.bounds import EVENT_BYTES
 from oms.messages.event_records import place_of
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
@@ -130,7 +131,7 @@ class EventFile:
         """Put on disk what the file holds. If it is a node's current one, its name too, and the
         files of the days before: all were renamed at a change of day. Raises: OSError.
         """
-        os.fdatasync(self._fd)
+        system.sync_data(self._fd)
         if self._node is None:
             return
         while self._rolled:  # the loop's thread may add one meanwhile

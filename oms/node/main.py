@@ -15,6 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
+from oms import system
 from oms.config import NodeSettings, SettingsError, load
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
@@ -107,7 +108,7 @@ class Node:
         self._clock = clock
         self._supervisor = Supervisor()
         self._supervisor.busy("restores its snapshot", START_S)
-        self._cores = os.sched_getaffinity(0)
+        self._cores = system.allowed_cores()
         self._guard = poison.open_guard(
             self._data, cluster_id=self._cluster_id, node_id=settings.node_id, say=say
         )
@@ -321,7 +322,7 @@ class Node:
                 read="docs/machines.md, A machine is lost",
             )
         if self.wakeup.is_restart_wanted and not self.wakeup.is_stop_wanted:
-            os.sched_setaffinity(0, self._cores)
+            system.run_on(self._cores)
             os.execv(  # noqa: S606  # this very command line, as it was given
                 sys.executable, [sys.executable, *sys.orig_argv[1:]]
             )

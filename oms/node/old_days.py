@@ -5,13 +5,13 @@ clients ask for it. Promises: a helper thread does it, and rests most of the tim
 in the middle is begun again by the next one; what fails costs disk, not the node.
 """
 
-import os
 import shutil
 import threading
 import time
 from pathlib import Path
 from typing import Final
 
+from oms import system
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import EVENTS
 from oms.process_log import Log
@@ -29,7 +29,7 @@ class OldDays:
         self._archive = archive
         self._kept = kept
         self._say = say
-        self._cores = os.sched_getaffinity(0)
+        self._cores = system.allowed_cores()
         self._thread: threading.Thread | None = None
 
     def tidy(self) -> None:
@@ -45,7 +45,7 @@ class OldDays:
                 self._thread = None
 
     def _remove_and_pack(self) -> None:
-        os.sched_setaffinity(0, self._cores)  # off the core that the loop is pinned to
+        system.run_on(self._cores)  # off the core that the loop is pinned to
         days = sorted(path for path in self._archive.glob("????????") if path.is_dir())
         gone = days[: -self._kept] if self._kept else []
         try:

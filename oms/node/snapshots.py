@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from oms import system
 from oms.bounds import SNAPSHOT_EVERY_ENTRIES, SNAPSHOTS_KEPT
 from oms.messages import link
 from oms.node.engine import Engine
@@ -86,7 +87,7 @@ class Snapshots:
         self._event_log = event_log
         self._cluster_id = cluster_id
         self._say = say
-        self._cores = os.sched_getaffinity(0)
+        self._cores = system.allowed_cores()
         self._work: _Work | None = None
         self._thread: threading.Thread | None = None
         self._wakeup_fd = -1
@@ -191,7 +192,7 @@ class Snapshots:
         self.day_end_index = 0
 
     def _write_on_thread(self, work: _Work) -> None:
-        os.sched_setaffinity(0, self._cores)  # off the core that the loop is pinned to
+        system.run_on(self._cores)  # off the core that the loop is pinned to
         self._write(work)
 
     def _write(self, work: _Work) -> None:

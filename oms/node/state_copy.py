@@ -10,6 +10,7 @@ import mmap
 import os
 from typing import Protocol, runtime_checkable
 
+from oms import system
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
 from oms.node.engine import Engine
 
@@ -43,7 +44,7 @@ class CopiedBeside:
     def __init__(self, engine: "ForkingEngine") -> None:
         """Raises: OSError, and then nothing is left behind."""
         self._engine = engine
-        self._file = os.memfd_create("quorate-snapshot", os.MFD_CLOEXEC)
+        self._file = system.anonymous_file("quorate-snapshot")
         try:
             self._process = engine.snapshot_beside(self._file)
         except OSError:

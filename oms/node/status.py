@@ -5,7 +5,6 @@ Called by the loop (publish) and by requests (GetStatus). Reads only.
 
 import os
 from dataclasses import dataclass
-from importlib.metadata import version
 from typing import Final, NamedTuple
 
 from oms.messages import link
@@ -17,10 +16,11 @@ from oms.node.engine import Engine
 from oms.node.event_log import EventLog
 from oms.node.trading_days import TradingDays
 from oms.process_log import Log
+from oms.release import installed_version
 from oms.replication.port import LogStatus
 
 FENCED = "fenced"
-_RELEASE: Final = version("quorate")
+_RELEASE: Final = installed_version()
 
 
 @dataclass(slots=True)

@@ -14,7 +14,9 @@ class Wakeup:
     """Both ends of the pipe, and whether the process is to stop, or to start itself anew."""
 
     def __init__(self) -> None:
-        self.read_fd, self.write_fd = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        self.read_fd, self.write_fd = os.pipe()
+        os.set_blocking(self.read_fd, False)
+        os.set_blocking(self.write_fd, False)
         self.is_stop_wanted = False
         self.is_restart_wanted = False
 

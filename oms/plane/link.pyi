@@ -8,7 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, ParamSpec, TypeAlias, final
 
-from gateways.tcp.actions import Action
+from oms.gateways.tcp.actions import Action
 from oms.link.window import Listener
 from oms.messages.commands import Command, OrderCommand
 from oms.plane.clocks import Clocks

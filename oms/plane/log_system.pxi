@@ -7,7 +7,7 @@ from cpython.bytearray cimport PyByteArray_AS_STRING
 from cpython.exc cimport PyErr_CheckSignals, PyErr_SetFromErrno
 from libc.errno cimport EAGAIN, EINTR, errno
 from libc.stdint cimport int64_t
-from posix.unistd cimport fdatasync, pwrite
+from posix.unistd cimport pwrite
 
 from oms.plane.clocks cimport system_monotonic_ns
 
@@ -16,13 +16,26 @@ import posix
 import socket
 import time
 
+from oms import system
+
+cdef extern from * nogil:
+    """
+    #include <unistd.h>
+    #ifdef __APPLE__
+    #define quorate_fdatasync fsync /* Never called, because Python has no fdatasync there. */
+    #else
+    #define quorate_fdatasync fdatasync
+    #endif
+    """
+    int fdatasync "quorate_fdatasync"(int fd)
+
 cdef extern from "<sys/socket.h>" nogil:
     ssize_t recv(int fd, void* data, size_t size, int flags)
     ssize_t send(int fd, const void* data, size_t size, int flags)
 
 cdef dict os_names = vars(os)
 cdef object system_pwrite = posix.pwrite
-cdef object system_fdatasync = posix.fdatasync
+cdef object system_fdatasync = getattr(posix, "fdatasync", None)
 cdef object system_clock = time.monotonic
 cdef object system_socket = socket.socket
 
@@ -50,11 +63,11 @@ cdef Py_ssize_t write_at(int fd, const void* data, size_t size, int64_t offset) 
 
 
 cdef int sync_data(int fd) except -1:
-    """Like `os.fdatasync`."""
+    """Like `system.sync_data`."""
     cdef int result
-    call = os_names["fdatasync"]
-    if call is not system_fdatasync:
-        call(fd)
+    call = os_names.get("fdatasync")
+    if call is None or call is not system_fdatasync:
+        system.sync_data(fd)
         return 0
     while True:
         with nogil:

@@ -8,6 +8,7 @@ import errno
 import socket
 from typing import Final
 
+from oms import system
 from oms.config import SettingsError
 from oms.replication.errors import SCARCE
 
@@ -20,7 +21,7 @@ _LOST_ON_ITS_WAY: Final = frozenset(
         errno.EPROTO,
         errno.ENOPROTOOPT,
         errno.EHOSTDOWN,
-        errno.ENONET,
+        getattr(errno, "ENONET", errno.ENETDOWN),  # Only Linux has it.
         errno.EHOSTUNREACH,
         errno.EOPNOTSUPP,
         errno.ENETUNREACH,
@@ -82,11 +83,7 @@ def _prepare(sock: socket.socket) -> None:
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # its port may be a node's own
     sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SOCKET_BUFFER_BYTES)
-    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 1)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 1)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPCNT, 3)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, _SILENCE_MS)
+    system.detect_dead_peer(sock, unacknowledged_ms=_SILENCE_MS)
 
 
 def listen(address: tuple[str, int]) -> socket.socket:

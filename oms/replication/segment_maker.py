@@ -16,7 +16,7 @@ from collections import deque
 from pathlib import Path
 from typing import Final
 
-from oms import bounds
+from oms import bounds, system
 from oms.plane.log import MakerBase
 from oms.replication import journal_index
 from oms.replication.errors import NO_SPACE, SCARCE
@@ -87,7 +87,7 @@ def make_segment(
                 return False
             os.pwrite(fd, _CHUNK[: min(len(_CHUNK), size - offset)], offset)
             if hurry is not None and not hurry.is_set():
-                os.fdatasync(fd)
+                system.sync_data(fd)
                 hurry.wait(_PACE_S)
         os.fsync(fd)
     finally:
@@ -123,7 +123,7 @@ def _allocate(fd: int, size: int) -> None:
     free = os.fstatvfs(fd)
     if free.f_blocks and free.f_bavail * free.f_frsize < size:  # some file systems do not tell
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-    os.posix_fallocate(fd, 0, size)
+    system.allocate(fd, size)
 
 
 def remove_unfinished(folder: Path) -> None:

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
+from oms import system
 from oms.replication import snapshot_file
 from oms.replication.errors import PASSING, Report
 from oms.replication.journal import DiskJournal
@@ -149,7 +150,7 @@ class SnapshotReceiver:
             self._unsynced += written
             view = view[written:]
         if self._unsynced >= _SYNC_EVERY_BYTES:
-            os.fdatasync(self._fd)
+            system.sync_data(self._fd)
             self._unsynced = 0
 
     def _why_wrong(self, path: Path, name: _Name) -> str:

@@ -21,6 +21,7 @@ import zlib
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms import system
 from oms.replication.errors import JournalDamagedError
 
 _MAGIC: Final = 0x4554_4F56
@@ -89,7 +90,7 @@ class VoteFile:
         data = _pack(self._cluster_id, copy)
         for offset in COPY_OFFSETS:
             os.pwrite(self._fd, data, offset)
-            os.fdatasync(self._fd)
+            system.sync_data(self._fd)
         self.term, self.voted_for = term, voted_for
 
     def close(self) -> None:

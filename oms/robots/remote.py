@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.robots.demo import Demo
-from oms.transport.unix_path import short
+from oms.system import short_socket_path
 
 SOCKET: Final = "demo.sock"  # in the folder of the processes' pid files
 _KILL: Final = b"kill\n"
@@ -64,7 +64,7 @@ async def remote(demo: Demo, folder: Path) -> AsyncIterator[None]:
             writer.close()
 
     path = folder / SOCKET
-    with short(path) as name:
+    with short_socket_path(path) as name:
         server = await asyncio.start_unix_server(answer, name)
         try:
             yield

@@ -74,7 +74,7 @@ def _service_unit(place: Place, name: str, *, what: str, more: str) -> str:
         more=more,
         user=USER,
         target=TARGET,
-        command=f"{quoted(place.python)} -m oms.service.main --data {quoted(place.data)} {name}",
+        command=f"{quoted(place.python)} -P -m oms.service.main --data {quoted(place.data)} {name}",
         data=quoted(place.data),
     )
 

@@ -1,12 +1,12 @@
 """What every process does first: allow many open files, wait for its name, take a core."""
 
 import contextlib
-import os
 import resource
 import socket
 import time
 from typing import Final
 
+from oms import system
 from oms.bounds import OPEN_FILES_MAX
 from oms.config import SettingsError
 from oms.transport.sockets import has_name
@@ -58,10 +58,17 @@ def pin_to_core(core: int | None) -> None:
     """Keep the calling thread on one core; None: on any. Raises: SettingsError (no such core)."""
     if core is None:
         return
+    if not system.can_pin():
+        raise SettingsError(
+            what=f"cannot run on core {core}",
+            why="this system cannot pin a process to a core",
+            do="remove the setting `core`",
+            read=_READ,
+        )
     try:
-        os.sched_setaffinity(0, {core})
+        system.run_on({core})
     except (OSError, ValueError, OverflowError) as error:
-        cores = ", ".join(str(number) for number in sorted(os.sched_getaffinity(0)))
+        cores = ", ".join(str(number) for number in sorted(system.allowed_cores()))
         raise SettingsError(
             what=f"cannot run on core {core}",
             why=f"this process may run on these cores: {cores}",

@@ -71,7 +71,7 @@ def check_imports(source: Source, table: Table) -> Iterator[Finding]:
     """The import table, in .py, .pyi, .pyx, .pxd and .pxi alike."""
     folder = table.folder_of(source.module)
     if folder is None:
-        if source.module.split(".")[0] in {"oms", "gateways"} and "." in source.module:
+        if source.module.startswith("oms."):
             yield finding(source.path, 1, "folders")
         return
     words = {
@@ -80,9 +80,11 @@ def check_imports(source: Source, table: Table) -> Iterator[Finding]:
         "libraries": ", ".join(folder.libraries) or "no library",
     }
     homes = (folder.name, *folder.ours, *_own_package(source, folder))
+    if not folder.never:
+        homes += ("oms.system",)
     for line, name in imports(source):
         first = name.split(".")[0]
-        if first in {"oms", "gateways"}:
+        if first in {"oms", "pytest_quorate"}:
             if name != "oms" and not any(is_within(name, home) for home in homes):
                 yield finding(source.path, line, "imports", name=name, **words)
         elif first in folder.never:
@@ -94,7 +96,7 @@ def check_imports(source: Source, table: Table) -> Iterator[Finding]:
 def _own_package(source: Source, folder: Folder) -> tuple[str, ...]:
     # A file with a row of its own still sees its package's other pure files through `ours` only;
     # a gateway's IO files see their whole package, which is the folder `gateways`.
-    return (source.package,) if folder.name == "gateways" else ()
+    return (source.package,) if folder.name == "oms.gateways" else ()
 
 
 def check_pysyncobj(source: Source) -> Iterator[Finding]:

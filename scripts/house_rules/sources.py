@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import cache, lru_cache
 from pathlib import Path, PurePosixPath
 
-TOP_FOLDERS = ("oms", "gateways", "scripts", "tests", "perf")
+TOP_FOLDERS = ("oms", "gateways", "pytest_quorate", "scripts", "tests", "perf")
 SKIPPED_FOLDERS = {"__pycache__", "build", "results", "node_modules"}
 CYTHON_SUFFIXES = {".pyx", ".pxd", ".pxi"}
 CODE_SUFFIXES = CYTHON_SUFFIXES | {".py", ".pyi", ".h", ".c", ".sh", ""}
@@ -40,6 +40,8 @@ class Source:
     def module(self) -> str:
         """The dotted name (`oms.wire.ouch`); a package's is its folder's."""
         parts = list(PurePosixPath(self.path).with_suffix("").parts)
+        if parts[0] == "gateways":
+            parts.insert(0, "oms")
         return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
     @property

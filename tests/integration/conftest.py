@@ -1,6 +1,6 @@
 """What is in the one venue of a worker, and how each test finds it.
 
-The venue is the product's own fixture (oms/local/pytest_plugin.py). Files that start another one
+The venue is the product's own fixture (pytest_quorate/venue.py). Files that start another one
 are in scripts/tidy.toml, each with a reason.
 """
 
@@ -12,11 +12,12 @@ from typing import NamedTuple
 
 import pytest
 
-from oms.local import gateway_kinds, pytest_plugin
+from oms.local import gateway_kinds
 from oms.local.admin import AdminSession
 from oms.messages.admin_commands import DepositShares
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
+from pytest_quorate.venue import _RUNNING
 from tests.support import shared_venue
 from tests.support.crash_evidence import assert_log_explains_everything
 from tests.support.crash_load import new_seed
@@ -94,7 +95,7 @@ def fresh(request):
     """No test sees the one before."""
     if "venue" in request.fixturenames:
         venue = request.getfixturevalue("venue")
-        if venue is request.config.stash.get(pytest_plugin._RUNNING, None):
+        if venue is request.config.stash.get(_RUNNING, None):
             venue.reset()
 
 

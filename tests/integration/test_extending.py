@@ -33,7 +33,9 @@ def tree(tmp_path_factory):
     path = tmp_path_factory.mktemp("source")
     for name in ("gateways", "oms"):
         skipped = shutil.ignore_patterns("__pycache__")
-        shutil.copytree(ROOT / name, path / name, copy_function=os.symlink, ignore=skipped)
+        shutil.copytree(
+            ROOT / name, path / name, symlinks=True, copy_function=os.symlink, ignore=skipped
+        )
     (path / "tests").symlink_to(ROOT / "tests")
     return path
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from gateways.api import venue
+from oms.gateways.api import venue
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.served_api import order, play
 

@@ -40,8 +40,8 @@ def prefix(tmp_path_factory):
     compiler.chmod(0o755)
     release = (ROOT / "scripts/release", "--into", folder / "dist", sys.executable)
     run(folder, *release, CC=str(compiler))
-    assert len(list(folder.glob("dist/quorate-*.tar.gz"))) == 1
-    [wheel] = folder.glob("dist/quorate-*.whl")
+    assert len(list(folder.glob("dist/quorate_venue-*.tar.gz"))) == 1
+    [wheel] = folder.glob("dist/quorate_venue-*.whl")
     assert "manylinux" in wheel.name
     run(folder, sys.executable, "-m", "venv", "--without-pip", folder / "venv")
     pip = (sys.executable, "-m", "pip", "--python", folder / "venv/bin/python", "install")

@@ -6,7 +6,7 @@ an Account Query or a Cancel of item 1, recognized in the stream by the message 
 
 import asyncio
 
-from gateways.tcp.connection import Connection
+from oms.gateways.tcp.connection import Connection
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from tests.model.state import Item

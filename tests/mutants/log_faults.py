@@ -11,11 +11,11 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Final, NamedTuple
 
-from gateways.binary.session import Session as GatewaySession
-from gateways.binary.session import State
-from gateways.session_stream import Joiner, Ready
-from gateways.tcp.actions import Action, Replay
 from oms.bounds import EVENT_BYTES
+from oms.gateways.binary.session import Session as GatewaySession
+from oms.gateways.binary.session import State
+from oms.gateways.session_stream import Joiner, Ready
+from oms.gateways.tcp.actions import Action, Replay
 from oms.link.event_order import EventOrder
 from oms.link.window import Courier, LoggedIn
 from oms.messages import link

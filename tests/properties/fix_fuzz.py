@@ -14,10 +14,10 @@ import random
 import time
 from decimal import Decimal
 
-from gateways.fix.logon import Shared
-from gateways.fix.session import Session, State
-from gateways.tcp.actions import Action, CheckPassword, Close, StartLogin
 from oms.bounds import COMMAND_TTL_NS
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.session import Session, State
+from oms.gateways.tcp.actions import Action, CheckPassword, Close, StartLogin
 from oms.link.window import LoggedIn
 from oms.messages.commands import Named, NewOrder, OrderCommand, ReplaceOrder
 from oms.wire.fix import encode, parse

@@ -11,10 +11,10 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
-from gateways.itch.link import PublisherLink
-from gateways.process import SystemClock
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES, WORK_STEPS_MAX
 from oms.client import Terms
+from oms.gateways.itch.link import PublisherLink
+from oms.gateways.process import SystemClock
 from oms.history.log_files import LogFile
 from oms.lab import Market
 from oms.messages.enums import EventKind, OrdType, Phase
@@ -214,7 +214,7 @@ def test_more_orders_live_on_than_an_entry_takes_over(tmp_path):
 
 
 def test_every_kind_of_message_and_the_same_bytes_wherever_events_are_cut(monkeypatch):
-    monkeypatch.setattr("gateways.itch.days.DAYS_KEPT", 99)  # a piece may have several
+    monkeypatch.setattr("oms.gateways.itch.days.DAYS_KEPT", 99)  # a piece may have several
     kinds, rng = Counter(), random.Random(FRESH_SEED)
     for seed in KNOWN_SEEDS:
         days = play(seed)

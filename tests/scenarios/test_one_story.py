@@ -8,14 +8,14 @@ from collections import defaultdict
 
 import pytest
 
-from gateways.api import contract, describe
-from gateways.api.names import Names
-from gateways.api.order_states import OrderStates
-from gateways.fix.reports import Reporter
-from gateways.grpc.messages import to_message
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.cli.log.event_lines import LogNames, event_line
+from oms.gateways.api import contract, describe
+from oms.gateways.api.names import Names
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.fix.reports import Reporter
+from oms.gateways.grpc.messages import to_message
 from oms.history.order_rows import Kinds, OrderRow, OrderRows, bust
 from oms.history.standings import standing_of
 from oms.link.directory import DirectoryIndex

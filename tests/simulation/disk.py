@@ -6,7 +6,6 @@ old or new, and so is every name that no synced folder tells of. Syncs take thei
 process can be made to die at a chosen call, before or after the call had its effect.
 """
 
-import ctypes
 import errno
 import io
 import os
@@ -194,12 +193,9 @@ class Disk:
         free = 0 if self._is_without_space(fd) else 1 << 30
         return SimpleNamespace(f_blocks=1 << 30, f_bavail=free, f_frsize=1)
 
-    def fallocate(self, fd: int, _mode: int, _offset: int, _size: int) -> int:
-        """As the C library's."""
-        if not self._is_without_space(fd):
-            return 0
-        ctypes.set_errno(errno.ENOSPC)
-        return -1
+    def reserve_blocks(self, fd: int, _offset: int, _size: int) -> int:
+        """As `system.reserve_blocks`."""
+        return errno.ENOSPC if self._is_without_space(fd) else 0
 
     def _is_without_space(self, fd: int) -> bool:
         file = self._fds.get(fd)

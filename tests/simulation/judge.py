@@ -13,9 +13,9 @@ from typing import Final
 
 import msgspec
 
-from gateways.binary.session import session_name
 from oms.bounds import EVENT_BYTES
 from oms.client import orders as o
+from oms.gateways.binary.session import session_name
 from oms.link.directory import DirectoryIndex
 from oms.messages import link
 from oms.messages.enums import EventKind, Protocol

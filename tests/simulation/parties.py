@@ -1,8 +1,8 @@
 """The processes of the venue and its clients: the product's own code, on the simulation's seams.
 
 A node is `oms.node.main.Node` with its `Loop`, turned by virtual time; a gateway is
-`gateways.binary.main.Gateway` on a virtual asyncio loop; a client is `oms.client.aio.AsyncClient`
-with a tape, and a trader that uses it.
+`oms.gateways.binary.main.Gateway` on a virtual asyncio loop; a client is
+`oms.client.aio.AsyncClient` with a tape, and a trader that uses it.
 """
 
 import abc
@@ -10,8 +10,8 @@ import asyncio
 from pathlib import Path
 from typing import cast
 
-from gateways.binary.main import Gateway
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.gateways.binary.main import Gateway
 from oms.node.clock import Clock
 from oms.node.engine import make_engine
 from oms.node.loop import Loop
@@ -179,7 +179,7 @@ class GatewayProcess(LoopProcess):
         self._task: asyncio.Task[None] | None = None
 
     def begin_in(self, loop: VirtualLoop) -> None:
-        """As `gateways.binary.main` does."""
+        """As `oms.gateways.binary.main` does."""
         settings = load(self._settings, GatewaySettings)
         gateway = Gateway(settings, cast("Log", SaidLog(self.world, self.name)))
         self._task = loop.create_task(gateway.run())

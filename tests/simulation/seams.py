@@ -19,7 +19,7 @@ from unittest import mock
 
 import zmq
 
-import gateways.process
+import oms.gateways.process
 import oms.link.sockets
 import oms.local.genesis
 import oms.local.new_venue
@@ -32,6 +32,7 @@ import oms.node.snapshots
 import oms.replication.journal
 import oms.replication.raft_sockets
 import oms.replication.segment_maker
+import oms.system
 import oms.transport.sockets
 from oms import bounds
 from oms.replication.errors import NO_SPACE
@@ -297,16 +298,15 @@ class Seams:
         )
         small = functools.partial(DiskJournal.format, segment_bytes=SEGMENT_BYTES)
         yield oms.local.process_folders, "DiskJournal", SimpleNamespace(format=small)
-        yield gateways.process, "SystemClock", lambda: GatewayClock(self.world)
-        yield gateways.process, "MetricsServer", mock.Mock()  # nobody looks at it
+        yield oms.gateways.process, "SystemClock", lambda: GatewayClock(self.world)
+        yield oms.gateways.process, "MetricsServer", mock.Mock()  # nobody looks at it
         yield oms.link.sockets, "zmq", SimpleNamespace(Context=NoContext, Again=zmq.Again)
         yield (
             oms.replication.segment_maker,
             "threading",
             (SimpleNamespace(Thread=Silent, Event=threading.Event, Condition=threading.Condition)),
         )
-        libc = SimpleNamespace(fallocate=self.disk.fallocate)
-        yield oms.node.event_log, "_libc", libc
+        yield oms.system, "reserve_blocks", self.disk.reserve_blocks
         yield oms.node.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
         yield bounds, "SNAPSHOT_CHUNK_BYTES", 4 << 10
 

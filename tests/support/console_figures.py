@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from threading import Thread
 
-from gateways.http.pages import PAGES
+from oms.gateways.http.pages import PAGES
 from tests.support.browser import Browser, browser
 from tests.support.demo import demo
 

@@ -5,8 +5,8 @@ Called by tests/conftest.py before each test.
 
 import pytest
 
-from oms.local.pytest_plugin import _RUNNING
 from oms.local.venue import LocalVenue
+from pytest_quorate.venue import _RUNNING
 
 _resting: list[LocalVenue] = []
 

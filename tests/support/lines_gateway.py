@@ -8,8 +8,8 @@ is a line back.
 
 import sys
 
-from gateways import process
-from gateways.tcp import actions as tcp
+from oms.gateways import process
+from oms.gateways.tcp import actions as tcp
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Named, NewOrder
 from oms.messages.enums import EventKind, OrdType, Protocol, Side, TimeInForce
@@ -100,4 +100,4 @@ class Gateway(process.GatewayProcess):
 
 
 if __name__ == "__main__":
-    sys.exit(process.run(Gateway, program="gateways.lines.main", description=__doc__))
+    sys.exit(process.run(Gateway, program="oms.gateways.lines.main", description=__doc__))

@@ -9,11 +9,11 @@ import itertools
 from collections.abc import Iterable
 from pathlib import Path
 
-from gateways.binary.session import session_name
-from gateways.binary.translate import Translator
 from oms.bounds import EVENT_BYTES
 from oms.check.history import SUFFIX, Clock, RecordedConnection, Recorder
 from oms.config import VenueConfig
+from oms.gateways.binary.session import session_name
+from oms.gateways.binary.translate import Translator
 from oms.link.directory import DirectoryIndex
 from oms.local.genesis import build_genesis
 from oms.local.samples import replay_config

@@ -17,14 +17,14 @@ _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
 
 
 def build(tree: Path, commit: str) -> None:
-    """Its sources, from git, and its compiled modules. Skips where there is no history."""
+    """Extract and compile a release, and write its metadata. Skips where there is no history."""
     tree.mkdir()
     archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
         pytest.skip(f"this clone has no commit {commit}: {archive.stderr.decode().strip()}")
     subprocess.run(["tar", "-x"], cwd=tree, input=archive.stdout, check=True)
     subprocess.run(
-        [sys.executable, "setup.py", "-q", "build_ext", "--inplace"],
+        [sys.executable, "setup.py", "-q", "egg_info", "build_ext", "--inplace"],
         cwd=tree, capture_output=True, check=True, timeout=BUILD_S,
     )  # fmt: skip
 

@@ -18,7 +18,8 @@ from typing import Final
 
 ROOT: Final = Path(__file__).parents[2]
 COPIED: Final = (
-    "oms", "gateways", "tests", "config", "docs", "setup.py", "pyproject.toml", "README.md",
+    "oms", "gateways", "pytest_quorate", "tests", "config", "docs", "setup.py", "pyproject.toml",
+    "README.md", "LICENSE",
 )  # fmt: skip
 BUILT: Final = ("*.so", "*.c", "__pycache__")
 BUILD_SECONDS: Final = 1_500
@@ -73,7 +74,8 @@ def copied() -> Iterator[Path]:
         for part in COPIED:
             source = ROOT / part
             if source.is_dir():
-                shutil.copytree(source, tree / part, ignore=shutil.ignore_patterns(*BUILT))
+                built = shutil.ignore_patterns(*BUILT)
+                shutil.copytree(source, tree / part, symlinks=True, ignore=built)
             else:
                 shutil.copy(source, tree / part)
         yield tree

@@ -167,7 +167,7 @@ def run_node():
 
 
 def run_gateway():
-    from gateways.binary.main import main  # noqa: PLC0415  # nodes are started often, without it
+    from oms.gateways.binary.main import main  # noqa: PLC0415  # nodes do not need it
     from oms.link.sockets import ZmqWires  # noqa: PLC0415
 
     wrap(ZmqWires, "push", push)

@@ -105,6 +105,8 @@ class FileTree:
 
     def make_file(self, folder: Folder, name: str, mode: int) -> File:
         """A new empty file; on the backing disk it has no name yet."""
+        if not hasattr(os, "O_TMPFILE"):
+            raise OSError(errno.ENOTSUP, "this Python lacks O_TMPFILE")
         flags = os.O_RDWR | os.O_TMPFILE | os.O_CLOEXEC
         fd = os.open(".", flags, mode & 0o7777 | 0o600, dir_fd=self.root.fd)
         file = File(next(self._numbers), stat.S_IFREG | mode & 0o7777, fd)

@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterator
 from importlib import resources
 from typing import Final, NamedTuple
 
-from gateways.fix.parties import WITH_PARTIES, read_parties
-from gateways.fix.pieces import Piece, Totals
-from gateways.fix.proposal import BEGIN_STRINGS, VERSIONS, Proposal
-from gateways.fix.reports import Message, Reporter
-from gateways.fix.translate import ORD_TYPE_OF, QUESTION_MARK, TIME_OF
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.parties import WITH_PARTIES, read_parties
+from oms.gateways.fix.pieces import Piece, Totals
+from oms.gateways.fix.proposal import BEGIN_STRINGS, VERSIONS, Proposal
+from oms.gateways.fix.reports import Message, Reporter
+from oms.gateways.fix.translate import ORD_TYPE_OF, QUESTION_MARK, TIME_OF
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
 from oms.messages.event_records import pick
@@ -240,7 +240,7 @@ def _whole_number(fields: dict[str, Value], key: str) -> int:
 def names_of_tags(version: FixVersion) -> tuple[dict[str, str], dict[str, str]]:
     """Names of fields by tag, and of messages by FIX 35."""
     name = f"{version.name.lower()}.toml"
-    text = resources.files("gateways.fix").joinpath(name).read_text(encoding="utf-8")
+    text = resources.files("oms.gateways.fix").joinpath(name).read_text(encoding="utf-8")
     table = tomllib.loads(text)
     fields = {tag: words.partition(" ")[0] for tag, words in table["fields"].items()}
     return fields, {kind: one["name"] for kind, one in table["messages"].items()}

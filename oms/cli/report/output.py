@@ -146,7 +146,7 @@ def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
         import pyarrow as pa
         from pyarrow.parquet import ParquetWriter
     except ImportError as error:
-        do = "install it: pip install 'quorate[parquet]'; or use --format csv"
+        do = "install it: pip install 'quorate-venue[parquet]'; or use --format csv"
         raise wrong("pyarrow is not there, which writes Parquet", do) from error
     kinds = {
         Holds.WORD: pa.string(), Holds.TEXT: pa.string(), Holds.NUMBER: pa.int64(),

@@ -21,7 +21,6 @@ from oms.lab.venue import Venue
 CPU_S_MAX: Final = 3.0  # of computing between two waits
 NAME: Final = "searched_program"
 _INSTALLED: Final = "site-packages"
-_OURS: Final = ("oms", "gateways")
 _NS: Final = 1_000_000_000
 _OWN_TIME: Final = (
     (threading.Thread, "start", "a thread"),
@@ -60,7 +59,8 @@ class Program:
         folder = f"{self.path.parent}{os.sep}"
         for name in sys.modules.keys() - self._others:
             file = getattr(sys.modules[name], "__file__", None) or ""
-            if file.startswith(folder) and _INSTALLED not in file and not name.startswith(_OURS):
+            is_quorate = name.partition(".")[0] == "oms"
+            if file.startswith(folder) and _INSTALLED not in file and not is_quorate:
                 del sys.modules[name]
         module = ModuleType(NAME)
         module.__file__ = str(self.path)

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from gateways.fix.proposal import Proposal
 from oms.cli.fix import log as fix_log
 from oms.cli.fix.log import Form, MessageFilter
 from oms.cli.log.directory import kept_directory
 from oms.config import SettingsError
+from oms.gateways.fix.proposal import Proposal
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login, Named, SessionMessage
 from oms.messages.enums import FixVersion, Phase, Protocol, SessionOption

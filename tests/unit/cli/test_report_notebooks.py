@@ -67,7 +67,7 @@ def test_without_pyarrow_the_extra_is_named(
     monkeypatch.setitem(sys.modules, "pyarrow", None)
     with pytest.raises(SettingsError, match="pyarrow is not there") as refusal:
         report("fills", "--file", log, "--store", tmp_path, "--out", tmp_path / "day.parquet")
-    assert "quorate[parquet]" in str(refusal.value)
+    assert "quorate-venue[parquet]" in str(refusal.value)
     assert not list(tmp_path.glob("day*"))
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from gateways.fix.venue_link import FixLink
+from oms.gateways.fix.venue_link import FixLink
 
 
 @pytest.fixture(autouse=True)

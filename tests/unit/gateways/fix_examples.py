@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 from unittest import mock
 
-from gateways.fix.venue_link import FixLink
+from oms.gateways.fix.venue_link import FixLink
 from oms.messages.admin_commands import BustTrade
 from oms.messages.commands import Login
 from oms.wire.fix import SOH, Field, Framer, encode, parse

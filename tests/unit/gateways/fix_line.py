@@ -6,8 +6,8 @@ from datetime import UTC, datetime, timedelta
 from typing import ClassVar
 from weakref import WeakKeyDictionary
 
-from gateways.fix.logon import Shared
-from gateways.fix.session import Session
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.session import Session
 from oms.wire.fix import Field, Framer, encode, parse
 from tests.support.foreign_dictionary import foreign_dictionary
 from tests.support.link_venue import NOW_NS

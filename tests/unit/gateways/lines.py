@@ -8,8 +8,8 @@ import abc
 import asyncio
 from dataclasses import dataclass
 
-from gateways.binary.session import Session
-from gateways.tcp.listener import MakeSession
+from oms.gateways.binary.session import Session
+from oms.gateways.tcp.listener import MakeSession
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 

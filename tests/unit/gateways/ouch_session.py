@@ -3,8 +3,8 @@
 Used by test_session.py and test_session_stream.py.
 """
 
-from gateways.binary.session import Session, State
-from gateways.tcp.actions import Action, CheckPassword, Close
+from oms.gateways.binary.session import Session, State
+from oms.gateways.tcp.actions import Action, CheckPassword, Close
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.enums import Entitlement, EventKind, Protocol

@@ -18,8 +18,8 @@ import numpy as np
 import uvloop
 import websockets.asyncio.client as ws
 
-from gateways.api.service import ApiService
-from gateways.http.server import NO_DEMO, HttpServer
+from oms.gateways.api.service import ApiService
+from oms.gateways.http.server import NO_DEMO, HttpServer
 from oms.local.genesis import ADMIN_USER_ID
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 
 import uvloop
 
-from gateways.tcp.listener import TcpListener
+from oms.gateways.tcp.listener import TcpListener
 from oms.process_log import Log
 from tests.support.link_venue import LinkVenue
 from tests.unit.gateways.lines import LetIn, Line, Spoken

@@ -7,11 +7,11 @@ import msgspec
 import pytest
 import websockets.asyncio.client as ws
 
-from gateways.api import contract as c
-from gateways.api.problems import Refusal
-from gateways.dialects import desk
-from gateways.dialects.alpaca import WORDS
-from gateways.dialects.table import Ask
+from oms.gateways.api import contract as c
+from oms.gateways.api.problems import Refusal
+from oms.gateways.dialects import desk
+from oms.gateways.dialects.alpaca import WORDS
+from oms.gateways.dialects.table import Ask
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
 from tests.unit.gateways.test_alpaca import ORDER, ask

@@ -10,12 +10,12 @@ from urllib.parse import urlencode
 
 import pytest
 
-from gateways.api import fields
-from gateways.api.names import Names
-from gateways.api.problems import CODES
-from gateways.dialects.alpaca import ALPACA
-from gateways.dialects.binance import BINANCE
-from gateways.dialects.table import Dialect
+from oms.gateways.api import fields
+from oms.gateways.api.names import Names
+from oms.gateways.api.problems import CODES
+from oms.gateways.dialects.alpaca import ALPACA
+from oms.gateways.dialects.binance import BINANCE
+from oms.gateways.dialects.table import Dialect
 from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order, play, secret_of
 
 # What ccxt 4.5.98 has sent, with a clock that stood still, and what it was answered: method, path

@@ -7,11 +7,11 @@ from typing import cast
 
 import pytest
 
-from gateways.api import contract as c
-from gateways.api.problems import Refusal
-from gateways.api.text import write_time
-from gateways.dialects.desk import MINUTE_MS, candles, ms
-from gateways.dialects.table import Ask
+from oms.gateways.api import contract as c
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_time
+from oms.gateways.dialects.desk import MINUTE_MS, candles, ms
+from oms.gateways.dialects.table import Ask
 
 NOON_MS = 1_797_940_800_000  # of today
 DAYS = {  # by trading date: minutes from noon, with their prices; the day before ends within one

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from gateways.fix.logon import Shared
-from gateways.fix.own_fields import FILE_NAME, read_own_fields
-from gateways.fix.session import Session
 from oms.config import SettingsError
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.own_fields import FILE_NAME, read_own_fields
+from oms.gateways.fix.session import Session
 from oms.messages.enums import SessionSetting
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX, VENUE, FixLine

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from gateways.fix import conversation, head
-from gateways.fix.dictionary import TEXTS, load
-from gateways.fix.executions import EXEC_TYPES
-from gateways.fix.reports import Reporter
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix import conversation, head
+from oms.gateways.fix.dictionary import TEXTS, load
+from oms.gateways.fix.executions import EXEC_TYPES
+from oms.gateways.fix.reports import Reporter
 from oms.messages.enums import (
     CommandKind,
     EventFlag,

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from gateways.fix.reasons import ord_rej_reason, text_of
+from oms.gateways.fix.reasons import ord_rej_reason, text_of
 from oms.messages.reasons import NameReject, RejectReason
 
 PAGE = Path(__file__).parents[3] / "docs" / "protocols" / "fix.md"

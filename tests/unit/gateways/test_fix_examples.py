@@ -2,9 +2,9 @@
 
 import re
 
-from gateways.fix import conversation, head, inbound, outbound, proposal, session, translate
 from oms import bounds
 from oms.cli.fix.messages import names_of_tags
+from oms.gateways.fix import conversation, head, inbound, outbound, proposal, session, translate
 from oms.messages.enums import FixVersion
 from tests.unit.gateways.fix_examples import EXAMPLE, PAGE, examples
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from gateways.fix.inbound import NUMBER_MAX
-from gateways.fix.proposal import Proposal
+from oms.gateways.fix.inbound import NUMBER_MAX
+from oms.gateways.fix.proposal import Proposal
 from oms.messages.enums import FixVersion
 from oms.wire.fix import Field, encode, parse
 from tests.unit.gateways.fix_agreement import agree

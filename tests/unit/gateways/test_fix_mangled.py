@@ -9,10 +9,10 @@ from collections.abc import Sequence
 
 import msgspec
 
-from gateways.fix.logon import Shared
-from gateways.fix.session import Session, State
-from gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
 from oms.bounds import COMMAND_TTL_NS
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.session import Session, State
+from oms.gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
 from oms.link.window import LoggedIn
 from oms.messages.commands import Command, Login, OrderCommand
 from oms.messages.enums import SessionSetting

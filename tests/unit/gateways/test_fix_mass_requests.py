@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from gateways.fix.pieces import Piece
+from oms.gateways.fix.pieces import Piece
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on

@@ -2,7 +2,7 @@
 
 import pytest
 
-from gateways.fix.inbound import NUMBER_MAX
+from oms.gateways.fix.inbound import NUMBER_MAX
 from oms.messages.commands import RefusedRequest, SessionMessage
 from oms.messages.link import ReplaySession
 from tests.unit.gateways.fix_line import FIX, FixLine

@@ -4,7 +4,7 @@ from typing import cast
 
 import pytest
 
-from gateways.fix import refused_changes
+from oms.gateways.fix import refused_changes
 from oms.messages.admin_commands import AddCurrency, BustTrade
 from oms.messages.commands import Login
 from tests.unit.gateways.fix_line import FIX, FixLine

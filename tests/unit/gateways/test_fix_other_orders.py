@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from gateways.fix import other_orders
+from oms.gateways.fix import other_orders
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on

@@ -7,13 +7,13 @@ import struct
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from gateways.fix.conversation import Conversation, Now
-from gateways.fix.inbound import Inbound
-from gateways.fix.logon import Shared, Terms
-from gateways.fix.outbound import Outbound
-from gateways.fix.translate import Translator
-from gateways.tcp.actions import Action
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.conversation import Conversation, Now
+from oms.gateways.fix.inbound import Inbound
+from oms.gateways.fix.logon import Shared, Terms
+from oms.gateways.fix.outbound import Outbound
+from oms.gateways.fix.translate import Translator
+from oms.gateways.tcp.actions import Action
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages import kept_terms

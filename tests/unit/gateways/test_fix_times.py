@@ -2,8 +2,8 @@
 
 import pytest
 
-from gateways.fix.outbound import Outbound
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.outbound import Outbound
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
 from oms.wire.fix import parse

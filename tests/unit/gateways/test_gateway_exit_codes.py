@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import uvloop
 
-from gateways.binary.main import Gateway
 from oms.config import GatewaySettings, SettingsError
+from oms.gateways.binary.main import Gateway
 from oms.link.directory import DirectoryIndex
 from oms.local.gateway_kinds import KINDS
 from oms.messages.views import Directory

@@ -15,11 +15,11 @@ from cryptography.hazmat.primitives.serialization import (
     PrivateFormat,
 )
 
-from gateways.api import fields
-from gateways.certificate import Certificate, certificate_of
-from gateways.http import protocol, stream
 from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.config import GatewaySettings, SettingsError
+from oms.gateways.api import fields
+from oms.gateways.certificate import Certificate, certificate_of
+from oms.gateways.http import protocol, stream
 from oms.messages import enums
 from oms.process_log import Log
 from tests.support.certificates import make_certificate

@@ -5,8 +5,8 @@ from unittest import mock
 
 import pytest
 
-from gateways.api.repeats import REPEATED_WITHIN_S
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.repeats import REPEATED_WITHIN_S
 from oms.messages import kept_terms
 from oms.messages.admin_commands import SetPhase
 from oms.messages.commands import Login

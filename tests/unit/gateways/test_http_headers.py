@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from gateways.http.hosts import Hosts
+from oms.gateways.http.hosts import Hosts
 from tests.unit.gateways.served_api import ServedApi, play
 
 

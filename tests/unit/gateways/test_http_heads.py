@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from gateways.http import protocol
+from oms.gateways.http import protocol
 from tests.unit.gateways.served_api import ServedApi, play
 
 ANSWER = re.compile(rb"HTTP/1\.1 (\d+) .*?content-length: (\d+)\r\n.*?\r\n\r\n", re.DOTALL)

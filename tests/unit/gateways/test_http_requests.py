@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import msgspec
 import pytest
 
-from gateways.api.faults import read_json
-from gateways.api.problems import Refusal
-from gateways.api.stream_messages import Subscribe
+from oms.gateways.api.faults import read_json
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream_messages import Subscribe
 from oms.messages.admin_commands import AddInstrument
 from oms.messages.enums import Phase
 from tests.unit.gateways.served_api import ServedApi, order, play

@@ -7,8 +7,8 @@ import pytest
 import websockets
 from websockets.asyncio.client import ClientConnection
 
-from gateways.api import contract, describe
-from gateways.itch.days import Days
+from oms.gateways.api import contract, describe
+from oms.gateways.itch.days import Days
 from oms.messages.admin_commands import Grant
 from oms.messages.enums import Phase
 from oms.messages.order import Happened

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from gateways.http import server
-from gateways.http.endpoint import Endpoint
+from oms.gateways.http import server
+from oms.gateways.http.endpoint import Endpoint
 from tests.unit.gateways.served_api import ServedApi, order, play, serve
 
 MOVES = re.compile(rb'(?<=date: )[^\r]+|(?<=quorate-seq: )\d+|(?<=;r=)\d+|(?<="seq":")\d+')

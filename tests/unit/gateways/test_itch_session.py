@@ -3,8 +3,8 @@
 import random
 from types import SimpleNamespace
 
-from gateways.itch.session import TAKEN_WITHIN_NS, Session
-from gateways.tcp.actions import CheckPassword, Close, Replay
+from oms.gateways.itch.session import TAKEN_WITHIN_NS, Session
+from oms.gateways.tcp.actions import CheckPassword, Close, Replay
 from oms.wire import soupbin
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.ouch_session import directory, login

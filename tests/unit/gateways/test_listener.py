@@ -7,11 +7,11 @@ import socket
 
 import pytest
 
-from gateways.binary.session import Session
-from gateways.tcp import listener
-from gateways.tcp.actions import Action
-from gateways.tcp.connection import LAST_READ_WITHIN_NS
 from oms import bounds
+from oms.gateways.binary.session import Session
+from oms.gateways.tcp import listener
+from oms.gateways.tcp.actions import Action
+from oms.gateways.tcp.connection import LAST_READ_WITHIN_NS
 from oms.wire import soupbin
 from tests.support.link_venue import SESSION
 from tests.unit.gateways.lines import OUCH, Line, OuchLine

@@ -11,9 +11,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from gateways.certificate import Certificate
-from gateways.numbers import GatewayLog, GatewayNumbers
-from gateways.order_timer import OrderTimer
+from oms.gateways.certificate import Certificate
+from oms.gateways.numbers import GatewayLog, GatewayNumbers
+from oms.gateways.order_timer import OrderTimer
 from tests.support.link_venue import LinkVenue
 from tests.support.prometheus import complaints, values
 from tests.unit.gateways.fix_line import FIX

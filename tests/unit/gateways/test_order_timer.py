@@ -4,8 +4,8 @@ import struct
 
 import msgspec
 
-from gateways.order_timer import EVERY_NS, GIVEN_UP_NS, OrderTimer
 from oms.bounds import EVENT_BYTES
+from oms.gateways.order_timer import EVERY_NS, GIVEN_UP_NS, OrderTimer
 from oms.messages.commands import CancelOrder, Command
 from oms.messages.event_records import place_of
 from oms.messages.link import Push, Records

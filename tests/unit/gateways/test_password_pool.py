@@ -9,9 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from gateways.tcp import password_pool
-from gateways.tcp.actions import CheckPassword
 from oms import bounds
+from oms.gateways.tcp import password_pool
+from oms.gateways.tcp.actions import CheckPassword
 from oms.link.directory import NOBODY
 from oms.local.genesis import OWN_ACCOUNT, add_user
 from oms.messages.admin_commands import Grant, OpenSession, SetCredential

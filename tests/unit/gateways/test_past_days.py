@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from gateways.api.order_states import OrderStates
-from gateways.api.past_days import DAYS_KEPT_MAX, DayQuery, PastDays
-from gateways.api.problems import Refusal
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.past_days import DAYS_KEPT_MAX, DayQuery, PastDays
+from oms.gateways.api.problems import Refusal
 from oms.history import store
 from oms.messages.order import OrderState, StoredOrder, write_standing
 

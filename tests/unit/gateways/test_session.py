@@ -2,10 +2,10 @@
 
 import pytest
 
-from gateways.binary.session import Session, State
-from gateways.tcp.actions import CheckPassword, Close, PauseReading, ResumeReading, StartLogin
 from oms import bounds
 from oms.bounds import CLIENT_FRAME_BYTES_MAX
+from oms.gateways.binary.session import Session, State
+from oms.gateways.tcp.actions import CheckPassword, Close, PauseReading, ResumeReading, StartLogin
 from oms.messages.commands import NewOrder
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.passwords import is_right_password

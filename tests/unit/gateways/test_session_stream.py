@@ -4,10 +4,10 @@ import hashlib
 
 import pytest
 
-from gateways.binary.session import Session, State
-from gateways.session_stream import HELD_EVENTS_MAX
-from gateways.tcp.actions import Close, Replay, StartLogin
 from oms.bounds import EVENT_BYTES
+from oms.gateways.binary.session import Session, State
+from oms.gateways.session_stream import HELD_EVENTS_MAX
+from oms.gateways.tcp.actions import Close, Replay, StartLogin
 from oms.messages.commands import NewOrder
 from oms.messages.passwords import hash_password
 from oms.wire import ouch, soupbin

@@ -2,7 +2,7 @@
 
 from types import SimpleNamespace
 
-from gateways.api.requests import Requests
+from oms.gateways.api.requests import Requests
 
 S_NS = 1_000_000_000
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from gateways.binary.translate import EXTRAS_KEPT_MAX, Translator
+from oms.gateways.binary.translate import EXTRAS_KEPT_MAX, Translator
 from oms.messages.commands import (
     AccountQuery,
     CancelOrder,

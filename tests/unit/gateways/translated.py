@@ -5,7 +5,7 @@ Called by the tests of the translator. Promises: what it returns can be pushed a
 
 import msgspec
 
-from gateways.binary.translate import Translator
+from oms.gateways.binary.translate import Translator
 from oms.messages.commands import Command, NewOrder, OrderCommand
 from oms.messages.packing import pack_batch
 from oms.messages.reasons import RejectReason

@@ -16,8 +16,8 @@ from google.protobuf.message import Message
 from google.rpc.error_details_pb2 import ErrorInfo
 from google.rpc.status_pb2 import Status
 
-from gateways.grpc.refusals import DETAILS
-from gateways.grpc.server import GrpcServer
+from oms.gateways.grpc.refusals import DETAILS
+from oms.gateways.grpc.server import GrpcServer
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.process_log import Log

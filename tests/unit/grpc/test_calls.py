@@ -10,9 +10,9 @@ from google.rpc.error_details_pb2 import BadRequest, ErrorInfo, RetryInfo
 from grpc_health.v1 import health_pb2
 from grpc_health.v1.health_pb2_grpc import HealthStub
 
-from gateways.api.problems import CODES, Refusal
-from gateways.grpc.refusals import details_of, status_of
-from gateways.grpc.server import MESSAGE_BYTES_MAX, SERVICE
+from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.grpc.refusals import details_of, status_of
+from oms.gateways.grpc.server import MESSAGE_BYTES_MAX, SERVICE
 from oms.grpc import quorate_pb2 as pb
 from tests.unit.gateways.test_http_who import with_key
 from tests.unit.grpc.served_grpc import Refused, ServedGrpc, order, play

@@ -10,9 +10,9 @@ import msgspec
 import pytest
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
-from gateways.api import contract, stream_messages
-from gateways.api.routes import ROUTES
-from gateways.grpc.methods import METHODS
+from oms.gateways.api import contract, stream_messages
+from oms.gateways.api.routes import ROUTES
+from oms.gateways.grpc.methods import METHODS
 from oms.grpc import quorate_pb2 as pb
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from gateways.grpc.server import PINGS_APART_MS
+from oms.gateways.grpc.server import PINGS_APART_MS
 from tests.unit.grpc.served_grpc import ServedGrpc, play
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"

@@ -5,8 +5,8 @@ import asyncio
 import grpc
 import pytest
 
-from gateways.grpc.trade import Trade
 from oms.bounds import EVENT_BYTES
+from oms.gateways.grpc.trade import Trade
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.link.window import LoggedIn
@@ -203,9 +203,9 @@ SMALL_WINDOW = (("grpc.http2.bdp_probe", 0), ("grpc.http2.lookahead_bytes", 1_02
 @pytest.mark.parametrize("kind", ["trade", "watch"])
 def test_who_does_not_read_is_ended(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Nothing of it stays, and others are served."""
-    monkeypatch.setattr("gateways.grpc.trade.WAITING_MAX", 50)
-    monkeypatch.setattr("gateways.api.stream.SEND_BUFFER_BYTES_MAX", 20_000)
-    monkeypatch.setattr("gateways.grpc.calls.FLUSH_S", 0.1)
+    monkeypatch.setattr("oms.gateways.grpc.trade.WAITING_MAX", 50)
+    monkeypatch.setattr("oms.gateways.api.stream.SEND_BUFFER_BYTES_MAX", 20_000)
+    monkeypatch.setattr("oms.gateways.grpc.calls.FLUSH_S", 0.1)
     orders = [enter(f"o-{number}") for number in range(500)]
 
     async def scenario(served: ServedGrpc) -> None:

@@ -68,7 +68,7 @@ def test_without_its_library_a_gateway_is_not_added(monkeypatch: pytest.MonkeyPa
 
         monkeypatch.setattr("importlib.metadata.version", version)
         assert new_venues_others() == ["fix", "http"]
-    with pytest.raises(SettingsError, match=r"pip install 'quorate\[grpc\]'"):
+    with pytest.raises(SettingsError, match=r"pip install 'quorate-venue\[grpc\]'"):
         open_sessions(None, Gateway("grpc", "r1"))
 
 

@@ -10,8 +10,9 @@ from oms.config import GatewaySettings, SettingsError, load, venue_config
 from oms.local import listening
 from oms.local.folder import DataFolder, open_folder
 from oms.local.new_venue import format_folder
-from oms.local.ports import free_ports, is_listening
+from oms.local.ports import free_ports
 from oms.local.venue import LocalVenue
+from oms.system import is_listening
 
 EMPTY = {"participants": [], "accounts": [], "users": [], "instruments": []}
 

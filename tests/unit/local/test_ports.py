@@ -3,6 +3,7 @@
 import os
 import socket
 
+from oms import system
 from oms.local import ports
 
 
@@ -27,10 +28,10 @@ def test_only_the_process_that_listens_counts() -> None:
     """A venue must not take a stranger's answer for its own gateway's."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        assert ports.is_listening(os.getpid(), port)
-        assert not ports.is_listening(os.getppid(), port)
-    assert not ports.is_listening(os.getpid(), port)
-    assert not ports.is_listening(0, port)
+        assert system.is_listening(os.getpid(), port)
+        assert not system.is_listening(os.getppid(), port)
+    assert not system.is_listening(os.getpid(), port)
+    assert not system.is_listening(0, port)
 
 
 def test_connected_socket_is_no_listener() -> None:
@@ -39,4 +40,4 @@ def test_connected_socket_is_no_listener() -> None:
         socket.create_server(("127.0.0.1", 0)) as server,
         socket.create_connection(server.getsockname()) as client,
     ):
-        assert not ports.is_listening(os.getpid(), client.getsockname()[1])
+        assert not system.is_listening(os.getpid(), client.getsockname()[1])

@@ -69,7 +69,7 @@ def test_a_rule_fires(path: str, line: str, rule: str) -> None:
     ("path", "text"),
     [
         ("oms/node/loop.py", "import oms\nfrom oms.wire import frames\nimport time"),
-        ("gateways/binary/server.py", "from gateways.binary import session\nimport asyncio"),
+        ("gateways/binary/server.py", "from oms.gateways.binary import session\nimport asyncio"),
         ("oms/_core/engine.pyx", "from oms.messages.link import Totals"),
         ("oms/_core/ladder.pyx", "cdef int best(Side* side) noexcept nogil:\n    return 0"),
         ("oms/_core/ladder.pyx", "cdef inline int64 best(int a) except? -1 nogil:\n    return 0"),

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from gateways.binary.translate import Translator
 from oms.bounds import EVENT_BYTES
+from oms.gateways.binary.translate import Translator
 from oms.messages.enums import EventFlag, EventKind, OrdType, TimeInForce
 from oms.messages.event_records import EVENT
 from oms.messages.reasons import OUCH_CANCEL_CODE, CancelReason

@@ -9,5 +9,5 @@ jobs:
         with:
           python-version: "3.12"
       # or a wheel of yours; `quorate` in the public package index is another program
-      - run: pip install pytest "quorate @ git+https://HOST/quorate.git"
+      - run: pip install pytest "quorate-venue @ git+https://HOST/quorate.git"
       - run: pytest

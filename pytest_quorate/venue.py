@@ -1,0 +1,196 @@
+"""A whole venue as a pytest fixture: nodes and gateways, real processes on loopback.
+
+pytest finds it once the package is installed. Test runs that do not use it pay nothing: its modules
+are imported by the fixtures.
+
+    def test_my_strategy_quotes_both_sides(venue_client):
+        client = venue_client("MAKE1")
+        client.enter("ALDER", "BUY", 100, "25.10").outcome(timeout=2)
+
+`venue` is started once for the whole run; override `venue_config` to change its configuration. A
+test may kill its processes, which are started again when the test ends.
+"""
+
+import contextlib
+import signal
+import time
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol
+
+import pytest
+
+from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
+
+if TYPE_CHECKING:
+    from oms.client.blocking import Client
+    from oms.config import VenueConfig
+    from oms.local.fix_settings import FixLogin
+    from oms.local.venue import LocalVenue
+
+SEED = 1
+GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
+NAMES_HEARD_S = 0.05  # until the gateways know a new name: they ask the nodes
+_RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
+
+
+class ClientMaker(Protocol):
+    """The type of the fixture `venue_client`."""
+
+    def __call__(self, user: str = ..., *, from_seq: int = ...) -> "Client":
+        """A client of the venue, logged in as `user`."""
+
+
+class FixLoginMaker(Protocol):
+    """The type of the fixture `venue_fix`."""
+
+    def __call__(self, user: str = ..., version: str = ...) -> "FixLogin":
+        """What a FIX engine needs to log on as `user`, with a settings file for it."""
+
+
+class Administrator(Protocol):
+    """The type of the fixture `venue_admin`."""
+
+    def __call__(self, *words: object) -> str:
+        """Run `oms admin` with these words; returns what it prints. Raises: AdminFailed."""
+
+
+class AdminFailed(Exception):
+    """An administrator's command was refused; the text has the command and the reason."""
+
+
+@pytest.fixture(scope="session")
+def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
+    """Instruments, accounts and users of the venue: those of `oms demo`, unless overridden.
+
+    An override returns the path of a configuration file, its content as a dict, or a VenueConfig.
+    """
+    fail_if_oms_is_not_quorate()
+    from oms.local.samples import demo_config
+
+    return demo_config(SEED)
+
+
+@pytest.fixture(scope="session")
+def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
+    """A running venue, which is removed after the last test."""
+    fail_if_oms_is_not_quorate()
+    from oms.local.gateway_kinds import new_venues_others
+    from oms.local.venue import LocalVenue
+
+    with LocalVenue.temporary(
+        _read_config(request), gateway_count=GATEWAYS, others=new_venues_others()
+    ) as running:
+        request.config.stash[_RUNNING] = running
+        yield running
+        del request.config.stash[_RUNNING]
+
+
+@pytest.hookimpl(tryfirst=True)  # before the test's clients are asked to cancel their orders
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    """Restart what a test has killed: with two of three nodes dead every later test would fail."""
+    running = item.config.stash.get(_RUNNING, None)
+    if running is None:
+        return
+    are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
+    if not all(are_alive):
+        running.start()
+    while running.provoked:
+        running.provoke(running.provoked.pop(), "none")
+
+
+@pytest.fixture(scope="session")
+def venue_admin(venue: "LocalVenue") -> Administrator:
+    """Runs administrator's commands: `venue_admin("phase", "ALDER", "CLOSED")`."""
+    from oms.cli.admin.administrator import typed
+    from oms.config import SettingsError
+
+    def run(*words: object) -> str:
+        try:
+            said = typed(venue.folder.path, *words)
+        except SettingsError as refusal:
+            raise AdminFailed(f"oms admin {' '.join(map(str, words))}\n{refusal}") from refusal
+        if "add" in words:
+            time.sleep(NAMES_HEARD_S)
+        return said
+
+    return run
+
+
+@pytest.fixture(scope="session")
+def venue_logins(request: pytest.FixtureRequest) -> dict[str, str]:
+    """The password of each user, by name in capitals; add those of users that are added."""
+    return {user.name.upper(): user.password for user in _read_config(request).users}
+
+
+@pytest.fixture
+def venue_client(venue: "LocalVenue", venue_logins: dict[str, str]) -> Iterator[ClientMaker]:
+    """Makes clients: `venue_client(user="GUEST", from_seq=0)`, logged in.
+
+    At the end of the test their open orders are canceled, so that the next one finds none of them.
+    """
+    from oms.client.blocking import Client
+    from oms.client.session import SessionState
+    from oms.local.samples import GUEST
+
+    made: list[tuple[str, Client]] = []
+
+    with contextlib.ExitStack() as open_clients:
+
+        def make(user: str = GUEST, *, from_seq: int = 0) -> Client:
+            password = _password_of(venue_logins, user)
+            client = Client.connect(venue.gateway_addresses, user, password, from_seq=from_seq)
+            made.append((user, open_clients.enter_context(client)))
+            return client
+
+        yield make
+        for user, client in made[:]:  # a copy, because the list may grow meanwhile
+            if client.open_orders():
+                is_closed = client.session.state is SessionState.CLOSED  # the test has closed it
+                canceling = make(user, from_seq=1) if is_closed else client
+                canceling.cancel_all()
+                canceling.settle()
+
+
+@pytest.fixture
+def venue_fix(venue: "LocalVenue", venue_logins: dict[str, str], tmp_path: Path) -> FixLoginMaker:
+    """Makes logins for FIX engines: `venue_fix("MAKE1", "FIX.4.2").settings` is a file for
+    QuickFIX, QuickFIX/J and quickfixgo. Default: the guest, by FIX 4.4.
+    """
+    from oms.local.fix_settings import VERSIONS, fix_login
+    from oms.local.samples import GUEST
+
+    def write_settings(user: str = GUEST, version: str = VERSIONS[0]) -> "FixLogin":
+        name = user.upper()
+        return fix_login(
+            venue,
+            user=name,
+            password=_password_of(venue_logins, user),
+            version=version,
+            folder=tmp_path / f"{name}-{version}",
+        )
+
+    return write_settings
+
+
+def _password_of(logins: dict[str, str], user: str) -> str:
+    if user.upper() not in logins:
+        msg = f"the venue has no user {user!r}; there are {', '.join(logins) or 'none'}"
+        raise LookupError(msg)
+    return logins[user.upper()]
+
+
+def _read_config(request: pytest.FixtureRequest) -> "VenueConfig":
+    fail_if_oms_is_not_quorate()
+    from oms.config import venue_config
+
+    try:
+        return venue_config(request.getfixturevalue("venue_config"))
+    except pytest.fail.Exception as error:
+        if "ScopeMismatch" not in str(error):
+            raise
+    pytest.fail(
+        "the venue lives for the whole run, and so does what it is made from: write "
+        '@pytest.fixture(scope="session") above your venue_config',
+        pytrace=False,
+    )
