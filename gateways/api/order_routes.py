@@ -3,7 +3,7 @@
 Part of the table in `routes.py`. Requests name an order by its number or by one of the user's ids.
 """
 
-import secrets
+import os
 from base64 import urlsafe_b64encode
 from collections.abc import Iterator
 from hashlib import blake2b
@@ -70,7 +70,7 @@ def _in_time(call: Call, request: _R) -> _R:
 def _made_up_name(signed: bytes) -> str:
     """An id for an order without one. A copied signed request gets the same, and enters nothing."""
     seed = blake2b(signed, digest_size=_NAME_BYTES).digest() if signed else None
-    return "made-" + urlsafe_b64encode(seed or secrets.token_bytes(_NAME_BYTES)).decode()
+    return "made-" + urlsafe_b64encode(seed or os.urandom(_NAME_BYTES)).decode()
 
 
 async def _look(call: Call) -> Answer:

@@ -8,7 +8,7 @@ clients log in again on a new day. Bounds: a connection waits for one check at a
 import asyncio
 import contextlib
 import hmac
-import secrets
+import os
 from collections import deque
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
@@ -61,7 +61,7 @@ class PasswordPool:
         self._waiting: deque[tuple[Waits, CheckPassword]] = deque()
         self._running = 0
         self._wrong: list[tuple[Waits, int]] = []  # and the time that the directory must reach
-        self._secret = secrets.token_bytes(32)
+        self._secret = os.urandom(32)
         self._right: dict[bytes, bytes] = {}  # the log's hash -> ours of the password, keyed
 
     def check(self, connection: Waits, check: CheckPassword) -> None:

@@ -73,12 +73,14 @@ async def _serve(
     door: socket.socket, gateways: Sequence[Address], bot: subprocess.Popen[bytes]
 ) -> int:
     async def pass_on(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        for host, port in gateways:
-            with contextlib.suppress(OSError, asyncio.CancelledError):  # it ends with the bot
-                far_reader, far_writer = await asyncio.open_connection(host, port)
-                await asyncio.gather(_copy(reader, far_writer), _copy(far_reader, writer))
-                return
-        writer.close()  # as if the venue did not listen
+        # The task is canceled when the bot exits. If no gateway listens, the connection is closed.
+        with contextlib.suppress(asyncio.CancelledError), contextlib.closing(writer):
+            for host, port in gateways:
+                with contextlib.suppress(OSError):
+                    far_reader, far_writer = await asyncio.open_connection(host, port)
+                    with contextlib.closing(far_writer):
+                        await asyncio.gather(_copy(reader, far_writer), _copy(far_reader, writer))
+                    return
 
     async with await asyncio.start_server(pass_on, sock=door):
         return await asyncio.to_thread(bot.wait)

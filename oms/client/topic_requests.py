@@ -5,7 +5,7 @@ its connection is lost, the next one is asked, and a late answer of the first is
 login's key (`follows`) the node answers when there is something new.
 """
 
-import secrets
+import os
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -79,7 +79,7 @@ class TopicRequests:
 
     def _connect(self, number: int) -> Socket:
         node, public = self._nodes[number]
-        identity = secrets.token_bytes(_IDENTITY_BYTES) if self._follows else b""
+        identity = os.urandom(_IDENTITY_BYTES) if self._follows else b""
         dealer = sockets.dealer(
             self._context, node.router, pair=self._pair, server_public=public, identity=identity
         )

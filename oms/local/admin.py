@@ -8,9 +8,9 @@ command expires by the log's time, which comes with every event.
 """
 
 import contextlib
-import secrets
 import time
 from collections.abc import Callable, Iterator
+from random import SystemRandom
 from typing import Final, Protocol, TypeVar
 
 import msgspec
@@ -97,7 +97,7 @@ class AdminSession:
 
     def login(self) -> None:
         """Open a new epoch; an older administrator's connection is void. Raises: as `execute`."""
-        nonce = secrets.randbits(62) + 1
+        nonce = SystemRandom().getrandbits(62) + 1
         request = link.Submit(
             Login(session_id=ADMIN_SESSION_ID, nonce=nonce, gateway_id=ADMIN_GATEWAY_ID)
         )

@@ -2,8 +2,8 @@
 
 import base64
 import binascii
+import os
 import re
-import secrets
 from collections.abc import Sequence
 from typing import Final
 
@@ -38,7 +38,7 @@ def set_password(
         raise ValueError(f"all {PLACES} places for credentials are taken")
     commands = []
     for kind, place in zip(kinds, places, strict=False):
-        salt = secrets.token_bytes(SALT_BYTES)
+        salt = os.urandom(SALT_BYTES)
         is_exact = kind is CredentialKind.PASSWORD
         verifier = hash_password(password.encode(), salt, is_exact=is_exact)
         commands.append(SetCredential(*UNSIGNED, user_id, place, kind, salt, verifier))

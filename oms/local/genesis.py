@@ -9,7 +9,7 @@ Participant 1, user 1 (`ADMIN`) and session 1 are the operator's, for `oms admin
 key and never a password, so the administrator's password hash is random and matches nothing.
 """
 
-import secrets
+import os
 from collections.abc import Callable, Sequence
 from typing import Final
 
@@ -60,7 +60,7 @@ Hashed = Callable[[str], tuple[bytes, bytes]]  # makes a password's salt and has
 
 def with_salt(password: str) -> tuple[bytes, bytes]:
     """A new salt, and the password's hash: what the log has of a password."""
-    salt = secrets.token_bytes(SALT_BYTES)
+    salt = os.urandom(SALT_BYTES)
     return salt, hash_password(password.encode(), salt)
 
 
@@ -236,7 +236,7 @@ def _user_commands(
     hashed: Hashed,
 ) -> list[c.Command]:  # fmt: skip
     added: list[c.Command] = [
-        add_user(ADMIN_NAME, secrets.token_hex(), ADMIN_USER_ID, 1, hashed=hashed)
+        add_user(ADMIN_NAME, os.urandom(32).hex(), ADMIN_USER_ID, 1, hashed=hashed)
     ]
     sessions: list[c.Command] = [
         ac.OpenSession(*UNSIGNED, ADMIN_SESSION_ID, ADMIN_USER_ID, 0, Protocol.ADMIN)

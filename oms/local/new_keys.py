@@ -9,7 +9,7 @@ Of several machines the operator's folder gets the new `cluster.toml`. Beside it
 folder with each other machine's secrets, until they are copied.
 """
 
-import secrets
+import os
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
@@ -71,7 +71,7 @@ def _make_secrets(folder: DataFolder, staged: Path, names: list[str]) -> None:
     made = {
         keys.secret_file(name): pair.secret for name, pair in keys.generate_apart(names).items()
     }
-    made[keys.CLUSTER_KEY] = secrets.token_bytes(keys.CLUSTER_KEY_BYTES)
+    made[keys.CLUSTER_KEY] = os.urandom(keys.CLUSTER_KEY_BYTES)
     making = staged.with_name(f"{STAGED}.making")
     shutil.rmtree(making, ignore_errors=True)
     for name, files in owned.items():

@@ -6,11 +6,12 @@ like the folder of one machine of several. Promises: wrong input is refused befo
 written, and `venue.toml` is written last.
 """
 
-import secrets
+import os
 import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
+from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
 from oms.config import RobotsConfig, VenueConfig, plain_path
@@ -63,7 +64,7 @@ def new_venue(
     """`roles`: roles that get a key besides the nodes. `is_test`: it can be reset, whatever its
     configuration has. `now_ns`: when its log begins; 0: now. Raises: SettingsError.
     """
-    cluster_id = secrets.randbits(63) | 1
+    cluster_id = SystemRandom().getrandbits(63) | 1
     now_ns = now_ns or time.time_ns()
     commands = genesis_commands(config, cluster_id, now_ns, gateways=gateways)
     genesis = pack_genesis(commands, now_ns)
@@ -82,7 +83,7 @@ def with_keys(
     pairs = keys.generate_apart([*(keys.node_name(one.node_id) for one in nodes), *roles])
     public = [PublicKey(name, pair.public.decode()) for name, pair in pairs.items()]
     secret = {keys.secret_file(name): pair.secret for name, pair in pairs.items()}
-    secret[keys.CLUSTER_KEY] = secrets.token_bytes(keys.CLUSTER_KEY_BYTES)
+    secret[keys.CLUSTER_KEY] = os.urandom(keys.CLUSTER_KEY_BYTES)
     return ClusterFile(FORMAT_VERSION, cluster_id, nodes, public, time_zone=time_zone), secret
 
 

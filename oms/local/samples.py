@@ -1,7 +1,7 @@
 """Sample configurations. A seed decides instruments and prices, never a password."""
 
 import random
-import secrets
+from random import SystemRandom
 from typing import Final
 
 import msgspec
@@ -30,7 +30,7 @@ SMALL: Final = CapacityConfig(
 
 def random_password() -> str:
     """Ten characters, 50 bits; upper case, because the protocol ignores case."""
-    return "".join(secrets.choice(LETTERS) for _ in range(SOUP_PASSWORD_BYTES))
+    return "".join(SystemRandom().choice(LETTERS) for _ in range(SOUP_PASSWORD_BYTES))
 
 
 def new_login(name: str, participant: str, accounts: list[str]) -> UserConfig:

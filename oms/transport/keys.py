@@ -29,7 +29,6 @@ import contextlib
 import hmac
 import itertools
 import os
-import secrets
 import shutil
 import struct
 from base64 import urlsafe_b64encode
@@ -134,7 +133,7 @@ def newest_api_keys(folder: Path) -> bytes:
     """The number of the secret for new API keys: the highest. Makes the first one."""
     numbers = [one.suffix.removeprefix(".") for one in folder.glob(f"{API_KEYS}*")]
     newest = max((int(one) for one in numbers if one.isdecimal()), default=1)
-    _ensure_secret(folder / f"{API_KEYS}{newest}", secrets.token_bytes(CLUSTER_KEY_BYTES))
+    _ensure_secret(folder / f"{API_KEYS}{newest}", os.urandom(CLUSTER_KEY_BYTES))
     return b"%d" % newest
 
 

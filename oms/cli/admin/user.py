@@ -1,6 +1,6 @@
 """`oms admin user`: logins, their passwords (a given one is never printed) and their keys."""
 
-import secrets
+import os
 from base64 import b32encode
 from collections.abc import Sequence
 from pathlib import Path
@@ -258,7 +258,7 @@ def api_key(data: Path, name: str, *, is_new: bool = True) -> tuple[str, str]:
             if view.kind == _API_KEY and view.salt.rstrip(b"\0") == number:
                 known = credentials.public_text(view)
                 return known, key_files.api_secret(folder, number, user.user_id, known)
-        made = _API_KEY_PREFIX + b32encode(secrets.token_bytes(_API_KEY_BYTES)).decode()
+        made = _API_KEY_PREFIX + b32encode(os.urandom(_API_KEY_BYTES)).decode()
         sealed = _API_KEY, number, made.encode()
         command = ac.SetCredential(*UNSIGNED, user.user_id, _free_credential_place(user), *sealed)
         event = session.execute(command)
