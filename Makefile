@@ -31,8 +31,9 @@ lint: build ## ruff, cython-lint and the house rules
 	@if [ -n "$(CYTHON_FILES)" ]; then PATH="$(BIN):$$PATH" $(BIN)/cython-lint $(CYTHON_FILES); fi
 	$(PY) scripts/tidy.py
 
-types: build ## mypy, strict
-	$(BIN)/mypy
+types: build ## mypy, strict; the package is checked for macOS too
+	$(BIN)/mypy --platform linux
+	$(BIN)/mypy --platform darwin --cache-dir .mypy_cache/darwin oms pytest_quorate
 
 test: ## what every change waits for; TESTS=--all for what CI runs, TESTS="tests/unit -k replace" for a part
 	@scripts/test $(TESTS)

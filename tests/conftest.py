@@ -1,4 +1,4 @@
-"""Which worker runs which test when pytest has several; one seed for all, ports for each; an end.
+"""Which worker runs which test when pytest has several; one seed for all, ports for each.
 
 `scripts/test` has three, made for two cores: what starts venues of its own needs both for moments
 and waits for much of its time, so two such run beside one that only computes.
@@ -6,24 +6,20 @@ and waits for much of its time, so two such run beside one that only computes.
 
 import os
 import re
-import time
 from enum import IntEnum
 from functools import cache
 from pathlib import Path
 from typing import Final
 
-import pytest
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
 
 from oms.local import ports
-from tests.support import costs, idle_venue, last_words
+from tests.support import costs, idle_venue, last_words, strict_skips
 from tests.support.seeds import seed_of_this_run
 
 ROOT: Final = Path(__file__).parents[1]
-PROCESSES: Final = ("tests/hosts/", "tests/integration/")
-BEFORE_MERGE_S: Final = 24 * 60  # until which the longer list begins tests that are only in it
-_BEGAN_S: Final = time.monotonic()
+PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/portability/")
 _PROFILE: Final = "busy machine"  # an example may take any time there
 settings.register_profile(
     _PROFILE, parent=settings.default, deadline=None, suppress_health_check=[HealthCheck.too_slow]
@@ -63,11 +59,19 @@ class VenuesBesideComputing(LoadScopeScheduling):
         super()._assign_work_unit(node)
 
 
+def pytest_addoption(parser):
+    parser.addoption(
+        "--strict-skips", action="store_true", help="Fail a test that is skipped unexpectedly."
+    )
+
+
 def pytest_configure(config):
     """Workers have the environment of the process that starts them, and so its seed."""
     os.environ.setdefault("QUORATE_SEED", seed_of_this_run())
     config.pluginmanager.register(costs)
     config.pluginmanager.register(last_words)
+    if config.getoption("--strict-skips"):
+        config.pluginmanager.register(strict_skips)
     if hasattr(config, "workerinput"):
         worker = config.workerinput
         keep_ports(int(worker["workerid"].removeprefix("gw")), worker["workercount"])
@@ -84,17 +88,12 @@ def keep_ports(number, count):
 
 
 def pytest_runtest_setup(item):
-    """Nobody pays for a venue that stands idle, nor for its start where it is wanted again soon.
-    Whatever is added to the longer list, CI has its answer within half an hour.
-    """
+    """Stop the shared venue while tests do not use it, and start it when one does."""
     [*_, wanted] = item._fixtureinfo.name2fixturedefs.get("venue", [None])
     if wanted is not None and not wanted.baseid:  # or it is another one, of the file
         idle_venue.wake(item.config)
     elif kind_of(item.nodeid) is not Kind.SHARE_A_VENUE:
         idle_venue.rest(item.config)
-    is_late = time.monotonic() - _BEGAN_S > BEFORE_MERGE_S
-    if is_late and item.get_closest_marker("before_merge") is not None:
-        pytest.skip("the longer list has grown too long: tests/README.md, Two lists")
 
 
 def pytest_report_header():

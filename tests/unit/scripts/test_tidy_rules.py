@@ -98,7 +98,7 @@ def test_a_cython_file_without_header_is_found() -> None:
 def test_an_allowed_place_may_break_its_rule() -> None:
     """The wall has doors, each with its reason in tidy.toml."""
     text = HEADER + "from pysyncobj import SyncObj\n"
-    assert rules("oms/replication/raft_core.py", text) == []
+    assert rules("oms/replication/library.py", text) == []
 
 
 def test_a_module_nobody_imports_is_found() -> None:

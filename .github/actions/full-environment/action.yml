@@ -1,0 +1,26 @@
+name: Full environment
+description: Installs the toolchains that the long list of tests needs and scripts/test does not get.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-python@v5
+      with:
+        python-version: "3.11"
+    - uses: actions/setup-go@v5
+      with:
+        go-version-file: tests/fix_peers/quickfixgo/go.mod
+        cache-dependency-path: tests/fix_peers/quickfixgo/go.sum
+    - uses: actions/setup-java@v4
+      with:
+        distribution: temurin
+        java-version: "17"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    # The tests run as root in a checkout that belongs to the runner's user.
+    - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      shell: bash
+    # Ubuntu restricts the user namespaces that `oms run-bot` uses.
+    - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      shell: bash

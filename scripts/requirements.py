@@ -1,0 +1,52 @@
+"""Prints requirements from pyproject.toml, one per line. scripts/setup passes them to pip.
+
+It runs before anything is installed, so it uses only the standard library.
+"""
+
+import argparse
+import re
+import tomllib
+from pathlib import Path
+
+_PYPROJECT = Path(__file__).parent.parent / "pyproject.toml"
+_USERS_EXTRAS = ("grpc", "parquet")
+
+
+def with_extras(wanted: list[str], name: str, extras: dict[str, list[str]]) -> list[str]:
+    """Replace each requirement of the project's own extras by what those extras require."""
+    found: list[str] = []
+    for requirement in wanted:
+        if own := re.fullmatch(rf"{name}\[(.*)\]", requirement):
+            for extra in own[1].split(","):
+                found += with_extras(extras[extra], name, extras)
+        else:
+            found.append(requirement)
+    return list(dict.fromkeys(found))
+
+
+def oldest(requirement: str) -> str:
+    """Allow only the lowest release series: `numpy>=1.26,<3` becomes `numpy==1.26.*`."""
+    return re.sub(r">=(\d+)(\.\d+)?[^;]*", lambda low: f"=={low[1]}{low[2] or '.0'}.*", requirement)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--extra", default="", help="also print what this extra requires")
+    parser.add_argument(
+        "--oldest", action="store_true", help="print the oldest versions that a user may have"
+    )
+    options = parser.parse_args()
+    document = tomllib.loads(_PYPROJECT.read_text())
+    project = document["project"]
+    extras = project["optional-dependencies"]
+    wanted = document["build-system"]["requires"] + project["dependencies"]
+    if options.oldest:
+        wanted += [requirement for extra in _USERS_EXTRAS for requirement in extras[extra]]
+        wanted = [oldest(requirement) for requirement in wanted]
+    elif options.extra:
+        wanted += extras[options.extra]
+    print("\n".join(with_extras(wanted, project["name"], extras)))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,118 @@
+"""No script calls sudo unless the user has agreed, even if sudo would not ask for a password."""
+
+import os
+import pty
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[3]
+INSTALL = "apt-get -q -o DPkg::Lock::Timeout=120 install -y --no-install-recommends faketime"
+REAL_PROGRAMS = ("bash", "dirname", "env", "sed", "sleep", "tail", "true")
+PRESENT = ("curl", "openssl", "ip", "chromedriver", "promtool")
+
+
+class Clone:
+    """scripts/test on a host that lacks faketime. Every other program only logs its call."""
+
+    def __init__(self, path):
+        self.path = path
+        self.log = path / "calls"
+        self.log.touch()
+        (path / "scripts").mkdir()
+        for name in ("test", "system_packages.sh"):
+            shutil.copy(ROOT / "scripts" / name, path / "scripts")
+        for name in ("scripts/setup", ".venv/bin/python", "bin/apt-get"):
+            self.add(name, f'echo "${{0##*/}} $*" >>{self.log}')
+        self.add("bin/sudo", f'echo sudo >>{self.log}; shift; exec "$@"')
+        self.add("bin/id", "echo 1000")
+        for name in PRESENT:
+            self.add(f"bin/{name}", "")
+        for name in REAL_PROGRAMS:
+            (path / "bin" / name).symlink_to(shutil.which(name))
+
+    def add(self, name, body):
+        program = self.path / name
+        program.parent.mkdir(parents=True, exist_ok=True)
+        program.write_text(f"#!/bin/sh\n{body}\n")
+        program.chmod(0o755)
+
+    def run(self, *options, typed=None):
+        terminal, other_end = pty.openpty()
+        try:
+            os.write(terminal, typed or b"")
+            return subprocess.run(
+                [self.path / "scripts/test", *options],
+                env={"PATH": str(self.path / "bin")},
+                stdin=other_end if typed else subprocess.DEVNULL,
+                stderr=other_end if typed else subprocess.STDOUT,
+                stdout=subprocess.PIPE,
+                text=True,
+                check=False,
+            )
+        finally:
+            os.close(terminal)
+            os.close(other_end)
+
+    @property
+    def calls(self):
+        return self.log.read_text().splitlines()
+
+    @property
+    def has_run_pytest(self):
+        return any(call.startswith("python -m pytest") for call in self.calls)
+
+
+@pytest.fixture
+def clone(tmp_path):
+    return Clone(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("options", "typed"), [((), None), ((), b"n\n"), ((), b"\n"), (("--no-system",), b"y\n")]
+)
+def test_without_agreement_the_command_is_only_printed(clone, options, typed):
+    done = clone.run(*options, typed=typed)
+    assert "apt-get install -y --no-install-recommends faketime" in done.stdout
+    assert not [call for call in clone.calls if call.startswith(("sudo", "apt-get"))]
+    assert clone.has_run_pytest
+    assert done.returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("options", "typed"), [((), b"y\n"), (("--install-system-packages",), None)]
+)
+def test_with_agreement_the_package_is_installed_and_named(clone, options, typed):
+    done = clone.run(*options, typed=typed)
+    assert "installing the system packages faketime" in done.stdout
+    assert "sudo" in clone.calls
+    assert INSTALL in clone.calls
+
+
+def test_root_installs_without_sudo(clone):
+    clone.add("bin/id", "echo 0")
+    assert "installing the system packages faketime" in clone.run().stdout
+    assert INSTALL in clone.calls
+    assert "sudo" not in clone.calls
+
+
+def test_a_strict_run_fails_if_a_package_cannot_be_installed(clone):
+    clone.add("bin/apt-get", "echo 'E: no network'; exit 100")
+    done = clone.run("--strict", "--install-system-packages")
+    assert done.returncode == 1
+    assert "E: no network" in done.stdout
+    assert not clone.has_run_pytest
+
+
+@pytest.mark.parametrize("is_strict", [False, True])
+def test_a_fix_engine_that_does_not_build_fails_only_a_strict_run(clone, is_strict):
+    for name in ("faketime", "systemd-nspawn", "tshark", "mvn"):
+        clone.add(f"bin/{name}", "")
+    clone.add("bin/go", "echo 'main.go:1: syntax error'; exit 1")
+    (clone.path / "tests/fix_peers/quickfixgo").mkdir(parents=True)
+    done = clone.run("--all", *["--strict"] * is_strict)
+    assert "main.go:1: syntax error" in done.stdout
+    assert done.returncode == is_strict
+    assert clone.has_run_pytest != is_strict
