@@ -1,72 +1,111 @@
-"""What others install: built as scripts/release builds it, and at work far from the checkout.
+"""The wheel, installed into another Python and used from somebody else's project.
 
-Fetches the dependencies from the package registry, as pip's own settings say. The engine is not
-optimized: this is about what the package holds, and the compiler needs a fraction of the time.
+An editable installation would hide every clash between the project's names and Quorate's.
 """
 
 import json
-import os
-import subprocess
+import shutil
 import sys
 import tomllib
 from pathlib import Path
 
 import pytest
 
+from tests.portability.installing import ROOT, attempt, build_wheel, conda_python, install, run
 from tests.unit.replay.recordings import LINES, written
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 
-ROOT = Path(__file__).resolve().parents[2]
-
-
-def run(folder, *command, **environment):
-    """What it prints, run in `folder` with nothing that could lead back to the checkout."""
-    kept = {name: text for name, text in os.environ.items() if not name.startswith("PYTHON")}
-    done = subprocess.run(
-        [str(word) for word in command], cwd=folder, env=kept | environment,
-        capture_output=True, text=True, check=False,
-    )  # fmt: skip
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+LOCKED = ("--constraint", ROOT / "requirements.lock")
 
 
 @pytest.fixture(scope="module")
-def prefix(tmp_path_factory):
-    """An environment that has the wheel and what it depends on, and nothing else."""
-    folder = tmp_path_factory.mktemp("a stranger's place")
-    compiler = tmp_path_factory.mktemp("compiler") / "cc"
-    compiler.write_text('#!/bin/sh\nexec gcc "$@" -O0\n')  # the last one holds
-    compiler.chmod(0o755)
-    release = (ROOT / "scripts/release", "--into", folder / "dist", sys.executable)
-    run(folder, *release, CC=str(compiler))
-    assert len(list(folder.glob("dist/quorate_venue-*.tar.gz"))) == 1
-    [wheel] = folder.glob("dist/quorate_venue-*.whl")
-    assert "manylinux" in wheel.name
-    run(folder, sys.executable, "-m", "venv", "--without-pip", folder / "venv")
-    pip = (sys.executable, "-m", "pip", "--python", folder / "venv/bin/python", "install")
-    run(folder, *pip, "-c", ROOT / "requirements.lock", wheel)
-    return folder / "venv"
+def wheel(tmp_path_factory):
+    return build_wheel(tmp_path_factory.mktemp("wheel"), sys.executable)
 
 
-def test_an_installed_venue_trades(prefix, tmp_path):
-    day = written(tmp_path, "day.csv", LINES)
-    report = json.loads(run(tmp_path, prefix / "bin/oms", "replay", day, "--json"))
+@pytest.fixture(scope="module")
+def prefix(tmp_path_factory, wheel):
+    """An environment that has only the wheel, its dependencies and pytest."""
+    venv = tmp_path_factory.mktemp("a stranger's place") / "venv"
+    run(venv.parent, sys.executable, "-m", "venv", "--without-pip", venv)
+    install(venv / "bin/python", *LOCKED, wheel, "pytest")
+    return venv
+
+
+@pytest.fixture
+def project(tmp_path):
+    """examples/bot, with modules whose names Quorate or the standard library also have."""
+    path = shutil.copytree(ROOT / "examples/bot", tmp_path / "bot")
+    (path / "gateways").mkdir()
+    for name in ("gateways/__init__.py", "secrets.py", "signal.py"):
+        (path / name).write_text("IS_THE_PROJECTS = True\n")
+    return path
+
+
+def test_an_installed_venue_trades(prefix, project):
+    day = written(project, "day.csv", LINES)
+    report = json.loads(run(project, prefix / "bin/oms", "replay", day, "--json"))
     assert report["trades"] == 4
     assert len(report["nodes"]) == 3
     assert len({node["digest"] for node in report["nodes"]}) == 1
 
 
-def test_it_says_the_version_of_the_project(prefix, tmp_path):
+def test_it_prints_the_version_of_the_project(prefix, tmp_path):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
     assert run(tmp_path, prefix / "bin/oms", "version") == f"quorate {project['version']}\n"
 
 
-def test_it_brings_types_and_sample_configurations(prefix, tmp_path):
-    marks = "import oms, gateways; print(oms.__path__[0], gateways.__path__[0], sep='\\n')"
-    for package in run(tmp_path, prefix / "bin/python", "-c", marks).splitlines():
-        assert Path(package).is_relative_to(prefix)
-        assert (Path(package) / "py.typed").exists()
-    assert (Path(package).parent / "oms/grpc/quorate_pb2.pyi").exists()
+def test_it_contains_types_samples_and_only_two_packages(prefix):
+    [record] = prefix.glob("lib/*/site-packages/quorate_venue-*/RECORD")
+    tops = {line.partition("/")[0] for line in record.read_text().splitlines()}
+    assert tops - {"..", record.parent.name} == {"oms", "pytest_quorate"}
+    for name in ("py.typed", "grpc/quorate_pb2.pyi", "gateways/http/web/index.html"):
+        assert (record.parent.parent / "oms" / name).exists()
     for sample in ROOT.glob("config/*.toml"):
         assert (prefix / "share/quorate/config" / sample.name).read_bytes() == sample.read_bytes()
+
+
+def test_the_fixtures_work_beside_the_projects_own_modules(prefix, project):
+    (project / "test_own.py").write_text(
+        "def test_own(venue, market):\n"
+        "    import gateways, secrets\n"
+        "    assert gateways.IS_THE_PROJECTS and secrets.IS_THE_PROJECTS\n"
+    )
+    assert "4 passed" in run(project, prefix / "bin/pytest", "-q")
+
+
+def test_oms_up_ignores_every_module_in_the_working_directory(prefix, project):
+    for name in (*sys.stdlib_module_names, "oms", "msgspec", "zmq", "sitecustomize"):
+        (project / f"{name}.py").write_text("raise SystemExit('a module of the project')\n")
+    oms = prefix / "bin/oms"
+    try:
+        run(project, oms, "up", "--data", "venue")
+        status = json.loads(run(project, oms, "status", "--json", "--data", "venue"))
+    finally:
+        run(project, oms, "down", "--data", "venue")
+    assert [one["id"] for one in status["gateways"] if one["answers"]] == ["g1", "f1", "h1"]
+
+
+@pytest.mark.parametrize("command", [["bin/pytest"], ["bin/python", "-m", "pytest"]])
+def test_a_project_with_its_own_oms_runs_its_other_tests(prefix, tmp_path, command):
+    (tmp_path / "oms").mkdir()
+    (tmp_path / "oms/__init__.py").touch()
+    (tmp_path / "oms/book.py").write_text("DEPTH = 5\n")
+    (tmp_path / "test_book.py").write_text(
+        "from oms.book import DEPTH\n"
+        "def test_own(): assert DEPTH == 5\n"
+        "def test_lab(market): pass\n"
+        "def test_venue(venue_client): pass\n"
+    )
+    printed = attempt(tmp_path, prefix / command[0], *command[1:], "-q").stdout
+    assert "1 passed, 2 errors" in printed
+    assert f"`import oms` finds {tmp_path / 'oms/__init__.py'}" in printed
+    assert "ModuleNotFoundError" not in printed
+
+
+def test_a_venue_runs_on_the_python_of_conda_forge(wheel, tmp_path):
+    python = conda_python(tmp_path / "conda", f"3.{sys.version_info.minor}")
+    install(python, *LOCKED, wheel)
+    venue = run(tmp_path, python, Path(__file__).with_name("exercise.py"))
+    assert not Path(venue.strip()).parent.exists()

@@ -13,6 +13,7 @@ import msgspec
 import pytest
 
 from oms.local.processes import PidRecord, Processes, Program
+from tests.portability.pretending import SYSTEMS, pretend
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,9 +50,10 @@ def script(name: str, code: str) -> Script:
     return Script(name, "none", Path("none"), code=code)
 
 
-@pytest.fixture
-def processes(tmp_path: Path) -> Iterator[Processes]:
+@pytest.fixture(params=SYSTEMS)
+def processes(tmp_path: Path, request, monkeypatch) -> Iterator[Processes]:
     """Processes in an empty folder; what a test leaves running is killed."""
+    pretend(request.param, monkeypatch)
     made = Processes(tmp_path / "run", tmp_path / "logs")
     yield made
     for path in (tmp_path / "run").glob("*.pid"):
