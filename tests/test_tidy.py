@@ -2,7 +2,11 @@
 
 from pathlib import Path
 
+import pytest
+
 from scripts import tidy
+
+pytestmark = pytest.mark.before_merge
 
 ROOT = Path(__file__).parent.parent
 

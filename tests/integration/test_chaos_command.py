@@ -23,7 +23,7 @@ from tests.support import troubles
 from tests.support.leftovers import processes_of, wait_for_nothing
 from tests.support.oms_command import oms_here
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
 
 ROOT = Path(__file__).resolve().parents[2]
 SEED = 3
@@ -57,7 +57,6 @@ OTHERS = ("silence-leader", "clock-ahead", "login-twice", "wrong-folder")
 ON_DISKS = ("io-error", "full-disks")
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)  # it takes three minutes where others want the cores, too
 def test_faults_are_done_and_the_saved_histories_can_be_judged_again(tmp_path):
     """As a user does it: one command, 12 kills, 4 power cuts and more, its page and its evidence,
@@ -90,7 +89,6 @@ def test_faults_are_done_and_the_saved_histories_can_be_judged_again(tmp_path):
     assert verdict["acknowledged"] >= report["acknowledged"]
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)
 def test_what_an_operator_does_while_clients_trade_is_judged(tmp_path):
     """Every key is changed, and a backup is taken."""
@@ -156,7 +154,6 @@ def test_a_killed_run_leaves_nothing_running(tmp_path, moment):
     wait_for_nothing(temporary)
 
 
-@pytest.mark.before_merge
 def test_a_venue_that_does_not_sync_is_found_out(tmp_path, monkeypatch):
     """The test of the command: nodes whose `fdatasync` does nothing, and the unluckiest cut."""
     reason = why_not()

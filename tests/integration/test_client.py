@@ -176,6 +176,7 @@ def test_a_killed_leader_is_only_a_pause(venue, config, price):
         client.query_account()
 
 
+@pytest.mark.before_merge
 def test_a_stopped_subscriber_ends_with_the_same_stream(venue, config, price, tmp_path):
     """Stopped for longer than its connections live, while a leader dies: nothing is missing."""
     account = next(i for i, one in enumerate(config.accounts, start=1) if one.firm == "M1")

@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 pytestmark = [
+    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.skipif(os.getuid() != 0 or not shutil.which("curl"), reason="needs root, and curl"),
 ]

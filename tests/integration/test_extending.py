@@ -90,6 +90,7 @@ def test_a_new_order_type(tree):
     assert "> bob canceled #1 50, 0 left" in played
 
 
+@pytest.mark.before_merge
 @pytest.mark.usefixtures("binary_only")
 def test_a_new_gateway_and_a_new_report(tree, data):
     """An order by the one is in the other."""

@@ -21,7 +21,7 @@ from tests.support import troubles
 from tests.support.node_parts import CONFIG, SESSION
 from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
 DISK_MIB = 112
 OUTCOMES = frozenset({EventKind.ORDER_ACCEPTED, EventKind.ORDER_REJECTED})
 PUSHES_MAX = 400
@@ -264,7 +264,6 @@ def test_when_the_reserves_end_nothing_is_accepted_and_nothing_is_lost(venue, di
         assert len(told) == len(set(told)), "one outcome each"
 
 
-@pytest.mark.before_merge
 def test_a_node_restarts_on_a_full_disk(venue, disks):
     """Whatever it has to write at its start, it finds the room for, or does without."""
     venue.start(TIMEOUT_S)

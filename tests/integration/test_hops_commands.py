@@ -28,6 +28,7 @@ def hops(venue, explained):  # noqa: ARG001 - its end is asked for
 # ---- client -> gateway
 
 
+@pytest.mark.before_merge
 def test_client_to_gateway_is_cut_in_the_middle_of_a_message(hops):
     """The gateway has half an order: it is none, and the client sends it again."""
 
@@ -286,6 +287,7 @@ def test_stale_leader_that_wakes_up_has_no_effect(hops):
     hops.play(story)
 
 
+@pytest.mark.before_merge
 def test_frames_on_their_way_to_two_leaders_are_done_once(hops):
     """The old leader's come late to a follower, which reads them away; the new one has copies."""
 

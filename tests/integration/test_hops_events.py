@@ -28,6 +28,7 @@ def missing(hops):
     return len(hops.said("g1", "events_missing"))
 
 
+@pytest.mark.before_merge
 def test_cut_publication_is_healed_by_number(hops):
     """Nothing that is published while the gateway is away comes again by itself."""
 
@@ -43,6 +44,7 @@ def test_cut_publication_is_healed_by_number(hops):
     hops.play_until(story, lambda _: missing(hops) > before)
 
 
+@pytest.mark.before_merge
 def test_slow_subscriber_loses_in_silence_and_is_healed_by_number(hops):
     """PUB drops what its queue has no room for, and tells neither side. Where processes wait for a
     core the connection may break as well, and is healed alike.
@@ -155,6 +157,7 @@ def test_leader_killed_with_its_last_frames_on_their_way(hops):
     hops.play(story)
 
 
+@pytest.mark.before_merge
 def test_client_far_behind_reads_the_past_and_the_present_without_a_seam(hops):
     """A second connection joins the replay to live events while orders go on."""
 

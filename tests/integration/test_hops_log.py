@@ -154,6 +154,7 @@ def test_all_nodes_killed_with_orders_at_every_hop(hops):
     print(f"repeats={hops.count(trader, EventKind.ALREADY_APPLIED)}")
 
 
+@pytest.mark.before_merge
 def test_derived_files_are_rebuilt_byte_for_byte(hops):
     """Snapshots and outputs come out of the journal again as they were."""
 

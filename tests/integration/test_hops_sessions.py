@@ -34,6 +34,7 @@ def canceled(hops, trader):
     return hops.count(trader, EventKind.ORDER_CANCELED)
 
 
+@pytest.mark.before_merge
 def test_gateway_paused_past_its_lease_has_lost_its_sessions(hops):
     """It wakes up with orders in its sockets and logins that are over: none has an effect."""
 
@@ -54,6 +55,7 @@ def test_gateway_paused_past_its_lease_has_lost_its_sessions(hops):
     assert hops.count(trader, EventKind.SESSION_LOGGED_OUT) > 0
 
 
+@pytest.mark.before_merge
 def test_session_of_a_killed_gateway_is_not_disturbed_by_its_late_loss(hops):
     """The client is elsewhere long before the leader misses the dead one: it keeps its orders,
     though it wants them canceled when it is disconnected.
@@ -73,6 +75,7 @@ def test_session_of_a_killed_gateway_is_not_disturbed_by_its_late_loss(hops):
     hops.play_until(story, lambda _: lost_gateways(hops) > before, is_canceler=True)
 
 
+@pytest.mark.before_merge
 def test_orders_of_a_lost_gateways_client_are_canceled_with_its_lease(hops):
     """A gateway that was killed logs nobody out: the leader does, when the lease ends."""
 
@@ -175,6 +178,7 @@ def test_frozen_gateway_costs_a_client_its_own_patience(hops):
     hops.play(story)
 
 
+@pytest.mark.before_merge
 def test_lease_is_not_lost_while_the_leader_changes(hops):
     """A new leader gives every gateway a whole lease: no client is logged out."""
 

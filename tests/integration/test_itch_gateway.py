@@ -94,6 +94,7 @@ def oms(market, *words):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.before_merge
 def test_the_same_from_each_whatever_dies(market, reader, tmp_path):
     first, second = market.addresses_of("itch")
     live = reader(first)

@@ -100,6 +100,7 @@ def post(url, token, **body):
         return json.load(answer)
 
 
+@pytest.mark.before_merge
 def test_every_process_of_an_older_venue_is_seen(venue, addresses, capsys):
     """At an address that stays, for people and for Prometheus."""
     assert addresses.keys() == NAMES

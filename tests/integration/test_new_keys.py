@@ -24,7 +24,7 @@ from oms.transport import keys, sockets
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 REFUSED_MS = 1_000  # so long a key is tried that must not open
 ANSWER_MS = 20_000
 
@@ -167,7 +167,6 @@ class Machines:
         subprocess.run(["sh", "-ec", re.sub("^scp ", "cp ", line)], check=True)
 
 
-@pytest.mark.before_merge
 def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
     """By the operator's manual, line by line."""
     config = Path(__file__).resolve().parents[2] / "config/dev.toml"

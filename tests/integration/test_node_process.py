@@ -186,6 +186,7 @@ def test_a_taken_port_stops_the_start_with_four_lines(venue):
         assert "cannot listen on" in refused_start(venue, "n1")
 
 
+@pytest.mark.before_merge
 def test_a_replica_that_differs_from_the_majority_fences_itself(tmp_path):
     """It neither votes nor leads nor publishes; the other two go on."""
     with node_venue(tmp_path) as venue:
@@ -239,6 +240,7 @@ def test_numbers_of_a_quiet_topic_are_heard_at_once(venue, member):
         assert header.number == 20  # ten acceptances, and both sides of five trades
 
 
+@pytest.mark.before_merge
 @pytest.mark.parametrize("host", ["localhost", "[::1]"])
 def test_nodes_find_each_other_by_name_and_by_ipv6(tmp_path, host):
     """Raft links and every ZeroMQ socket; the addresses are those of the files."""

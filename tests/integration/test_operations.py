@@ -18,8 +18,11 @@ from tests.support.node_on_disk import flip
 from tests.support.oms_command import oms_here
 
 pytestmark = [
-    pytest.mark.integration, pytest.mark.timeout(110), pytest.mark.usefixtures("binary_only"),
-]  # fmt: skip
+    pytest.mark.before_merge,
+    pytest.mark.integration,
+    pytest.mark.timeout(110),
+    pytest.mark.usefixtures("binary_only"),
+]
 
 NODES = ("n1", "n2", "n3")
 
@@ -138,7 +141,6 @@ def test_health_says_what_is_missing(venue):
     assert "no node answers" in oms("snapshot", "create", expect=1).stderr
 
 
-@pytest.mark.before_merge
 def test_damage_is_found_and_a_snapshot_of_another_node_is_restored(oms, tmp_path):
     """The way of an operator from a doubt to a node that starts well again."""
     oms("up")

@@ -11,7 +11,7 @@ from oms.client.blocking import Client
 from oms.client.orders import Accepted
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
 
 
 @pytest.fixture(scope="module")

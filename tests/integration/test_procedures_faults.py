@@ -9,7 +9,7 @@ from oms.client.errors import OrderRejected, OrderStatusUnknown
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue, wait_for
 from tests.support.troubles import FULL, MODULE, POISON, clock_file, set_skew
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
 
 NODES = ("n1", "n2", "n3")
 DATE = "20301231"
@@ -93,7 +93,6 @@ def test_full_disks_let_cancels_pass(venue):
             (venue.data / node_id / FULL).unlink()
 
 
-@pytest.mark.before_merge
 def test_an_entry_that_kills_nodes_is_left_out(venue, tmp_path):
     """The venue goes on without it, alike on all nodes."""
     before = venue.facts()

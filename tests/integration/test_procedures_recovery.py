@@ -9,7 +9,7 @@ import pytest
 from tests.support.node_on_disk import flip
 from tests.support.operated_venue import operated_venue
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
 
 
 @pytest.fixture(scope="module")
@@ -24,9 +24,7 @@ def newest_snapshot(venue, node_id):
     return max((venue.data / node_id / "snapshots").glob("*.snapshot"))
 
 
-@pytest.mark.parametrize(
-    "sent", [signal.SIGKILL, pytest.param(signal.SIGSTOP, marks=pytest.mark.before_merge)]
-)
+@pytest.mark.parametrize("sent", [signal.SIGKILL, signal.SIGSTOP])
 @pytest.mark.parametrize("is_leader", [True, False])
 def test_a_node_that_died_or_hangs_comes_back(venue, sent, *, is_leader):
     """The leader or a follower, killed or frozen."""
@@ -91,7 +89,6 @@ def test_a_start_makes_a_damaged_event_log_again_by_itself(venue):
     venue.check_files()
 
 
-@pytest.mark.before_merge
 def test_a_venue_comes_back_from_a_backup(venue, tmp_path):
     """As it was at the hour of the backup, and it goes on from there."""
     backup = tmp_path / "backup"

@@ -9,7 +9,7 @@ import pytest
 from tests.support.operated_venue import operated_venue
 from tests.support.procedures import PAGES, ROOT, in_text
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
 ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
     "oms up --from BACKUP --data ELSEWHERE --at 10:15": ("integration/test_backup.py", '"--at"'),

@@ -167,6 +167,7 @@ def test_a_program_asks_http_what_became_of_its_order(
     assert same["order_id"] == order.get("order_id", same["order_id"])
 
 
+@pytest.mark.before_merge
 def test_a_stream_stalls_and_another_one_goes_on_where_it_was(venue, program):
     """Its heartbeats are missed; `after` names the last event that came."""
     host, port = venue.addresses_of("http")[0]

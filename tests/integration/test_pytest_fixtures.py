@@ -132,6 +132,7 @@ def run_pytest(folder, **files):
     return run.stdout + run.stderr
 
 
+@pytest.mark.before_merge
 def test_a_venue_from_a_file_answers_by_name(tmp_path):
     """Users in any case; what is not there is refused with what is."""
     (tmp_path / "venue.toml").write_text(SMALL)

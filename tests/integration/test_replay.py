@@ -84,6 +84,7 @@ def test_the_recorded_hour_is_reproduced_as_far_as_a_plain_book_can(tmp_path):
     assert report.orders == 48_311
 
 
+@pytest.mark.before_merge
 def test_a_share_below_a_dollar_trades_in_its_own_ticks(tmp_path, tmp_path_factory):
     """The small recording at 0.50 instead of 50 dollars, packed and with a header."""
     rows = [[*row[:4], str(int(row[4]) // 100), row[5]] for row in ROWS]

@@ -107,6 +107,7 @@ def test_each_change_is_given_once_whichever_process_dies(venue, tmp_path):
     assert given(venue) == ["CLOSED", "END_DAY", *without_an_hour, *day]
 
 
+@pytest.mark.before_merge
 def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
     """The process comes with the timetable and goes with the venue."""
     file = tmp_path / "always.toml"

@@ -137,6 +137,7 @@ def test_wrong_folders_are_refused_in_four_lines(tmp_path):
     assert [path.name for path in (tmp_path / "other").iterdir()] == ["letter.txt"]
 
 
+@pytest.mark.before_merge
 @pytest.mark.parametrize(("seconds", "refuses"), [(0, True), (4, True), (4, False)])
 def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, refuses):
     """It starts, or refuses, at once or long after the others; the error has its own reason."""
@@ -158,6 +159,7 @@ def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, re
     venue.start()
 
 
+@pytest.mark.before_merge
 def test_up_fails_beside_a_node_that_hangs(venue):
     """Everything runs, and one node does not answer."""
     venue.kill("n3", signal.SIGSTOP)
@@ -192,6 +194,7 @@ def bought_at_market(data):
     return 0
 
 
+@pytest.mark.before_merge
 def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     """Of yesterday, too, which come from the tables of reports."""
     oms("up", "--past", "25", "--nodes", "1", "--data", str(data))
@@ -204,6 +207,7 @@ def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     assert "--past is not used" in oms("up", "--past", "1", "--data", str(data)).stdout
 
 
+@pytest.mark.before_merge
 def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     """The author of a strategy has somebody to trade with; then the venue is as at first again."""
     with subprocess.Popen(

@@ -26,11 +26,8 @@ EXPLORED = (  # of SMALL, one by one: states, transitions, depth. Fewer would pr
 )
 
 
-@pytest.mark.parametrize(
-    "case",
-    [*(pytest.param(case, marks=pytest.mark.before_merge) for case in SMALL[:4]), *SMALL[4:]],
-    ids=lambda case: case.name,
-)
+@pytest.mark.before_merge
+@pytest.mark.parametrize("case", SMALL, ids=lambda case: case.name)
 def test_every_promise_holds_in_every_state(case: Case) -> None:
     """Whatever dies, sleeps or is lost: no command is lost, doubled or misreported."""
     report, seconds = run(case, STATES_MAX)

@@ -34,6 +34,7 @@ def cover(items: tuple[Item, ...], budget: Budget) -> None:
     print(f"{walker.walked:,} different steps in {sum(walker.counts.values()):,}")
 
 
+@pytest.mark.before_merge
 @pytest.mark.parametrize(
     ("items", "budget"),
     [
@@ -42,7 +43,7 @@ def cover(items: tuple[Item, ...], budget: Budget) -> None:
         (ORDERS, Budget(pipe_loss=1)),
         (PAIR, Budget(early_resend=1)),
         (PAIR, Budget(lease=1)),
-        pytest.param(PAIR, Budget(leader_crash=1), marks=pytest.mark.before_merge),
+        (PAIR, Budget(leader_crash=1)),
     ],
 )
 def test_product_takes_every_step_of_a_small_graph(items: tuple[Item, ...], budget: Budget) -> None:

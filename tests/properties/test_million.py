@@ -1,6 +1,6 @@
 """Hundreds of thousands of random commands through both engines; the run's seed is printed.
 
-Every run plays 40,000, `scripts/test --all` 360,000 others, and
+`scripts/test --all` plays 400,000, and
 `scripts/test tests/properties/test_million.py -m slow` a million: the same kinds of states, reached
 more often.
 """
@@ -16,8 +16,7 @@ from tests.properties.compare import COMMANDS_OF_ONE_VENUE
 from tests.support.seeds import seed_of_this_run
 
 ROOT: Final = Path(__file__).parents[2]
-EVERYDAY: Final = 40_000
-BEFORE_MERGE: Final = 360_000
+BEFORE_MERGE: Final = 400_000
 STATE_EVERY: Final = 350  # entries: about a thousand commands
 SECONDS: Final = 900
 
@@ -27,7 +26,6 @@ SECONDS: Final = 900
 @pytest.mark.parametrize(
     "commands",
     [
-        EVERYDAY,
         pytest.param(BEFORE_MERGE, marks=pytest.mark.before_merge),
         pytest.param(1_000_000, marks=pytest.mark.slow),
     ],

@@ -75,6 +75,7 @@ def test_deep_books_agree(seed: str) -> None:
     assert levels > DEEP_LEVELS
 
 
+@pytest.mark.before_merge
 @pytest.mark.property
 def test_oracle_goes_on_from_its_own_snapshot() -> None:
     """The oracle runs as a shadow in production, so its snapshots must be exact too."""
@@ -82,6 +83,7 @@ def test_oracle_goes_on_from_its_own_snapshot() -> None:
         compare_one_venue(f"snapshot.{number}", COMMANDS, Engine, parts=PARTS)
 
 
+@pytest.mark.before_merge
 @pytest.mark.property
 def test_named_commands_are_not_trivial() -> None:
     """Repeats, ids that are used, orders of other sessions: each of them happens."""
@@ -124,6 +126,7 @@ def _first_disagreement(make_engine: EngineFactory) -> str:
     pytest.fail("a wrong engine passed 20,000 commands")
 
 
+@pytest.mark.before_merge
 @pytest.mark.property
 def test_a_wrong_engine_is_found_and_the_case_is_short() -> None:
     """The comparison must be able to fail, and what it prints must be readable."""
