@@ -2,7 +2,7 @@
 ARG BASE=docker.io/library/python:3.11-slim
 FROM $BASE
 COPY dist/*.whl requirements.lock /tmp/dist/
-# By its file's name: `quorate` in the public package index is another program.
+# The wheel is named by its path, because it is not in the public package index.
 RUN python3 -m venv /opt/quorate \
   && wheel=$(ls /tmp/dist/*-cp311-*.whl) \
   && /opt/quorate/bin/pip install --no-cache-dir -c /tmp/dist/requirements.lock "$wheel[grpc]" \

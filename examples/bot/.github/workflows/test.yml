@@ -8,6 +8,6 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
-      # or a wheel of yours; `quorate` in the public package index is another program
+      # Or install a wheel. Quorate is not in the public package index.
       - run: pip install pytest "quorate-venue @ git+https://HOST/quorate.git"
       - run: pytest
