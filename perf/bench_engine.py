@@ -16,15 +16,13 @@ warm part untimed, the rest by this thread's CPU time; the median of the rounds 
 what that costs is the median of the ratios: an order at the lowest price and one at the highest
 (`far`), or a primary peg, hidden or displayed, whose cap is the lowest price.
 
-File layout (little endian): a header of 128 bytes (magic MEWL0001), then records of 32 bytes; new,
-cancel, reduce and replace operations (feed files are not for a matching engine).
+perf/workload.py writes the files, and perf/workloads/file_format.py describes their format.
 """
 
 import argparse
 import gc
 import json
 import statistics
-import struct
 import sys
 import time
 from itertools import product
@@ -33,6 +31,8 @@ from typing import Final, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
 from oms.bounds import COMMAND_BYTES, EVENT_BYTES, MONEY_MAX, PRICE_MAX
@@ -53,13 +53,20 @@ from oms.messages.enums import (
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION, ORDER
+from perf.workloads.file_format import (
+    CANCEL,
+    FEED_FLAG,
+    HEADER,
+    M64,
+    MAGIC,
+    NEW,
+    RECORD,
+    REDUCE,
+    REPLACE,
+    SCRAMBLED_FLAG,
+    Header,
+)
 
-HEADER: Final = struct.Struct("<8sIIQQIIQqqQQQQQQ16s")
-RECORD: Final = np.dtype(
-    [("op", "u1"), ("side", "u1"), ("ioc", "u1"), ("r", "u1"), ("symbol", "<u4"),
-     ("id", "<u8"), ("price", "<i8"), ("qty", "<u4"), ("aux", "<u4")]
-)  # fmt: skip
-NEW, CANCEL, REDUCE, REPLACE = range(4)
 COLUMNS: Final = ("op", "side", "ioc", "symbol", "id", "price", "qty")
 MEANS: Final = {  # each operation's command, and its first event unless it is refused
     NEW: (CommandKind.NEW_ORDER, EventKind.ORDER_ACCEPTED),
@@ -67,15 +74,12 @@ MEANS: Final = {  # each operation's command, and its first event unless it is r
     REDUCE: (CommandKind.CANCEL_ORDER, EventKind.ORDER_CANCELED),
     REPLACE: (CommandKind.REPLACE_ORDER, EventKind.ORDER_REPLACED),
 }
-FEED_FLAG: Final = 1
-SCRAMBLED_FLAG: Final = 2  # ids were changed after the trade hash was made: it is not compared
 COMPANY: Final = ("far", "peg", "shown-peg")  # of the orders, see `company`
 ACCOUNTS: Final = 8
 TICK: Final = 100  # 0.01, where the file's prices leave room for it
 COLLAR_BPS: Final = 10_000  # checked for every order, and wide enough never to refuse one
 START_NS: Final = 1_700_000_000_000_000_000
 NEVER: Final = (1 << 63) - 1
-M64: Final = (1 << 64) - 1
 FREE: Final = (0, 0, 0, 0)
 POLICY: Final = Policy.INVALID_REPLACE_CANCELS | Policy.UNKNOWN_IS_IGNORED
 CHECKS: Final = (
@@ -116,15 +120,22 @@ class Measured(NamedTuple):
 def read_workload(path: Path) -> Workload:
     """Read a file. Raises: SystemExit when it is not a workload for a matching engine."""
     data = path.read_bytes()
-    fields = HEADER.unpack_from(data)
-    if fields[0] != b"MEWL0001" or fields[2] != RECORD.itemsize or fields[6] & FEED_FLAG:
+    header = Header(*HEADER.unpack_from(data))
+    if header.magic != MAGIC or header.record_bytes != RECORD.itemsize or header.flags & FEED_FLAG:
         sys.exit(f"{path}: not a workload file with operations to match")
     return Workload(
-        name=fields[16].rstrip(b"\0").decode(), warm=fields[3], ops=fields[4], symbols=fields[5],
-        flags=fields[6], max_live=fields[10], trades=fields[11], volume=fields[12],
-        notional=fields[13], trade_hash=fields[14],
-        records=np.frombuffer(data, RECORD, offset=fields[1]),
-    )  # fmt: skip
+        name=header.name.rstrip(b"\0").decode(),
+        warm=header.warm,
+        ops=header.ops,
+        symbols=header.symbols,
+        flags=header.flags,
+        max_live=header.max_live,
+        trades=header.trades,
+        volume=header.volume,
+        notional=header.notional,
+        trade_hash=header.trade_hash,
+        records=np.frombuffer(data, RECORD, offset=header.header_bytes),
+    )
 
 
 def tick_of(workload: Workload) -> int:

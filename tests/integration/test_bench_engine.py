@@ -8,22 +8,16 @@ from pathlib import Path
 
 import pytest
 
+from perf import workload as generator
+
 ROOT = Path(__file__).parents[2]
-SHARED = Path(os.environ.get("OMS_SHARED", ROOT.parent / "shared"))
-GENERATOR = SHARED / "tools" / "workload.py"
 TRADE_HASH_AT = 96  # byte of the workload's header
 
-pytestmark = [
-    pytest.mark.integration,
-    pytest.mark.skipif(
-        not GENERATOR.exists(), reason=f"no {GENERATOR.name} in the shared folder (OMS_SHARED)"
-    ),
-]
+pytestmark = pytest.mark.integration
 
 
-def _generate(path, *options):
-    command = [sys.executable, str(GENERATOR), *options[:1], str(path), *options[1:]]
-    subprocess.run(command, check=True, capture_output=True)
+def _generate(path, family, *options):
+    generator.main([family, str(path), *options])
 
 
 def _measure(path, program="perf/bench_engine.py"):
