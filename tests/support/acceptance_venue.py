@@ -2,19 +2,18 @@
 
 Called by scripts/fix_acceptance and by tests/integration/test_fix_acceptance.py. The venue is real,
 with one node. Its users come by administrator's commands, because a session of a script has an
-empty password, which no configuration may say. The player is a program of its own
-(`--port PORT --defs DIR --json FILE`), so that the judge is nobody of this tree.
+empty password, which no configuration may say. The player and the scripts are in
+tests/fix_acceptance.
 """
 
 import argparse
 import json
-import os
-import subprocess
 import sys
-import tempfile
+import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
@@ -37,12 +36,20 @@ from oms.local.samples import random_password
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Protocol, SessionOption, SessionSetting
+from tests.fix_acceptance.comparison import Rules
+from tests.fix_acceptance.player import Result, play
 
 COMP_ID: Final = "ISLD"
 VERSIONS: Final = ("FIX42", "FIX44")
-PLAYER: Final = Path("tools/fix_at.py")  # below the folder of shared data, as the scripts
-SCRIPTS: Final = Path("data/fix_at")
-OWN_SCRIPTS: Final = Path("cases/fix")
+_SCRIPTS: Final = Path(__file__).parents[1] / "fix_acceptance"
+BUNDLED_SCRIPTS: Final = (_SCRIPTS / "quickfix", _SCRIPTS / "regressions")
+
+# QuickFIX's scripts expect the acceptor to echo each order, and they expect QuickFIX's Text (58).
+QUICKFIX_RULES: Final = Rules(
+    ignored_tags=frozenset({58}), extra_tags=frozenset({371}), accepts_report_for_echo=True
+)
+OWN_RULES: Final = Rules(ignored_tags=frozenset({122}), allows_any_extra_tag=True)
+_PAUSE_S: Final = 0.05  # between scripts, so that the gateway notices the closed connection
 
 # Scripts that wait for heartbeats; each is played in a session of its own, beside the others.
 SLOW: Final = ("4a_NoDataSentDuringHeartBtInt", "6_SendTestRequest")
@@ -132,19 +139,6 @@ def acceptance_venue() -> Iterator[tuple[LocalVenue, int]]:
             yield venue, port
 
 
-def _play(player: Path, port: int, defs: Path, words: Sequence[str]) -> list[dict[str, object]]:
-    with tempfile.NamedTemporaryFile(suffix=".json") as result:
-        command = [sys.executable, str(player), "--port", str(port), "--defs", str(defs), *words]
-        done = subprocess.run(
-            [*command, "--json", result.name], capture_output=True, text=True, check=False
-        )
-        text = Path(result.name).read_text(encoding="utf-8")
-        if not text:
-            raise RuntimeError(done.stdout + done.stderr)
-        played: list[dict[str, object]] = json.loads(text)
-        return played
-
-
 def script_folders(defs: Path, versions: Sequence[str]) -> list[tuple[str, Path]]:
     """(version, folder) where there are scripts: in a folder for each version, or in `defs`."""
     if any(defs.glob("*.def")):
@@ -154,71 +148,64 @@ def script_folders(defs: Path, versions: Sequence[str]) -> list[tuple[str, Path]
     return [(version, folder) for version, folder in folders if any(folder.glob("*.def"))]
 
 
-def _options(folder: Path) -> list[str]:
-    """Scripts of others, which have real separators, expect an order back and get a report."""
-    if any(b"\x01" in path.read_bytes() for path in folder.glob("*.def")):
-        return ["--app", "report", "--ignore", "58", "--allow-extra", "371"]
-    return ["--allow-extra", "all", "--ignore", "122"]
+def _rules(folder: Path) -> Rules:
+    """QuickFIX's scripts separate fields with SOH, and this project's scripts with `|`."""
+    has_soh = any(b"\x01" in path.read_bytes() for path in folder.glob("*.def"))
+    return QUICKFIX_RULES if has_soh else OWN_RULES
 
 
-def play_all(
-    player: Path, port: int, folders: Sequence[tuple[str, Path]]
-) -> list[dict[str, object]]:
-    """Every script of these folders, one result each."""
-    turns: dict[str, list[tuple[Path, list[str]]]] = {}  # by session: one after the other
+def play_all(port: int, folders: Sequence[tuple[str, Path]]) -> list[Result]:
+    """Run every script in the folders. Scripts that share a session run one after the other."""
+    queues: dict[tuple[str, str | None], list[tuple[Path, Rules]]] = {}  # by version and CompID
     for version, folder in folders:
-        words = _options(folder)
-        turns.setdefault(version, []).append((folder, [*words, "--skip", ",".join(SLOW)]))
-        for number, name in enumerate(SLOW):
-            if (folder / f"{name}.def").exists():
-                target = f"S{number}{version[-2:]}"
-                turns[target] = [(folder, [*words, "--only", name, "--target", target])]
+        rules = _rules(folder)
+        for path in sorted(folder.glob("*.def")):
+            comp_id = f"S{SLOW.index(path.stem)}{version[-2:]}" if path.stem in SLOW else None
+            queues.setdefault((version, comp_id), []).append((path, rules))
 
-    def play(of_session: list[tuple[Path, list[str]]]) -> list[dict[str, object]]:
-        return [one for turn in of_session for one in _play(player, port, *turn)]
+    def play_queue(session: tuple[str, str | None]) -> list[Result]:
+        version, comp_id = session
+        results = []
+        for path, rules in queues[session]:
+            results.append(play(path, version, port, rules, comp_id))
+            time.sleep(_PAUSE_S)
+        return results
 
-    with ThreadPoolExecutor(len(turns)) as pool:
-        return [one for some in pool.map(play, turns.values()) for one in some]
+    with ThreadPoolExecutor(len(queues)) as pool:
+        return [result for results in pool.map(play_queue, queues) for result in results]
 
 
 def main() -> int:
-    """`scripts/fix_acceptance`; 0: all passed that is not waived."""
-    root = Path(__file__).parents[2]
+    """Run FIX scripts against a new venue. Exit with 0 if every script passes or is waived."""
     parser = argparse.ArgumentParser(prog="scripts/fix_acceptance", description=main.__doc__)
-    parser.add_argument("--defs", type=Path, help="a folder with a folder of scripts a version")
+    parser.add_argument(
+        "--defs", type=Path, help="run the scripts in DEFS, or in its directories fix42 and fix44"
+    )
     parser.add_argument("--version", default=",".join(VERSIONS), help="FIX42,FIX44")
     parser.add_argument("--json", action="store_true", help="the results as JSON")
-    parser.add_argument(
-        "--shared",
-        type=Path,
-        default=os.environ.get("OMS_SHARED", root.parent / "shared"),
-        help="the folder of shared data, with player and scripts",
-    )
+    parser.add_argument("--shared", help="ignored: the player and scripts are in the repository")
     asked = parser.parse_args()
-    player = asked.shared / PLAYER
-    if not player.is_file():
-        parser.error(f"{player}, which plays the scripts, is not there: say --shared")
     versions = [version.upper().replace(".", "") for version in asked.version.split(",")]
     if unknown := set(versions) - set(VERSIONS):
         parser.error(f"--version {','.join(sorted(unknown))}: there are {', '.join(VERSIONS)}")
-    places = [asked.defs] if asked.defs else [asked.shared / SCRIPTS, asked.shared / OWN_SCRIPTS]
+    places = [asked.defs] if asked.defs else BUNDLED_SCRIPTS
     folders = [one for place in places for one in script_folders(place, versions)]
     if not folders:
         parser.error(f"no scripts (*.def) in {places[0]}, nor in a folder fix42 or fix44 there")
     with acceptance_venue() as (_, port):
-        results = play_all(player, port, folders)
-    failed = [one for one in results if one["status"] != "pass"]
+        results = play_all(port, folders)
+    failed = [one for one in results if one.status != "pass"]
     if asked.json:
-        sys.stdout.write(json.dumps(results, indent=1) + "\n")
+        sys.stdout.write(json.dumps([asdict(one) for one in results], indent=1) + "\n")
     else:
         for one in failed:
-            waived = " (waived)" if one["name"] in WAIVED else ""
+            waived = " (waived)" if one.name in WAIVED else ""
             sys.stdout.write(
-                f"{one['version']} {one['name']}{waived}, line {one['line']}: {one['reason']}\n"
-                f"    expected {one['expected']}\n    received {one['received']}\n"
+                f"{one.version} {one.name}{waived}, line {one.line}: {one.reason}\n"
+                f"    expected {one.expected}\n    received {one.received}\n"
             )
         sys.stdout.write(f"{len(results) - len(failed)} of {len(results)} passed\n")
-    return 0 if all(one["name"] in WAIVED for one in failed) else 1
+    return 0 if all(one.name in WAIVED for one in failed) else 1
 
 
 if __name__ == "__main__":
