@@ -1,18 +1,14 @@
 """The independent encoder's vectors: our bytes are theirs, both directions, every message."""
 
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
-
-import pytest
 
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import build_appendage, parse_appendage
 
-SHARED = Path(os.environ.get("OMS_SHARED", Path(__file__).parents[4] / "shared"))
-VECTORS = SHARED / "data" / "wire_golden.json"
+VECTORS = Path(__file__).parents[2] / "golden" / "wire_vectors.json"
 Vector = dict[str, object]
 
 NAMES = {
@@ -70,9 +66,7 @@ KINDS: dict[str, dict[str, type[m.Message]]] = {
 
 
 def vectors(protocol: str) -> list[Vector]:
-    """The vectors of one protocol, or a visible skip."""
-    if not VECTORS.exists():
-        pytest.skip(f"no {VECTORS}: set OMS_SHARED to the shared folder")
+    """Return the vectors of one protocol."""
     messages: list[Vector] = json.loads(VECTORS.read_text())["messages"]
     return [v for v in messages if v["protocol"] == protocol]
 
