@@ -1,14 +1,10 @@
 """An independent dissector reads what we send, also while the leader dies.
 
-The capture is written by a relay between client and gateway; the checker belongs to the shared
-folder and asks tshark. Without one of the two the test is skipped with a reason.
+A relay between the client and the gateway writes the capture, and tests/tshark checks it. The test
+is skipped if tshark is not installed.
 """
 
-import os
 import shutil
-import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
@@ -16,18 +12,14 @@ from oms.client import Client
 from oms.client.errors import OrderRejected
 from tests.support.leaders import leader_of
 from tests.support.recording_proxy import RecordingProxy
+from tests.tshark.checker import check_capture
 
-SHARED = Path(os.environ.get("OMS_SHARED", Path(__file__).parents[3] / "shared"))
-CHECKER = SHARED / "tools" / "tshark_check.py"
 ANSWER_S = 15.0
 ROUNDS = 60
 
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.skipif(shutil.which("tshark") is None, reason="tshark is not installed"),
-    pytest.mark.skipif(
-        not CHECKER.exists(), reason=f"no {CHECKER.name} in the shared folder (OMS_SHARED)"
-    ),
 ]
 
 
@@ -107,7 +99,6 @@ def test_a_dissector_finds_nothing_wrong_in_a_busy_session_and_a_fail_over(venue
             orders_across_a_kill(venue, maker, config)
         with connect(proxy.address, config.users[0]) as again:  # the whole stream once more
             again.query_account()
-    port = str(proxy.address[1])
-    command = [sys.executable, str(CHECKER), str(capture), "--ouch5", port, "--min", "1000"]
-    judged = subprocess.run(command, capture_output=True, text=True, timeout=100, check=False)
-    assert judged.returncode == 0, f"{judged.stdout[-4000:]}\n{judged.stderr[-4000:]}"
+    report = check_capture(capture, proxy.address[1])
+    assert report.problems == []
+    assert report.messages >= 1_000

@@ -40,6 +40,15 @@ def checksum(data: bytes) -> int:
     return ~total & 0xFFFF
 
 
+@dataclass(slots=True, eq=False)
+class Endpoint:
+    """One end of a recorded connection, with the sequence number of its next byte."""
+
+    ip: bytes
+    port: int
+    seq: int
+
+
 class PcapWriter:
     """Writes TCP segments with made-up Ethernet and IP round them."""
 
@@ -48,7 +57,7 @@ class PcapWriter:
         self._packet_id = 0
         file.write(_FILE_HEADER.pack(0xA1B2C3D4, 2, 4, 0, 0, 262_144, 1))
 
-    def segment(self, source: "Side", target: "Side", flags: int, data: bytes = b"") -> None:
+    def segment(self, source: Endpoint, target: Endpoint, flags: int, data: bytes = b"") -> None:
         """One segment; SYN and FIN take a place in the sequence like a byte."""
         header = _TCP.pack(
             source.port, target.port, source.seq, target.seq if flags & _ACK else 0, 0x50, flags,
@@ -71,13 +80,10 @@ class PcapWriter:
 
 
 @dataclass(slots=True, eq=False)
-class Side:
+class Side(Endpoint):
     """One end of a relayed connection."""
 
     socket: socket.socket
-    ip: bytes
-    port: int
-    seq: int
     has_ended: bool = False
 
 
@@ -142,7 +148,7 @@ class RecordingProxy:
             one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.open_count += 2
         relay = Relay(
-            Side(client, _CLIENT_IP, peer[1], 1000), Side(server, _SERVER_IP, self.address[1], 5000)
+            Side(_CLIENT_IP, peer[1], 1000, client), Side(_SERVER_IP, self.address[1], 5000, server)
         )
         self._writer.segment(relay.client, relay.server, _SYN)
         self._writer.segment(relay.server, relay.client, _SYN | _ACK)
