@@ -183,12 +183,18 @@ def main() -> int:
     )
     parser.add_argument("--version", default=",".join(VERSIONS), help="FIX42,FIX44")
     parser.add_argument("--json", action="store_true", help="the results as JSON")
-    parser.add_argument("--shared", help="ignored: the player and scripts are in the repository")
+    parser.add_argument(
+        "--shared", type=Path, help="run the scripts in SHARED/data/fix_at and SHARED/cases/fix"
+    )
     asked = parser.parse_args()
     versions = [version.upper().replace(".", "") for version in asked.version.split(",")]
     if unknown := set(versions) - set(VERSIONS):
         parser.error(f"--version {','.join(sorted(unknown))}: there are {', '.join(VERSIONS)}")
     places = [asked.defs] if asked.defs else BUNDLED_SCRIPTS
+    if asked.shared and asked.defs:
+        parser.error("--shared and --defs cannot be used together")
+    if asked.shared:
+        places = [asked.shared / "data/fix_at", asked.shared / "cases/fix"]
     folders = [one for place in places for one in script_folders(place, versions)]
     if not folders:
         parser.error(f"no scripts (*.def) in {places[0]}, nor in a folder fix42 or fix44 there")
