@@ -33,6 +33,7 @@ import numpy.typing as npt
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms import system
 from oms._core import Engine
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, TimeInForce
@@ -134,7 +135,7 @@ def snapshot(venue: LiveVenue) -> Figures:
     walls, cpus, wholes = [], [], []
     for _ in range(ROUNDS):
         expected = venue.engine.snapshot()
-        file = os.memfd_create("bench")
+        file = system.anonymous_file("bench")
         cpu, wall = time.thread_time(), time.perf_counter()
         process = venue.engine.snapshot_beside(file)
         cpus.append((time.thread_time() - cpu) * 1e3)

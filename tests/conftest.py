@@ -14,6 +14,7 @@ from typing import Final
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
 
+import oms.replication.library  # noqa: F401  # It must be the first to import PySyncObj.
 from oms.local import ports
 from tests.support import costs, idle_venue, last_words, strict_skips
 from tests.support.seeds import seed_of_this_run

@@ -143,7 +143,7 @@ class PastDays:
 
     def _connect(self) -> sqlite3.Connection:
         address = f"{self._tables.absolute().as_uri()}?mode=ro"
-        db = sqlite3.connect(address, _BUSY_S, uri=True)
+        db = sqlite3.connect(address, timeout=_BUSY_S, uri=True)
         db.row_factory = sqlite3.Row
         return db
 

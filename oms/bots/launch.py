@@ -82,7 +82,8 @@ async def _serve(
                         await asyncio.gather(_copy(reader, far_writer), _copy(far_reader, writer))
                     return
 
-    async with await asyncio.start_server(pass_on, sock=door):
+    # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
+    with contextlib.closing(await asyncio.start_server(pass_on, sock=door)):
         return await asyncio.to_thread(bot.wait)
 
 

@@ -162,10 +162,14 @@ class Keeper:
         """Whether there was more to read when the last turn ended."""
         return self._more is not None
 
-    def _open_projector(self) -> Projector:
-        if self._store is not None and self._store.is_replaced:
+    def close(self) -> None:
+        if self._store is not None:
             self._store.close()
             self._store = self._projector = None
+
+    def _open_projector(self) -> Projector:
+        if self._store is not None and self._store.is_replaced:
+            self.close()
         if self._store is None:
             self._store = open_store(self._path)
         projector = self._projector

@@ -110,8 +110,15 @@ class Store:
         self.path = path
         if is_read_only and not path.exists():
             raise _unusable(path, "there is none", "make it with `oms report rebuild`")
+        with contextlib.ExitStack() as on_failure:
+            self._open(on_failure, is_read_only=is_read_only)
+            on_failure.pop_all()
+
+    def _open(self, on_failure: contextlib.ExitStack, *, is_read_only: bool) -> None:
+        path = self.path
         try:
             self.db = sqlite3.connect(path, timeout=BUSY_S, isolation_level=None)
+            on_failure.callback(self.db.close)
             self.db.execute("PRAGMA journal_mode = WAL")
             self.db.execute("PRAGMA synchronous = NORMAL")
             self.db.execute(f"PRAGMA cache_size = -{_CACHE_KIB}")

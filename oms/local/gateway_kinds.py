@@ -63,7 +63,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
             "grpcio": (1, 76),
             "grpcio-health-checking": (1, 76),
             "grpcio-reflection": (1, 76),
-            "googleapis-common-protos": (1, 66),
+            "googleapis-common-protos": (1, 69),
         },
     ),
     "itch": GatewayKind(

@@ -32,7 +32,8 @@ def enter(venue, user, name, order_qty):
             with urllib.request.urlopen(request, timeout=15) as answer:
                 return json.load(answer)
         except urllib.error.HTTPError as error:
-            return json.load(error)
+            with error:
+                return json.load(error)
 
     token = ask("tokens", {"user": user, "password": PASSWORDS[user]})["token"]
     order = {

@@ -141,7 +141,8 @@ def test_days_that_are_over_are_told_by_http(venue, new_user, venue_client, pric
             with urllib.request.urlopen(request, timeout=10) as answer:
                 return json.load(answer)
         except urllib.error.HTTPError as error:
-            return json.load(error)
+            with error:
+                return json.load(error)
 
     proof = json.dumps({"user": user, "password": password}).encode()
     token = asked("tokens", body=proof)["token"]

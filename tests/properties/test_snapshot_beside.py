@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import pytest
 
+from oms import system
 from oms._core import Engine
 from oms.reference.engine import Engine as Oracle
 from tests.properties.generator import Generator
@@ -54,7 +55,7 @@ def test_it_is_as_of_where_it_was_begun_whatever_comes_meanwhile(seed: str) -> N
         oracle.apply(index, entries[-1])
         engine.apply(index, entries[-1])
         if index in starts:
-            file = os.memfd_create("test", os.MFD_CLOEXEC)
+            file = system.anonymous_file("test")
             begun.append(Begun(engine.snapshot_beside(file), file, engine.snapshot(), index))
         if begun and rng.random() < 0.2:
             check(begun.pop(rng.randrange(len(begun))), engine, entries)

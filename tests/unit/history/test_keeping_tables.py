@@ -81,6 +81,7 @@ def test_what_a_node_has_told_is_asked_for_once(tmp_path: Path, days: DaysByHand
         pieces += 1
     assert pieces == len(days.entries)
     assert asked == [1]
+    keeper.close()
 
 
 def test_what_one_program_has_left_undone_another_one_does(
@@ -94,6 +95,7 @@ def test_what_one_program_has_left_undone_another_one_does(
         pass
     days.order("EAST", BUY, 10, "11.00")
     assert keeper.turn(lambda: 0.0) is None  # its row is there, the rest is for later
+    keeper.close()
     log = days.write(tmp_path / "log.raw")
     held = "SELECT account_id, hold_e4 FROM balances WHERE trading_date = 0 AND hold_e4 > 0"
     for _ in range(2):
@@ -113,8 +115,10 @@ def test_a_venue_begins_in_several_entries(tmp_path: Path, days: DaysByHand) -> 
         for at in range(BATCH_HEADER_BYTES, len(genesis), COMMAND_BYTES)
     ]
     days.entries[:0] = [head + record for record in records]
-    while Keeper(tmp_path / FILE, CLUSTER_ID, days.read).turn(itertools.count().__next__) is None:
-        pass
+    progress = None
+    while progress is None:
+        with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
+            progress = keeper.turn(itertools.count().__next__)
     assert len(rows(tmp_path, "admin")) == count
     assert len(rows(tmp_path, "executions")) == 2
     assert "no " not in said("check", "--store", tmp_path)
@@ -129,9 +133,9 @@ def test_a_bust_is_kept_of_an_order_that_has_another_number_since(
     ref = days.replace("EAST", ref, 19, "10.01")
     days.bust(2)
     days.cancel("EAST", ref)
-    keeper = Keeper(tmp_path / FILE, CLUSTER_ID, days.read)
-    while keeper.turn(itertools.count().__next__) is None:
-        pass
+    with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
+        while keeper.turn(itertools.count().__next__) is None:
+            pass
     with closing(sqlite3.connect(tmp_path / FILE)) as db:
         found = db.execute("SELECT filled_e4, canceled_e4, busted_e4 FROM orders").fetchall()
     assert found[2] == (10_0000, 9_0000, 10_0000)

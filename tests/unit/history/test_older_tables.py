@@ -85,9 +85,9 @@ def test_tables_go_on_without_the_log_that_they_were_made_of(older: Path, tmp_pa
         yield from days.read(from_index)
 
     for path, entries in ((older, read), (tmp_path / "anew.sqlite", days.read)):
-        keeper = Keeper(path, CLUSTER_ID, entries)
-        while keeper.turn(itertools.count().__next__) is None:
-            pass
+        with closing(Keeper(path, CLUSTER_ID, entries)) as keeper:
+            while keeper.turn(itertools.count().__next__) is None:
+                pass
     with closing(Store(older)) as store, closing(Store(tmp_path / "anew.sqlite")) as anew:
         assert standings(store, names) == standings(anew, names)
         found, expected = told(store.db), told(anew.db)

@@ -2,6 +2,7 @@
 
 import re
 import sqlite3
+from contextlib import closing
 from importlib.resources import files
 from pathlib import Path
 
@@ -21,7 +22,7 @@ def test_each_table_and_column_has_its_words() -> None:
         made["name"]: [column["name"] for column in COLUMN.finditer(made["columns"])]
         for made in MADE.finditer(SCHEMA)
     }
-    with sqlite3.connect(":memory:") as db:
+    with closing(sqlite3.connect(":memory:")) as db:
         db.executescript(SCHEMA)
         names = db.execute(
             "SELECT name FROM sqlite_master WHERE type IN ('table', 'view')"

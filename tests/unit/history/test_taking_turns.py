@@ -3,7 +3,9 @@ nodes may be behind. In the end the rows are the same as from a single run.
 """
 
 import contextlib
+import gc
 import random
+import sqlite3
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -60,6 +62,9 @@ def dying(lines: int) -> Iterator[None]:
         yield
     except Killed:
         pass
+    except sqlite3.OperationalError:
+        if left > 0:  # SQLite reports a kill within one of our SQL functions as this error.
+            raise
     finally:
         sys.settrace(before)
 
@@ -156,6 +161,8 @@ def test_rows_are_those_made_in_one_go(
         found = told(store.db)
         process_logs.take(store, tmp_path / "logs")
         assert len(found.pop("process_log")) == 1
+    keeper.close()
+    gc.collect()  # What the killed code has left open must not be reported in a later test.
     expected.pop("process_log")
     for table, rows in expected.items():
         assert (table, set(found[table]) ^ set(rows)) == (table, set())

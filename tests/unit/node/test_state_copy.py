@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from oms import system
 from oms._core import Engine
 from oms.node import state_copy
 from oms.node.snapshots import Snapshots
@@ -63,10 +64,10 @@ def test_without_room_for_a_process_the_loop_copies(
 ) -> None:
     """A pause is better than no snapshot."""
 
-    def refuse(_name: str, _flags: int) -> int:
+    def refuse(_name: str) -> int:
         raise OSError(24, "Too many open files")
 
-    monkeypatch.setattr(os, "memfd_create", refuse)
+    monkeypatch.setattr(system, "anonymous_file", refuse)
     copy = copy_state(core.engine, 0)
     assert isinstance(copy, CopiedAtOnce)
     assert copy.wait() == core.engine.snapshot()
@@ -76,7 +77,7 @@ def test_a_process_that_fails_fails_the_snapshot(
     core: OneReplica, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """No incomplete snapshot is left in the folder."""
-    monkeypatch.setattr(os, "memfd_create", lambda _name, _flags: os.open("/dev/full", os.O_RDWR))
+    monkeypatch.setattr(system, "anonymous_file", lambda _name: os.open("/dev/full", os.O_RDWR))
     made = snapshots_of(core, tmp_path / "snapshots")
     made.stop()
     assert snapshot_file.newest_first(tmp_path / "snapshots") == []
