@@ -5,9 +5,9 @@ clients ask for it. Promises: a helper thread does it, and rests most of the tim
 in the middle is begun again by the next one; what fails costs disk, not the node.
 """
 
-import shutil
 import threading
 import time
+from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -16,9 +16,9 @@ from oms.bounds import EVENT_BYTES
 from oms.node.event_file import EVENTS
 from oms.process_log import Log
 from oms.replication.journal_archive import SEGMENTS
-from oms.replication.packed_file import pack
+from oms.replication.packed_file import pack_in_steps
 
-REST: Final = 4  # so many times as long as a piece took
+REST: Final = 4  # The thread sleeps this many times as long as the last step took.
 
 
 class OldDays:
@@ -35,43 +35,52 @@ class OldDays:
     def tidy(self) -> None:
         """Start the helper thread, unless it runs."""
         if self._thread is None or not self._thread.is_alive():
-            self._thread = threading.Thread(
-                target=self._remove_and_pack, name="old days", daemon=True
-            )
+            self._thread = threading.Thread(target=self._run, name="old days", daemon=True)
             try:
                 self._thread.start()
             except RuntimeError as error:  # the system has no thread left: tomorrow, then
                 self._say.warning("archive_not_tidied", reason=str(error))
                 self._thread = None
 
-    def _remove_and_pack(self) -> None:
+    def _run(self) -> None:
+        """Sleep between the steps, so that the loop's thread and the disk are mostly left alone."""
         system.run_on(self._cores)  # off the core that the loop is pinned to
+        began_s = time.monotonic()
+        for _ in self.steps():
+            time.sleep(REST * (time.monotonic() - began_s))
+            began_s = time.monotonic()
+
+    def steps(self) -> Generator[None, None, None]:
+        """Remove and compress the old days, and yield after each operation on the disk."""
         days = sorted(path for path in self._archive.glob("????????") if path.is_dir())
         gone = days[: -self._kept] if self._kept else []
         try:
             for day in gone:
-                shutil.rmtree(day)
+                yield from _remove(day)
                 self._say.info("day_removed", day=day.name, archive_days=self._kept)
             for day in days[len(gone) : -1]:
-                self._pack(day)
+                yield from self._pack(day)
         except OSError as error:
             self._say.warning("archive_not_tidied", reason=str(error))
 
-    def _pack(self, day: Path) -> None:
+    def _pack(self, day: Path) -> Iterator[None]:
         plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS)]
         plain += [(path, 1) for path in sorted(day.glob(SEGMENTS))]
         for path, width in plain:
-            pack(path, width=width, pause=_Pause())
+            yield from pack_in_steps(path, width=width)
         if plain:
             self._say.info("day_packed", day=day.name, files=len(plain))
 
 
-class _Pause:
-    """The loop's thread and the disk are left alone most of the time."""
-
-    def __init__(self) -> None:
-        self._began_s = time.monotonic()
-
-    def __call__(self) -> None:
-        time.sleep(REST * (time.monotonic() - self._began_s))
-        self._began_s = time.monotonic()
+def _remove(folder: Path) -> Iterator[None]:
+    """Remove a directory, one file in each step. Symbolic links are never followed."""
+    if folder.is_symlink():
+        raise OSError(f"{folder} is a symbolic link and is not removed")
+    for path in sorted(folder.iterdir()):
+        if path.is_dir() and not path.is_symlink():
+            yield from _remove(path)
+        else:
+            path.unlink()
+            yield
+    folder.rmdir()
+    yield

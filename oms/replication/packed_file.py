@@ -11,7 +11,7 @@ Pieces of PIECE_BYTES, each deflated by itself; where each of them ends (u64); t
 import os
 import struct
 import zlib
-from collections.abc import Callable
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
@@ -29,27 +29,44 @@ def is_packed(path: Path) -> bool:
     return path.suffix == PACKED
 
 
-def pack(path: Path, *, width: int, pause: Callable[[], object]) -> None:
-    """Put the packed file in the place of a plain one; `pause` is called behind each piece.
+def pack_in_steps(path: Path, *, width: int) -> Iterator[None]:
+    """Replace a plain file with a compressed one, and yield after each operation on the disk.
 
-    Raises: OSError, and then the plain file is still there.
+    The caller may pause or stop at any step. Raises: OSError, and then the plain file still exists.
     """
     packed = path.with_name(path.name + PACKED)
     making = packed.with_name(packed.name + _MAKING)
-    ends: list[int] = []
-    with path.open("rb") as plain, making.open("wb") as file:
-        while data := plain.read(PIECE_BYTES):
-            file.write(zlib.compress(_columns(data, width), _LEVEL))
-            ends.append(file.tell())
-            pause()
-        places = struct.pack(f"<{len(ends)}Q", *ends)
-        file.write(places)
-        file.write(_TAIL.pack(plain.tell(), width, zlib.crc32(places), _MAGIC))
-        file.flush()
-        os.fsync(file.fileno())
+    with path.open("rb") as plain:
+        fd = os.open(making, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o666)
+        try:
+            yield
+            ends: list[int] = []
+            end = 0
+            while data := plain.read(PIECE_BYTES):
+                end = _write(fd, zlib.compress(_columns(data, width), _LEVEL), end)
+                ends.append(end)
+                yield
+            places = struct.pack(f"<{len(ends)}Q", *ends)
+            _write(fd, places + _TAIL.pack(plain.tell(), width, zlib.crc32(places), _MAGIC), end)
+            yield
+            os.fsync(fd)
+        finally:
+            os.close(fd)
+    yield
     making.rename(packed)
+    yield
     sync_folder(packed.parent)
+    yield
     path.unlink()
+    yield
+
+
+def _write(fd: int, data: bytes, offset: int) -> int:
+    """Write all of `data` at `offset`, and return the offset of its end."""
+    written = 0
+    while written < len(data):
+        written += os.pwrite(fd, data[written:], offset + written)
+    return offset + written
 
 
 def _columns(data: bytes, width: int) -> bytes:

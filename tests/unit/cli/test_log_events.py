@@ -24,7 +24,7 @@ from oms.node.event_log import EventLog
 from oms.node.snapshot_shelf import NodeFolder
 from oms.reference.engine import Engine
 from oms.replication.journal import DiskJournal
-from oms.replication.packed_file import pack
+from oms.replication.packed_file import pack_in_steps
 from tests.support.node_on_disk import cluster_genesis
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, login, order
 from tests.support.raft_cluster import raise_fatal
@@ -221,7 +221,7 @@ def test_a_day_between_that_was_moved_away_is_said_to_lack(
 def test_decimals_are_looked_for_in_the_log_only_where_they_changed(two_days: NodeFolder) -> None:
     """From the day after the change on, nothing is replayed. Old days may be packed."""
     (change,) = rescalings(two_days, 1)
-    pack(two_days.path / "archive" / str(TODAY) / "events.log", width=128, pause=lambda: None)
+    list(pack_in_steps(two_days.path / "archive" / str(TODAY) / "events.log", width=128))
     assert rescalings(two_days, 1) == [change]
     assert (change.instrument_id, change.scale_before) == (1, 0)
     assert rescalings(two_days, change.event_seq + 1) == []

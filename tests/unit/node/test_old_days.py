@@ -80,3 +80,15 @@ def test_what_was_interrupted_is_begun_again(tmp_path: Path) -> None:
     assert "20261201/events.log.packed" in names(tmp_path)
     assert not half.exists()
     assert read_archived(tmp_path, 1, RECORDS) == everything[: RECORDS * EVENT_BYTES]
+
+
+def test_removal_does_not_follow_symbolic_links(tmp_path: Path) -> None:
+    a_node(tmp_path, 4)
+    archive, elsewhere = tmp_path / "archive", tmp_path / "elsewhere"
+    (archive / "20261202").rename(elsewhere)
+    (archive / "20261202").symlink_to(elsewhere)
+    (archive / "20261201" / "notes").mkdir()
+    (archive / "20261201" / "notes" / "link").symlink_to(elsewhere)
+    assert "archive_not_tidied" in tidied(tmp_path, kept=2)
+    assert not (archive / "20261201").exists()
+    assert sorted(path.name for path in elsewhere.iterdir()) == ["events.log", "segment-00000002"]

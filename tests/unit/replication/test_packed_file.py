@@ -6,17 +6,17 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication.packed_file import PACKED, PIECE_BYTES, PackedFile, pack, read_file
+from oms.replication.packed_file import PACKED, PIECE_BYTES, PackedFile, pack_in_steps, read_file
 
 SIZES = (0, 1, 127, 128, PIECE_BYTES - 1, PIECE_BYTES, PIECE_BYTES + 1, 3 * PIECE_BYTES + 77)
+OTHER_STEPS = 6  # Create, write the end, sync, rename, sync the directory, remove the plain file.
 
 
 def made(folder: Path, data: bytes, width: int) -> Path:
     path = folder / "events.log"
     path.write_bytes(data)
-    pieces: list[None] = []
-    pack(path, width=width, pause=lambda: pieces.append(None))
-    assert len(pieces) == -(-len(data) // PIECE_BYTES)
+    steps = list(pack_in_steps(path, width=width))
+    assert len(steps) == -(-len(data) // PIECE_BYTES) + OTHER_STEPS
     assert not path.exists()
     return path.with_name(path.name + PACKED)
 
