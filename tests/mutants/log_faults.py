@@ -32,6 +32,7 @@ from oms.replication import (
     journal,
     journal_archive,
     journal_recovery,
+    packed_file,
     raft_rules,
     segment_maker,
     snapshot_file,
@@ -260,6 +261,15 @@ def nothing(*_args: object) -> None:
     """It is not done."""
 
 
+class OsWithoutSync:
+    """The module `os`, with the simulated disk's functions, except that `fsync` does nothing."""
+
+    fsync = staticmethod(nothing)
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(os, name)
+
+
 _UNSYNCED: Final = SimpleNamespace(
     open=os.open, close=os.close, fsync=nothing, O_RDONLY=os.O_RDONLY, O_DIRECTORY=os.O_DIRECTORY
 )
@@ -364,6 +374,16 @@ LOG_FAULTS: Final = [
     LogFault(
         "snapshot not synced", "a snapshot has its name before its bytes are on disk",
         [(snapshot_file, "os", _UNSYNCED)],
+    ),
+    LogFault(
+        "compressed file not synced", "a plain file is removed before its compressed one is synced",
+        [(packed_file, "os", OsWithoutSync())],
+        kinds=("day roll", "day roll", "all power cut"),
+    ),
+    LogFault(
+        "compressed name not synced", "a plain file is removed before the new name is synced",
+        [(packed_file, "sync_folder", nothing)],
+        kinds=("day roll", "day roll", "all power cut"),
     ),
     LogFault(
         "outputs not synced", "a snapshot does not sync the outputs it relies on",

@@ -262,3 +262,31 @@ def left_behind(venue: Venue, draw: random.Random) -> None:
     for before_ms in (200, 50):
         venue.later((away_ms - before_ms) * MS, archive_all)
     venue.later(away_ms * MS, return_and_fall)
+
+
+def hit_old_days(venue: Venue, draw: random.Random) -> None:
+    """A node loses power, is killed or runs out of space while it removes or compresses old days.
+
+    The fault strikes between two steps of that work, while the node's loop continues to run.
+    """
+    blow = draw.choice(("power", "power", "power", "kill", "full"))
+    steps_left = draw.randrange(1, 30)
+    disk = venue.seams.disk
+
+    def strike(node: Member) -> None:
+        venue.world.note("strike", node.name, blow)
+        if blow == "full":
+            disk.full[node.name] = None
+            venue.later(draw.randrange(50, 500) * MS, lambda: disk.full.pop(node.name, None))
+        else:
+            node.kill(is_power_lost=blow == "power")
+            start_later(node, pause_ns(draw))
+
+    def count(name: str) -> bool:
+        nonlocal steps_left
+        steps_left -= 1
+        if not steps_left:
+            venue.later(0, lambda: strike(venue.nodes[name]))
+        return not steps_left
+
+    venue.seams.on_old_days_step.append(count)

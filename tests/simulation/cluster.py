@@ -64,6 +64,7 @@ class Cluster:
         for trouble in (disk.slow, disk.orders, disk.full, disk.broken):
             trouble.clear()
         self.world.on_said.clear()
+        self.seams.on_old_days_step.clear()
 
     def wake(self, processes: Iterable[Process]) -> None:
         """Paused processes go on, dead ones are started, every clock is right."""

@@ -6,12 +6,13 @@ old or new, and so is every name that no synced folder tells of. Syncs take thei
 process can be made to die at a chosen call, before or after the call had its effect.
 """
 
+import contextlib
 import errno
 import io
 import os
 import random
 import stat
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import SimpleNamespace
@@ -36,6 +37,7 @@ class Unsynced:
     """What a file held where it was written to since it was synced, the newest piece last."""
 
     path: Path
+    draw: random.Random  # decides what a power cut leaves of it
     pieces: list[tuple[int, bytes]] = field(default_factory=list)
     size: int | None = None  # when it was synced, if it is another one now
     is_new: bool = False  # written as a whole through a file object
@@ -48,6 +50,7 @@ class Renamed:
     source: Path | None  # None: the file was made there, or (when `target` is gone) removed
     target: Path
     before: bytes | None
+    draw: random.Random  # decides whether a power cut undoes it
 
 
 class Opened(NamedTuple):
@@ -81,6 +84,7 @@ class Disk:
         self._names: list[Renamed] = []
         self._dead: dict[str, None] = {}
         self._flips: dict[str, tuple[Path, int, int]] = {}  # file, offset, the byte before
+        self.flipped: set[Path] = set()  # every file in which a bit was ever changed
         self.orders: dict[str, Order] = {}
         self.slow: dict[str, int] = {}  # ns more for each sync
         self.full: dict[str, None] = {}  # no space for anything new
@@ -104,11 +108,21 @@ class Disk:
             "fdatasync": self.sync,
             "rename": self.rename,
             "unlink": self.unlink,
+            "rmdir": self.rmdir,
             "posix_fallocate": self.allocate,
             "fstatvfs": self.room,
         }
         self.real = {name: getattr(os, name) for name in made}
         return cast("dict[str, AnyCall]", made)
+
+    @contextlib.contextmanager
+    def drawing_from(self, draw: random.Random) -> Iterator[None]:
+        """Use another random stream for the calls in this block, and for a later loss of them."""
+        before, self._draw = self._draw, draw
+        try:
+            yield
+        finally:
+            self._draw = before
 
     def _change(self, path: Path, owner: str, name: str, effect: Callable[[], object]) -> None:
         """A call that changes something; the process may be ordered to die of it."""
@@ -146,7 +160,7 @@ class Disk:
             is_folder = stat.S_ISDIR(os.fstat(fd).st_mode)
             self._fds[fd] = Opened(Path(path), self._owner(path), process, is_folder)
             if is_made:
-                self._names.append(Renamed(None, Path(path), None))
+                self._names.append(Renamed(None, Path(path), None, self._draw))
         return fd
 
     def close(self, fd: int) -> None:
@@ -219,7 +233,7 @@ class Disk:
         status = os.fstat(fd)
         unsynced = self._unsynced.get(status.st_ino)
         if unsynced is None:
-            unsynced = self._unsynced[status.st_ino] = Unsynced(path)
+            unsynced = self._unsynced[status.st_ino] = Unsynced(path, self._draw)
         if unsynced.size is None:
             unsynced.size = status.st_size
         unsynced.pieces.append((offset, os.pread(fd, size, offset)))
@@ -236,7 +250,7 @@ class Disk:
 
         def sync() -> None:
             if is_folder:
-                self._names = [one for one in self._names if one.target.parent != path]
+                self._names = [one for one in self._names if not _is_settled_by(one, path)]
             else:
                 self._unsynced.pop(os.fstat(fd).st_ino, None)
 
@@ -265,7 +279,7 @@ class Disk:
             if before is not None:
                 self._unsynced.pop(target.stat().st_ino, None)
             self.real["rename"](source, target)
-            self._names.append(Renamed(Path(source), Path(target), before))
+            self._names.append(Renamed(Path(source), Path(target), before, self._draw))
             unsynced = self._unsynced.get(target.stat().st_ino)
             if unsynced is not None:
                 unsynced.path = Path(target)
@@ -282,9 +296,16 @@ class Disk:
             self._unsynced.pop(Path(path).stat().st_ino, None)
             before = Path(path).read_bytes()
             self.real["unlink"](path)
-            self._names.append(Renamed(None, Path(path), before))
+            self._names.append(Renamed(None, Path(path), before, self._draw))
 
         self._change(Path(path), self._owner(path), "unlink", remove)
+
+    def rmdir(self, path: Path) -> None:
+        """As os.rmdir. A power cut restores the directory with any file that it restores."""
+        if self._is_ours(path):
+            self._change(Path(path), self._owner(path), "rmdir", lambda: self.real["rmdir"](path))
+        else:
+            self.real["rmdir"](path)
 
     def open_file(self, path: Path, mode: str = "r", *rest: object, **values: object) -> IO[bytes]:
         """As Path.open; what is written through it is not durable before its fsync."""
@@ -295,9 +316,9 @@ class Disk:
         file = cast("IO[bytes]", self._open_file(path, mode, *rest, **values))
         if is_writing and path.name not in _TEMPORARY:
             inode = os.fstat(file.fileno()).st_ino
-            self._unsynced[inode] = Unsynced(path, is_new=True)
+            self._unsynced[inode] = Unsynced(path, self._draw, is_new=True)
             if is_made:
-                self._names.append(Renamed(None, path, None))
+                self._names.append(Renamed(None, path, None, self._draw))
         return file
 
     # ---- what happens to processes and machines
@@ -319,6 +340,10 @@ class Disk:
             if file.process == process.name:
                 self.close(fd)
 
+    def open_files(self, process: Process) -> list[Path]:
+        """The paths that a process has opened with `os.open` and has not closed."""
+        return [file.path for file in self._fds.values() if file.process == process.name]
+
     def close_all(self) -> None:
         """The simulation is over, and so are the processes that still ran."""
         for fd in list(self._fds):
@@ -339,6 +364,7 @@ class Disk:
             return False
         at = draw.randrange(used)
         self._flips[owner] = (path, at, data[at])
+        self.flipped.add(path)
         data[at] ^= 1 << draw.randrange(8)
         _put(path, data)
         self.world.note("flipped", str(path.relative_to(folder)), at)
@@ -369,7 +395,7 @@ class Disk:
     def _lose_content(self, unsynced: Unsynced) -> None:
         written = unsynced.path.read_bytes()
         if unsynced.is_new:
-            keep = self._draw.randrange(len(written) + 1)
+            keep = unsynced.draw.randrange(len(written) + 1)
             _put(unsynced.path, written[:keep])
             return
         synced = bytearray(written)
@@ -380,11 +406,11 @@ class Disk:
             synced[offset:end] = piece
         result = bytearray(written)
         size = unsynced.size
-        if size is not None and size != len(written) and self._draw.random() < 0.5:
+        if size is not None and size != len(written) and unsynced.draw.random() < 0.5:
             result = result[:size] + bytes(max(0, size - len(result)))
         for start in range(0, len(result), SECTOR_BYTES):
             end = min(start + SECTOR_BYTES, len(result), len(synced))
-            if result[start:end] != synced[start:end] and self._draw.random() < 0.5:
+            if result[start:end] != synced[start:end] and unsynced.draw.random() < 0.5:
                 result[start:end] = synced[start:end]
         _put(unsynced.path, bytes(result))
 
@@ -392,7 +418,7 @@ class Disk:
         mine = [one for one in self._names if folder in one.target.parents]
         self._names = [one for one in self._names if folder not in one.target.parents]
         for one in reversed(mine):
-            if self._draw.random() < 0.5:
+            if one.draw.random() < 0.5:
                 continue
             if one.source is not None:
                 if one.target.exists() and not one.source.exists():
@@ -403,7 +429,14 @@ class Disk:
                 if one.target.is_file():
                     self.real["unlink"](one.target)
             elif not one.target.exists():
+                one.target.parent.mkdir(parents=True, exist_ok=True)
                 _put(one.target, one.before)
+
+
+def _is_settled_by(name: Renamed, synced: Path) -> bool:
+    """Whether the name is in the synced directory, or in one that was removed from it."""
+    folder = name.target.parent
+    return folder == synced or (folder.parent == synced and not folder.exists())
 
 
 def _put(path: Path, data: bytes | bytearray) -> None:

@@ -32,13 +32,19 @@ def plan(seed: int, duration_ns: int, only: Sequence[str] = ()) -> list[Fault]:
     draw = random.Random(f"{seed}/plan")
     kinds = list(only)
     if not only:
-        kinds = [kind for kind in KINDS if draw.random() < 0.5] or [draw.choice(list(KINDS))]
+        mix = [kind for kind in KINDS if kind != _OLD_DAYS]
+        kinds = [kind for kind in mix if draw.random() < 0.5] or [draw.choice(mix)]
         kinds += [kind for kind in kinds if kind in _DANGEROUS for _ in range(2)]
     count = draw.randrange(6, 40)
     times = sorted(draw.randrange(duration_ns) for _ in range(count))
-    return [Fault(number, at_ns, draw.choice(kinds)) for number, at_ns in enumerate(times)]
+    planned = [Fault(number, at_ns, draw.choice(kinds)) for number, at_ns in enumerate(times)]
+    # A day is old when the next day has ended too. These faults take no random numbers from the
+    # plan, so they do not change the other faults of a seed.
+    rolls = [fault for fault in planned if fault.kind == "day roll"][1:]
+    return planned + [Fault(count + n, roll.at_ns, _OLD_DAYS) for n, roll in enumerate(rolls)]
 
 
+_OLD_DAYS: Final = "old days"
 KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "kill node": troubles.kill_node,
     "kill two": troubles.kill_two,
@@ -74,6 +80,7 @@ KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "bit flip": troubles.flip_bit,
     "day roll": troubles.roll_day,
     "clocks set": troubles.set_clocks,
+    _OLD_DAYS: ambushes.hit_old_days,
 }
 # Three times as often: what random faults alone seldom come by.
 _DANGEROUS: Final = frozenset(

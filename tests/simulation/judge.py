@@ -4,11 +4,12 @@ While it runs, `Agreement` holds. When all is over: the oracle replays the histo
 every client is what the replay sends to this session on that day, byte for byte from the first
 message on; every order has one outcome, and an order that its client had an answer to is in the log
 exactly once; money and shares are conserved; every linearizable read includes what anybody had
-received before it was asked, and is what the oracle answers at that index.
+received before it was asked, and is what the oracle answers at that index. Each
+node's archive is complete and contains the oracle's events (archives.py).
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 import msgspec
@@ -24,8 +25,11 @@ from oms.reference.engine import Engine
 from oms.robots.auditor import is_conserved
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.simulation.agreement import Agreement
+from tests.simulation.archives import Archives
 from tests.simulation.node_clients import Answer, Read
+from tests.simulation.parties import NodeProcess
 from tests.simulation.traders import Tape, TraderProcess, Visitor
+from tests.simulation.world import World
 
 _VOID: Final = frozenset({o.OrderState.IGNORED, o.OrderState.REJECTED})
 
@@ -55,6 +59,12 @@ _Days = dict[bytes, _Stream]  # by SoupBinTCP session, the oldest first
 class Judge(Agreement):
     """See the module's header."""
 
+    def __init__(self, world: World, nodes: Mapping[str, NodeProcess]) -> None:
+        super().__init__(world, nodes)
+        self.archives = Archives(world, nodes)
+        self._events: defaultdict[int, bytearray] = defaultdict(bytearray)  # by trading date
+        self._trading_date = 0
+
     def close(
         self,
         traders: Sequence[TraderProcess],
@@ -83,6 +93,7 @@ class Judge(Agreement):
             for tape in trader.tapes:
                 self._compare(tape, sessions[session_id], is_last=tape is last)
         self._compare_times(reads, days)
+        self.archives.close(self._events)
 
     def _replay(self, reads: dict[int, list[Read]]) -> tuple[Engine, dict[int, _Days]]:
         """The oracle's state at the end, and what it sends to each session."""
@@ -97,6 +108,7 @@ class Judge(Agreement):
                 engine.skip_to(log_index)
             elif engine.apply(log_index, entry):
                 self._tell(log_index, engine, sessions)
+                self._add_to_day(engine)
             if self.digests.get(log_index, engine.digest()) != engine.digest():
                 self._world.fault(f"the oracle has another state at {log_index}")
                 break
@@ -107,6 +119,14 @@ class Judge(Agreement):
                 if expected != read.answer:
                     self._world.fault(f"{read.node} answered {read.answer!r}, not {expected!r}")
         return engine, sessions
+
+    def _add_to_day(self, engine: Engine) -> None:
+        """Add an entry's events to their day. Events before the first day belong to that day."""
+        events = engine.events()
+        if EventKind.DAY_STARTED in events[::EVENT_BYTES]:
+            self._trading_date = engine.directory().trading_date
+            self._events[self._trading_date] += self._events.pop(0, b"")
+        self._events[self._trading_date] += events
 
     def _tell(self, log_index: int, engine: Engine, sessions: dict[int, _Days]) -> None:
         """Add what each session is sent of an entry to its stream of the day."""

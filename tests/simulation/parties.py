@@ -7,8 +7,11 @@ A node is `oms.node.main.Node` with its `Loop`, turned by virtual time; a gatewa
 
 import abc
 import asyncio
+from collections.abc import Callable
 from pathlib import Path
 from typing import cast
+
+import msgspec
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.gateways.binary.main import Gateway
@@ -57,6 +60,8 @@ class NodeProcess(Member):
     def __init__(self, seams: Seams, name: str, settings: Path, on_commit: Committed) -> None:
         super().__init__(seams, name, on_commit)
         self._settings = settings
+        self.archive_days = seams.world.stream(f"archive days {name}").choice((0, 0, 1, 2, 3))
+        self.on_start: Callable[[str], None] = lambda _name: None  # before it reads its disk
         self.node: Node | None = None
         self._loop: TurnedLoop | None = None
         self.is_stopping = False
@@ -85,7 +90,9 @@ class NodeProcess(Member):
         """Settings, objects, loop, as `oms.node.main` does."""
         self.revive()
         self.is_stopping = False
+        self.on_start(self.name)
         settings = load(self._settings, NodeSettings)
+        settings = msgspec.structs.replace(settings, archive_days=self.archive_days)
         log = cast("Log", SaidLog(self.world, self.name))
         try:
             self.node = Node(settings, log, make_engine(settings.engine), NodeClock(self.world))

@@ -2,16 +2,18 @@
 
 Everything is put in place at once and taken away again: sockets, TCP, the disk, clocks, threads,
 random bytes, the slow hash of passwords. Bounds that decide only how often something happens are
-small, so that it does happen.
+small, so that it does happen. Starting a real thread or sleeping in real time fails the run.
 """
 
+import _thread
 import contextlib
 import functools
 import hashlib
 import os
 import random
 import threading
-from collections.abc import Callable, Iterator
+import time
+from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Final, NoReturn, cast
@@ -29,15 +31,20 @@ import oms.node.main
 import oms.node.polling
 import oms.node.replica
 import oms.node.snapshots
+import oms.node.state_copy
+import oms.node.trading_days
 import oms.replication.journal
 import oms.replication.raft_sockets
 import oms.replication.segment_maker
 import oms.system
 import oms.transport.sockets
 from oms import bounds
+from oms.node.old_days import OldDays
+from oms.process_log import Log
 from oms.replication.errors import NO_SPACE
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_index import SegmentIndex
+from oms.replication.packed_file import PACKED
 from oms.replication.segment_maker import SegmentMaker, remove_unfinished
 from oms.transport.sockets import READABLE, WRITABLE
 from tests.simulation.disk import AnyCall, Disk
@@ -48,6 +55,7 @@ from tests.simulation.zmq_sockets import Fabric, MemorySocket, NoContext
 
 SEGMENT_BYTES: Final = 8 << 10
 _EVENTS_AHEAD_BYTES = 64 << 10
+_STEP_NS: Final = 20 * MS  # The longest pause between two steps of the work on old days.
 # Why a process may end itself: its disk fails. Any other reason is a fault of the protocol.
 _MAY_END: Final = frozenset({"journal_io_error", "snapshot_io_error", "vote_io_error"})
 
@@ -209,6 +217,53 @@ class Maker(SegmentMaker):
         self._process.wake()
 
 
+class SteppedOldDays(OldDays):
+    """Removes and compresses old days without a thread, one step at a time in virtual time."""
+
+    seams: "Seams"
+
+    def __init__(self, archive: Path, kept: int, say: Log) -> None:
+        super().__init__(archive, kept, say)
+        self._process = self.seams.acting
+        self._draw = self.seams.world.stream(f"old days {self._process.name} {self._process.life}")
+        self._steps: Generator[None, None, None] | None = None
+        self.seams.old_days[self._process.name] = self
+
+    def tidy(self) -> None:
+        """Start the work, unless it is in progress."""
+        self.seams.on_tidy(self._process.name)
+        if self._steps is None:
+            self._steps = self.steps()
+            self._schedule()
+
+    def abandon(self) -> None:
+        """Close the open files of a process that has died."""
+        if self._steps is not None:
+            self._steps.close()
+            self._steps = None
+
+    def _schedule(self) -> None:
+        self._process.later(self._draw.randrange(1, _STEP_NS), self._step)
+
+    def _step(self) -> None:
+        assert self._steps is not None
+        process, seams = self._process, self.seams
+        if process.world.now_ns < process.paused_until_ns:
+            process.later(process.paused_until_ns - process.world.now_ns, self._schedule)
+            return
+        with seams.disk.drawing_from(self._draw):
+            try:
+                next(self._steps)
+            except StopIteration:
+                self._steps = None
+                return
+        process.world.note("old days step", process.name)
+        self._schedule()
+        for strike in list(seams.on_old_days_step):
+            if strike(process.name):
+                seams.on_old_days_step.remove(strike)
+
+
 class Seams:
     """What all of them need."""
 
@@ -221,6 +276,9 @@ class Seams:
         self.draw: random.Random = world.stream("threads")
         self.wakeups: dict[int, Process] = {}
         self.woken: dict[int, None] = {}
+        self.old_days: dict[str, SteppedOldDays] = {}  # of each running node
+        self.on_tidy: Callable[[str], None] = lambda _name: None  # A node starts on its old days.
+        self.on_old_days_step: list[Callable[[str], bool]] = []  # Returning True unsubscribes.
         self._urandom = world.stream("urandom")
         self._real_write = os.write
 
@@ -249,6 +307,12 @@ class Seams:
         self.network.ended(process, is_power_lost=is_power_lost)
         self.fabric.forget(process)
         self.tcp.forget(process)
+        old_days = self.old_days.pop(process.name, None)
+        if old_days is not None:
+            files = self.disk.open_files(process)
+            if is_power_lost and any(path.match(f"*{PACKED}.making") for path in files):
+                self.world.seen["power cut in compression"] += 1
+            old_days.abandon()
         self.disk.gone(process)
         self.wakeups = {fd: who for fd, who in self.wakeups.items() if who is not process}
         self.woken = {fd: None for fd in self.woken if fd in self.wakeups}
@@ -267,11 +331,36 @@ class Seams:
             stack.callback(self.disk.close_all)
             for owner, name, value in self._all():
                 stack.enter_context(mock.patch.object(owner, name, value))
+            stack.callback(self._abandon_old_days)
             yield
 
+    def _abandon_old_days(self) -> None:
+        for old_days in self.old_days.values():
+            old_days.abandon()
+
+    def _forbid(self, owner: object, name: str, what: str) -> tuple[object, str, object]:
+        """A replacement that fails the run, even if the caller catches the exception.
+
+        Threads that existed before, such as those of the test runner, are not affected.
+        """
+        real, ours = getattr(owner, name), threading.get_ident()
+
+        def forbidden(*args: object, **values: object) -> object:
+            if threading.get_ident() != ours:
+                return real(*args, **values)
+            text = f"{what} is not allowed in the simulation"
+            self.world.fault(text)
+            raise AssertionError(text)
+
+        return owner, name, forbidden
+
     def _all(self) -> Iterator[tuple[object, str, object]]:
-        for kind in (Poller, Wakeup, Thread, Maker):
+        for kind in (Poller, Wakeup, Thread, Maker, SteppedOldDays):
             kind.seams = self
+        yield self._forbid(threading.Thread, "start", "a real thread")
+        yield self._forbid(_thread, "start_new_thread", "a real thread")
+        yield self._forbid(time, "sleep", "a real sleep")
+        yield self._forbid(oms.node.state_copy, "CopiedBeside", "a forked process")
         for name, maker in self.fabric.makers().items():
             yield oms.transport.sockets, name, maker
         for name, call in self.disk.makers().items():
@@ -285,6 +374,7 @@ class Seams:
         yield oms.node.polling, "Poller", Poller
         yield oms.node.main, "Wakeup", Wakeup
         yield oms.replication.journal, "SegmentMaker", Maker
+        yield oms.node.trading_days, "OldDays", SteppedOldDays
         yield oms.replication.raft_sockets, "socket", self.tcp
         threads = SimpleNamespace(Thread=Thread)
         clock = SimpleNamespace(monotonic_ns=self.world.monotonic_ns, time_ns=self.world.wall_ns)

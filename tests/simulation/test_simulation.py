@@ -14,6 +14,9 @@ pytestmark = pytest.mark.property
 EVERYDAY = range(1, 17)
 BEFORE_MERGE = range(17, 61)
 RARE = (
+    "archive_not_tidied",
+    "compressed file checked",
+    "day_removed",
     "died at an IO",
     "double login",
     "EIO",
@@ -21,6 +24,7 @@ RARE = (
     "gateway_lost",
     "message overtaken",
     "message repeated",
+    "power cut in compression",
     "snapshot installed",
     "snapshot_restored",
 )

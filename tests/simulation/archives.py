@@ -1,0 +1,73 @@
+"""Checks that the nodes' archives stay complete while old days are compressed and removed.
+
+When a node starts to work on its old days, the days that it has ended are durable, and their files
+are recorded. At each later start of the node and at the end of the run, every recorded file must be
+readable with the same content, plain or compressed. At the end, every archived event file must also
+contain exactly the reference engine's events of its day. The exceptions are days that the setting
+`archive_days` no longer covers, and a file in which the simulation has flipped a bit.
+"""
+
+from collections import defaultdict
+from collections.abc import Mapping
+from pathlib import Path
+
+from oms.node.event_file import ARCHIVE, EVENTS
+from oms.replication.journal_archive import SEGMENTS
+from oms.replication.packed_file import PACKED, read_file
+from tests.simulation.parties import NodeProcess
+from tests.simulation.world import World
+
+
+class Archives:
+    """The files that each node's archive must contain."""
+
+    def __init__(self, world: World, nodes: Mapping[str, NodeProcess]) -> None:
+        self._world = world
+        self._nodes = nodes
+        self._recorded: defaultdict[str, dict[Path, bytes]] = defaultdict(dict)  # by node
+
+    def record(self, name: str) -> None:
+        """Record the files of the days that this node has ended."""
+        node = self._nodes[name].node
+        assert node is not None
+        for day in self._days(name):
+            if int(day.name) < node.parts.days.trading_date:
+                for path in (*day.glob(EVENTS), *sorted(day.glob(SEGMENTS))):
+                    self._recorded[name].setdefault(path, path.read_bytes())
+
+    def check(self, name: str) -> None:
+        """Compare this node's archive with the recorded files."""
+        for path, content in self._recorded[name].items():
+            self._compare(name, path, content, "what was archived")
+
+    def close(self, events: Mapping[int, bytearray]) -> None:
+        """Check every node. `events` contains the reference engine's events by trading date."""
+        for name in self._nodes:
+            self.check(name)
+            for day in self._days(name):
+                if (day / EVENTS).exists() or _packed(day / EVENTS).exists():
+                    expected = bytes(events.get(int(day.name), b""))
+                    self._compare(name, day / EVENTS, expected, "the reference engine's events")
+
+    def _days(self, name: str) -> list[Path]:
+        return sorted((self._nodes[name].seams.disk.root / name / ARCHIVE).glob("????????"))
+
+    def _compare(self, name: str, path: Path, expected: bytes, source: str) -> None:
+        process = self._nodes[name]
+        newer = sum(day > path.parent for day in self._days(name))
+        if 0 < process.archive_days <= newer or process.seams.disk.flipped & {path, _packed(path)}:
+            return
+        found = path if path.exists() else _packed(path)  # Readers prefer the plain file.
+        what = f"{name}: {found.parent.name}/{found.name}"
+        try:
+            content = read_file(found)
+        except OSError as error:
+            self._world.fault(f"{what} cannot be read: {error.strerror or error}")
+            return
+        self._world.seen["plain file checked" if found == path else "compressed file checked"] += 1
+        if content != expected:
+            self._world.fault(f"{what} differs from {source}")
+
+
+def _packed(path: Path) -> Path:
+    return path.with_name(path.name + PACKED)
