@@ -16,6 +16,7 @@ from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
 from oms.process_log import Log
 from oms.replication import snapshot_file
+from oms.replication.packed_file import is_packed
 from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
 
 LogBase = Callable[[], int]  # the log index that this node's journal begins behind
@@ -94,6 +95,8 @@ def _find_outputs(node: Path, snapshot: Snapshot) -> Path | None:
     if event_seq == base:
         return node / EVENTS  # it needs none
     for path in (node / EVENTS, *archived(node)):
+        if is_packed(path):
+            continue  # A compressed file cannot become the current event log again.
         try:
             file = EventFile.open(path)
         except FileNotFoundError:

@@ -13,12 +13,14 @@ from oms.messages.admin_commands import EndDay, StartDay
 from oms.messages.enums import EventKind
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
+from oms.node.old_days import OldDays
 from oms.node.queries import FETCHING, CannotAnswer
 from oms.node.restoring import Restored, restore_newest
 from oms.node.snapshots import Snapshots
 from oms.node.trading_days import TradingDays
 from oms.reference.engine import Engine
 from oms.replication import snapshot_file
+from oms.replication.packed_file import read_file
 from oms.transport.keys import Role
 from oms.wire import frames
 from tests.support.node_parts import ADMIN_SESSION, CLUSTER_ID, NOW_NS, SESSION, login, order
@@ -471,3 +473,26 @@ def test_what_is_missing_is_refused_and_not_made_up(venue: Venue) -> None:
         venue.one.queries.answer(link.ReplayTopic("md.OAK|", 1), Role.GATEWAY)
     assert str(refused.value) == FETCHING
     assert not venue.one.snapshots.is_due(is_leading=False)
+
+
+@pytest.mark.parametrize("is_log_whole", [True, False])
+def test_a_compressed_day_never_becomes_the_current_event_log(
+    venue: Venue, *, is_log_whole: bool
+) -> None:
+    """The newest usable snapshot may be from a compressed day. Its events are then replayed from
+    the log or fetched from other nodes, and the compressed file stays in the archive.
+    """
+    first_day = venue.one.days.trading_date
+    venue.trade()
+    venue.write()
+    snapshot_index = venue.one.engine.applied_index
+    venue.roll(20261124)
+    venue.roll(20261125)
+    events = venue.archived(first_day)
+    list(OldDays(venue.folder / "archive", 0, silent()).steps())
+    restored, log, engine = venue.start_anew(0 if is_log_whole else snapshot_index)
+    assert log.event_seq == engine.event_seq
+    assert (restored.log_index, log.missing) == (
+        (0, 0) if is_log_whole else (snapshot_index, engine.event_seq)
+    )
+    assert read_file(venue.folder / "archive" / str(first_day) / "events.log.packed") == events
