@@ -38,7 +38,7 @@ class Archives:
     def check(self, name: str) -> None:
         """Compare this node's archive with the recorded files."""
         for path, content in self._recorded[name].items():
-            self._compare(name, path, content, "what was archived")
+            self._compare(name, path, [content], "what was archived")
 
     def close(self, events: Mapping[int, bytearray]) -> None:
         """Check every node. `events` contains the reference engine's events by trading date."""
@@ -46,13 +46,35 @@ class Archives:
             self.check(name)
             for day in self._days(name):
                 if (day / EVENTS).exists() or _packed(day / EVENTS).exists():
-                    expected = bytes(events.get(int(day.name), b""))
+                    expected = self._possible_files(events, int(day.name))
+                    expected += self._never_durable(name, day / EVENTS)
                     self._compare(name, day / EVENTS, expected, "the reference engine's events")
+
+    def _possible_files(self, events: Mapping[int, bytearray], trading_date: int) -> list[bytes]:
+        """The valid contents of a day's event file.
+
+        A node that cannot archive a day on a full disk logs `events_not_archived` and continues in
+        the same file. Each such error permits one more complete day at the start of the file.
+        """
+        if trading_date not in events:
+            return []
+        days = [events[date] for date in sorted(events) if date <= trading_date]
+        errors = self._world.seen["events_not_archived"]
+        return [b"".join(days[-1 - earlier :]) for earlier in range(errors + 1)]
+
+    def _never_durable(self, name: str, path: Path) -> list[bytes]:
+        """What a power cut left of a day's event file before its first sync, if that may remain.
+
+        The replay after the restart normally replaces the file. A node that installs a snapshot
+        skips the replay, and is not required to have the skipped days.
+        """
+        torn = self._nodes[name].seams.disk.torn
+        return [torn[path]] if path in torn and self._world.seen["snapshot installed"] else []
 
     def _days(self, name: str) -> list[Path]:
         return sorted((self._nodes[name].seams.disk.root / name / ARCHIVE).glob("????????"))
 
-    def _compare(self, name: str, path: Path, expected: bytes, source: str) -> None:
+    def _compare(self, name: str, path: Path, expected: list[bytes], source: str) -> None:
         process = self._nodes[name]
         newer = sum(day > path.parent for day in self._days(name))
         if 0 < process.archive_days <= newer or process.seams.disk.flipped & {path, _packed(path)}:
@@ -65,7 +87,7 @@ class Archives:
             self._world.fault(f"{what} cannot be read: {error.strerror or error}")
             return
         self._world.seen["plain file checked" if found == path else "compressed file checked"] += 1
-        if content != expected:
+        if content not in expected:
             self._world.fault(f"{what} differs from {source}")
 
 

@@ -85,6 +85,7 @@ class Disk:
         self._dead: dict[str, None] = {}
         self._flips: dict[str, tuple[Path, int, int]] = {}  # file, offset, the byte before
         self.flipped: set[Path] = set()  # every file in which a bit was ever changed
+        self.torn: dict[Path, bytes] = {}  # what the last power cut left of each unsynced file
         self.orders: dict[str, Order] = {}
         self.slow: dict[str, int] = {}  # ns more for each sync
         self.full: dict[str, None] = {}  # no space for anything new
@@ -391,6 +392,7 @@ class Disk:
                 self._unsynced.pop(inode, None)  # a file that was put back may have had its number
                 if unsynced.path.exists() and unsynced.path.stat().st_ino == inode:
                     self._lose_content(unsynced)
+                    self.torn[unsynced.path] = unsynced.path.read_bytes()
 
     def _lose_content(self, unsynced: Unsynced) -> None:
         written = unsynced.path.read_bytes()
