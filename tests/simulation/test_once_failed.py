@@ -29,6 +29,7 @@ def test_what_failed_once_does_not_fail_again(run: dict[str, Any], runner: Runne
     assert not result.verdict.examples
 
 
+@pytest.mark.before_merge
 @pytest.mark.parametrize("seed", ["3", pytest.param("2", marks=pytest.mark.before_merge)])
 def test_a_seed_is_one_run_whatever_the_hash_seed(seed: str) -> None:
     """A failing seed that cannot be repeated is worth nothing. Seed 2 compresses old days."""
