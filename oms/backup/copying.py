@@ -1,194 +1,145 @@
-"""Copies a node's folder while the node is running.
+"""Makes a backup of a running venue from one node's directory.
 
-Called by `oms backup`. Only files that are new or have changed since the last copy are copied.
-Promises: the copy counts only if its log, replayed, gives the state that the venue had after the
-same entry; the node is never stopped and is asked only for its status; if it moves or removes files
-meanwhile, the copy is tried again.
+A backup counts only if its log, replayed, gives the state that the venue had after the same entry.
+The previous backup stays valid until the new one is complete, checked and synced.
 """
 
-import os
 import shutil
-import time
-from collections.abc import Iterator
-from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms import system
-from oms.backup.kept import FILE, FORMAT_VERSION, NODE, READ, SETTINGS, VENUE, Backup
-from oms.bounds import EVENT_BYTES
+from oms.backup import checking
+from oms.backup.destination import Destination, claimed
+from oms.backup.generation import Generation, archived_days
+from oms.backup.kept import FORMAT_VERSION, NODE, READ, Backup
 from oms.config import SettingsError
-from oms.local.folder import (
-    VENUE_FILE,
-    DataFolder,
-    is_of_several,
-    to_toml,
-    venue_of_several,
-    write_whole,
-)
-from oms.metrics.companion import TARGETS_FILE
-from oms.node import skip_orders, snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.event_file import ARCHIVE, AllEvents, seq_at
-from oms.node.log_replay import LogReplay
+from oms.local.folder import DataFolder, is_of_several, venue_of_several
 from oms.node.snapshot_shelf import NodeFolder
-from oms.replication import snapshot_file
-from oms.replication.journal_reader import JournalReader, OnProgress
-from oms.replication.packed_file import PACKED
-from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE
+from oms.replication.journal_reader import OnProgress
 
-ATTEMPTS: Final = 3  # a day may end while it is copied
-PIECE_BYTES: Final = 1 << 20
-REST: Final = 1  # pause after each piece, in multiples of its duration: the node needs the disk
-# Not copied: files of the running process, and files that every start creates.
-_LEFT: Final = (
-    "lock", "applying", "mark", "vote", "reserve", "members", "node.toml", "*.making", "*.new",
-)  # fmt: skip
-_MADE_ANEW: Final = ("lock", VENUE_FILE, CLUSTER_FILE, TARGETS_FILE)
+ATTEMPTS: Final = 3  # A day may end while the files are copied.
 
 
 class Agreed(NamedTuple):
-    """An entry that no crash can remove any more, and the state after it."""
+    """A committed entry, the state after it, and when the venue had that state."""
 
     log_index: int
-    digest: str  # 16 hex digits; empty: not known
+    digest: str  # 16 hexadecimal digits.
     timestamp_ns: int
 
 
 def copy_venue(
     folder: DataFolder, node: NodeFolder, end: Agreed, out: Path, on_progress: OnProgress
 ) -> Backup:
-    """Copy a node's folder up to `end`, an entry that it had before. Raises: SettingsError."""
-    out.mkdir(mode=0o700, parents=True, exist_ok=True)
-    (out / FILE).unlink(missing_ok=True)
-    found = ""
-    for _ in range(ATTEMPTS):
-        try:
-            _copy_node(node.path, out / NODE)
-        except FileNotFoundError as error:  # the node has moved it
-            found = str(error)
-            continue
-        copy = NodeFolder(out / NODE, node.node_id, node.cluster_id, node.engine)
-        if not (found := _first_difference(copy, end, on_progress)):
-            break
-    else:
-        raise SettingsError(
-            what=f"{out} is no backup",
-            why=f"{node.node_id}: {found}",
-            do="copy into a new folder; if that fails, too, `oms log verify` shows whether the"
-            " node's own files are as written, and --node names another one",
-            read=READ,
-        )
-    _copy_settings_and_shared(folder, out)
-    is_one_of_several = is_of_several(folder.path)
-    venue = venue_of_several(folder.path) if is_one_of_several else folder.venue
-    made = Backup(
-        FORMAT_VERSION,
-        venue.cluster_id,
-        node.node_id,
-        end.log_index,
-        end.digest,
-        end.timestamp_ns,
-        [one.node_id for one in venue.nodes],
-        venue.gateways,
-        venue.time_zone,
-    )
-    write_whole(out / FILE, to_toml(made))
+    """Copy a node's directory up to `end`, which it has already applied. Raises: SettingsError."""
+    try:
+        with claimed(out, data=folder.path, node=node.path) as destination:
+            made = _write_generation(folder, node, end, destination, on_progress)
+            destination.switch_to(made)
+    except (OSError, checking.CopyDiffers) as error:
+        raise _not_made(
+            out,
+            str(error),
+            "check the destination's free space and permissions; `oms log verify` checks the"
+            " node's own files, and --node selects another node",
+        ) from error
     return made
 
 
-def _copy_node(node: Path, copy: Path) -> None:
-    """Snapshots and outputs come before the log, so that it covers them; old archives stay."""
-    wanted = {path.relative_to(node): path for path in _files_to_copy(node)}
-    for name in sorted(wanted, key=lambda name: name.parts[0] == "journal"):
-        _copy_if_changed(wanted[name], copy / name)
-    for path in list(_files_to_copy(copy)):
-        name = path.relative_to(copy)
-        is_packed_since = path.with_name(path.name + PACKED).exists()
-        if name not in wanted and (name.parts[0] != ARCHIVE or is_packed_since):
-            path.unlink()
+def _write_generation(
+    folder: DataFolder,
+    node: NodeFolder,
+    end: Agreed,
+    destination: Destination,
+    on_progress: OnProgress,
+) -> Backup:
+    previous = destination.current
+    if previous is not None and int(previous.cluster_id, 16) != node.cluster_id:
+        raise _not_continued(destination.path, f"it is of another venue, {previous.cluster_id}")
+    generation = _copy_node(node, end, destination, on_progress)
+    generation.copy_settings_and_venue(folder)
+    has_several_hosts = is_of_several(folder.path)
+    venue = venue_of_several(folder.path) if has_several_hosts else folder.venue
+    last = checking.last_batch(_copy_of(node, destination), end.log_index)
+    made = Backup(
+        format_version=FORMAT_VERSION,
+        cluster_id=venue.cluster_id,
+        node_id=node.node_id,
+        log_index=end.log_index,
+        digest=end.digest,
+        timestamp_ns=end.timestamp_ns,
+        nodes=[one.node_id for one in venue.nodes],
+        gateways=venue.gateways,
+        time_zone=venue.time_zone,
+        generation=destination.next_number,
+        last_entry_ns=0 if last is None else checking.time_of(last),
+        has_several_hosts=has_several_hosts,
+        files=generation.sync_and_list(),
+    ).with_checksum()
+    if previous is not None:
+        _refuse_unless_continued(destination.path, previous, made)
+    return made
 
 
-def _files_to_copy(folder: Path) -> Iterator[Path]:
-    for path in folder.rglob("*"):
-        is_left = any(path.match(pattern) for pattern in _LEFT) or "set-aside" in path.parts
-        if not is_left and path.is_file():
-            yield path
+def _copy_of(node: NodeFolder, destination: Destination) -> NodeFolder:
+    return NodeFolder(destination.next_content / NODE, node.node_id, node.cluster_id, node.engine)
 
 
-def _copy_if_changed(source: Path, target: Path) -> None:
-    stat = source.stat()
-    with_times = (stat.st_atime_ns, stat.st_mtime_ns)
-    if target.exists():
-        kept = target.stat()
-        if (kept.st_size, kept.st_mtime_ns) == (stat.st_size, stat.st_mtime_ns):
-            return
-    target.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    making = target.with_name(f"{target.name}.making")
-    with source.open("rb") as old, making.open("wb") as new:
-        began = time.monotonic()
-        while piece := old.read(PIECE_BYTES):
-            new.write(piece)
-            new.flush()
-            system.sync_data(new.fileno())
-            time.sleep(REST * (time.monotonic() - began))
-            began = time.monotonic()
-    os.utime(making, ns=with_times)
-    making.chmod(0o600)
-    making.rename(target)
+def _copy_node(
+    node: NodeFolder, end: Agreed, destination: Destination, on_progress: OnProgress
+) -> Generation:
+    """Raises: CopyDiffers or FileNotFoundError, if the last attempt fails too."""
+    previous = destination.current
+    if previous is not None and previous.node_id != node.node_id:
+        previous = None  # The files of two nodes cannot be mixed.
+    attempt = 1
+    while True:
+        destination.next_content.mkdir(mode=0o700)
+        generation = Generation(destination.next_content, destination.path, previous)
+        try:
+            generation.copy_node(node.path, may_link=attempt == 1)
+            generation.keep_earlier_days()
+            checking.complete(_copy_of(node, destination), end.log_index, end.digest, on_progress)
+        except (FileNotFoundError, checking.CopyDiffers):
+            if attempt == ATTEMPTS:
+                raise
+            shutil.rmtree(destination.next_content)
+            attempt += 1
+        else:
+            return generation
 
 
-def _first_difference(copy: NodeFolder, end: Agreed, on_progress: OnProgress) -> str:
-    """Replay the copy up to its end; describes the first difference from the venue's state. If
-    there is none, the state is kept as a snapshot, from which a venue of the copy starts. It needs
-    all outputs before it, and the node may not have written the last ones yet.
+def _refuse_unless_continued(out: Path, old: Backup, new: Backup) -> None:
+    """The new backup must contain all that the old one has.
+
+    Each batch has a timestamp in nanoseconds, so two histories never have the same one.
     """
-    _, snapshots = snapshot_shelf.load_all(copy)
-    with (
-        closing(AllEvents(copy.events)) as events,
-        copy.events.open("r+b") as outputs,
-        JournalReader(copy.journal, cluster_id=copy.cluster_id, node_id=copy.node_id) as reader,
-    ):
-        if reader.last_index < end.log_index:
-            return str(reader.damage or f"its log ends at {reader.last_index:,}")
-        outputs.seek(-events.odd_bytes, os.SEEK_END)
-
-        def write_lacking(records: bytes) -> None:
-            last = seq_at(records) + len(records) // EVENT_BYTES - 1
-            if last > events.event_seq:
-                outputs.write(records[(events.event_seq - last) * EVENT_BYTES :])
-
-        replay = LogReplay(
-            make_engine(copy.engine),
-            snapshots=snapshots,
-            events=events,
-            on_events=write_lacking,
-            skips=skip_orders.load(copy.path),
-        )
-        found = replay.run(reader, until=end.log_index, on_progress=on_progress)
-    if found.differences:
-        first = found.differences[0]
-        return f"{first.part}, {first.place}: {first.text}"
-    if end.digest not in ("", f"{found.digest:016x}"):
-        return f"its state is {found.digest:016x}, the venue's {end.digest}"
-    if (snapshot := replay.snapshot(copy.cluster_id)) is not None:
-        copy.snapshots.mkdir(exist_ok=True)
-        snapshot_file.write(copy.snapshots, snapshot)
-    return ""
+    if new.log_index < old.log_index:
+        why = f"it ends at log index {old.log_index:,}, but the venue at {new.log_index:,}"
+        raise _not_continued(out, why)
+    if old.generation:
+        old_last_ns = old.last_entry_ns
+    else:
+        old_last = checking.last_batch(old.node(out), old.log_index)
+        old_last_ns = 0 if old_last is None else checking.time_of(old_last)
+    same = checking.last_batch(new.node(out), old.log_index)
+    if same is None:
+        why = f"{new.node_id} no longer has the entries around its end, index {old.log_index:,}"
+        raise _not_continued(out, why)
+    if checking.time_of(same) != old_last_ns:
+        raise _not_continued(out, f"the venue has another history up to index {old.log_index:,}")
+    if lost := sorted(set(archived_days(old, out)) - set(archived_days(new, out))):
+        raise _not_continued(out, f"it has archived days that {new.node_id} lacks, from {lost[0]}")
 
 
-def _copy_settings_and_shared(folder: DataFolder, out: Path) -> None:
-    venue = folder.venue
-    settings = {one.node_id: folder.node_settings(one.node_id) for one in venue.nodes}
-    settings |= {one.name: folder.gateway_settings(one.name) for one in venue.gateways}
-    shared = [*folder.path.iterdir(), *folder.keys.glob(f"{keys.API_KEYS}*")]
-    for place, files in (
-        (SETTINGS, {f"{name}.toml": file for name, file in settings.items()}),
-        (VENUE, {file.name: file for file in shared if file.name not in _MADE_ANEW}),
-    ):
-        shutil.rmtree(out / place, ignore_errors=True)
-        (out / place).mkdir(mode=0o700)
-        for name, file in files.items():
-            if file.is_file():
-                write_whole(out / place / name, file.read_bytes())
+def _not_continued(out: Path, why: str) -> SettingsError:
+    return _not_made(
+        out,
+        f"the venue does not continue the backup that is there: {why}",
+        "keep that backup, and give a new directory",
+    )
+
+
+def _not_made(out: Path, why: str, do: str) -> SettingsError:
+    what = f"no backup was made in {out}; any earlier backup there is unchanged"
+    return SettingsError(what=what, why=why, do=do, read=READ)

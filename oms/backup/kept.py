@@ -1,49 +1,124 @@
-"""The files of a backup: one node's folder, the files shared by all processes, and where it ends.
+"""The format of a backup directory.
 
-    backup.toml   written last: without it there is no backup here
-    node/         the node's folder: its log with the archive, snapshots, outputs
-    settings/     of each node and gateway; of several machines, those of the node's
-    venue/        all else in the data folder, and `api-keys.*`
+    backup.toml             the current generation: where its log ends, and its files' checksums
+    generations/lock        marks the directory as Quorate's, and is locked while it is in use
+    generations/N/node/     one node's directory: its journal, archive, snapshots and event log
+    generations/N/settings/ the settings of each node and gateway on that host
+    generations/N/venue/    the other files of the data directory, and `api-keys.*`
+    venue/                  for a venue on several hosts, the files that the operator adds
 
-Read by `oms up --from` and by the lab.
+A new generation is written beside the current one. Replacing `backup.toml` makes it current. Format
+1 has no generations and no checksums: `node/`, `settings/` and `venue/` are at the top.
 """
 
+import hashlib
+import tomllib
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
-from oms.config import SettingsError, load
+from oms.config import SettingsError, read_utf8
 from oms.local.folder import GatewayAddress
+from oms.node.snapshot_shelf import NodeFolder
 
 FILE: Final = "backup.toml"
+GENERATIONS: Final = "generations"
+LOCK: Final = "lock"
 NODE: Final = "node"
 VENUE: Final = "venue"
 SETTINGS: Final = "settings"
-FORMAT_VERSION: Final = 1
+FORMAT_VERSION: Final = 2
 READ: Final = "docs/operating.md, Back up the venue"
 
 
+class KeptFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One file of a generation."""
+
+    path: str  # Relative to the generation.
+    size: int
+    sha256: str
+    source_mtime_ns: int  # The next backup reuses the file if its source still has this time.
+
+
 class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The fields of `backup.toml`."""
+    """The fields of `backup.toml`. Format 1 has only those without a default."""
 
     format_version: int
     cluster_id: str
-    node_id: str  # whose folder it was
-    log_index: int  # the backup ends here; later entries are ignored
-    digest: str  # of the state after it, 16 hex digits
-    timestamp_ns: int
+    node_id: str  # The node whose directory was copied.
+    log_index: int  # The backup ends here. Later entries in its journal are ignored.
+    digest: str  # Of the state after that entry, as 16 hexadecimal digits.
+    timestamp_ns: int  # When the venue had that state.
     nodes: list[str]
     gateways: list[GatewayAddress]
     time_zone: str
+    generation: int = 0
+    last_entry_ns: int = 0
+    has_several_hosts: bool = False
+    files: list[KeptFile] = []
+    checksum: str = ""  # Of all other fields.
+
+    def content(self, backup: Path) -> Path:
+        """The directory that contains `node/`, `settings/` and `venue/`."""
+        return backup / GENERATIONS / str(self.generation) if self.generation else backup
+
+    def node(self, backup: Path) -> NodeFolder:
+        path = self.content(backup) / NODE
+        return NodeFolder(path, self.node_id, int(self.cluster_id, 16), "core")
+
+    def with_checksum(self) -> "Backup":
+        fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))
+        return msgspec.structs.replace(self, checksum=hashlib.sha256(fields).hexdigest())
 
 
 def read_backup(path: Path) -> Backup:
+    """Read and check `backup.toml`, but not the files that it lists. Raises: SettingsError."""
     if not (path / FILE).is_file():
         raise SettingsError(
             what=f"there is no backup in {path}",
-            why=f"it has no {FILE}, which is written when all else is there",
-            do="name the folder that `oms backup` has written, or run that again",
+            why=f"it has no {FILE}, which `oms backup` writes when a backup is complete",
+            do="give the directory that `oms backup` has written, or run that command again",
             read=READ,
         )
-    return load(path / FILE, Backup)
+    try:
+        fields = tomllib.loads(read_utf8(path / FILE))
+        _refuse_newer_format(path, fields.get("format_version"))
+        kept = msgspec.convert(fields, Backup)
+        int(kept.cluster_id, 16)
+    except (OSError, ValueError) as error:
+        raise damaged(path, f"{FILE} cannot be read: {error}") from error
+    is_format_1 = kept.format_version == 1 and not (kept.generation or kept.files or kept.checksum)
+    if not is_format_1 and kept != kept.with_checksum():
+        raise damaged(path, f"{FILE} does not match its own checksum")
+    return kept
+
+
+def _refuse_newer_format(path: Path, version: object) -> None:
+    if isinstance(version, int) and version > FORMAT_VERSION:
+        raise SettingsError(
+            what=f"cannot read the backup in {path}",
+            why=f"{FILE} has format {version}, but this release reads only up to {FORMAT_VERSION}",
+            do="use the release that wrote the backup, or a newer one",
+            read=READ,
+        )
+
+
+def damaged(backup: Path, why: str) -> SettingsError:
+    return SettingsError(
+        what=f"the backup in {backup} is damaged",
+        why=why,
+        do="copy the backup again from its origin, or make a new backup in a new directory",
+        read=READ,
+    )
+
+
+def sha256_of(path: Path) -> str:
+    with path.open("rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
+
+
+def files_below(directory: Path) -> list[Path]:
+    """Hidden files, such as those that file managers add, are not part of a backup."""
+    found = (path for path in directory.rglob("*") if not path.name.startswith("."))
+    return sorted(path for path in found if path.is_file())

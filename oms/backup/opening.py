@@ -17,7 +17,8 @@ from typing import Final
 
 import msgspec
 
-from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, read_backup
+from oms.backup.checking import time_of
+from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, files_below
 from oms.config import GatewaySettings, NodeSettings, load, plain_path
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.local.folder import (
@@ -33,7 +34,6 @@ from oms.local.folder import (
 from oms.local.listening import split
 from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.ports import bind_error, free_ports
-from oms.messages.records import BATCH_HEADER
 from oms.node.event_file import ARCHIVE
 from oms.replication import journal_format as fmt
 from oms.replication import snapshot_file
@@ -49,12 +49,12 @@ _NODES_PLACES: Final = (*_PLACES, "data", "genesis")
 _ELSEWHERE: Final = ("listen", "tls_certificate", "tls_key")
 
 
-def open_backup(backup: Path, data: Path, until_ns: int | None) -> DataFolder:
-    """Make a venue from a backup. `until_ns`: as it was then. Raises: SettingsError."""
-    kept, data = read_backup(backup), plain_path(data)
+def open_backup(backup: Path, kept: Backup, data: Path, until_ns: int | None) -> DataFolder:
+    """Make a venue from a verified backup. `until_ns`: as it was then. Raises: SettingsError."""
+    content, data = kept.content(backup), plain_path(data)
     refuse_content(data)
     with JournalReader(
-        backup / NODE / JOURNAL, cluster_id=int(kept.cluster_id, 16), node_id=kept.node_id
+        content / NODE / JOURNAL, cluster_id=int(kept.cluster_id, 16), node_id=kept.node_id
     ) as log:
         last, term = _last_entry_to_keep(log, kept, until_ns), log.last_term
     ports = free_ports(len(kept.nodes) + len(kept.gateways), in_a_row=PORTS_OF_NODE)
@@ -67,17 +67,18 @@ def open_backup(backup: Path, data: Path, until_ns: int | None) -> DataFolder:
     ]
     cluster, secrets = with_keys(kept.cluster_id, nodes, keys.VENUE_ROLES, kept.time_zone)
     venue = VenueFile(FORMAT_VERSION, kept.cluster_id, cluster.addresses, gateways, kept.time_zone)
-    shared = {path.name: path.read_bytes() for path in (backup / VENUE).iterdir()}
+    added = files_below(backup / VENUE) if kept.has_several_hosts else []
+    shared = {path.name: path.read_bytes() for path in (*added, *files_below(content / VENUE))}
     secrets |= {name: shared.pop(name) for name in list(shared) if name.startswith(keys.API_KEYS)}
 
     def fill_nodes_and_gateways(folder: DataFolder) -> None:
         for name in kept.nodes:
-            _fill_node(backup / NODE, folder.path / name, kept, name, (last, term))
-            _restore_settings(folder.node_settings(name), backup, NodeSettings, _NODES_PLACES)
+            _fill_node(content / NODE, folder.path / name, kept, name, (last, term))
+            _restore_settings(folder.node_settings(name), content, NodeSettings, _NODES_PLACES)
         for gateway in gateways:
             moved = () if gateway in kept.gateways else _ELSEWHERE
             file = folder.gateway_settings(gateway.name)
-            _restore_settings(file, backup, GatewaySettings, (*_PLACES, *moved))
+            _restore_settings(file, content, GatewaySettings, (*_PLACES, *moved))
 
     return lay_out(data, venue, NewVenue(cluster, shared, secrets), fill_nodes_and_gateways)
 
@@ -87,7 +88,7 @@ def _last_entry_to_keep(log: JournalReader, kept: Backup, until_ns: int | None) 
         return kept.log_index
     last = 0
     for entry in log.entries(log.first_index, kept.log_index):
-        if entry.is_ours and BATCH_HEADER.unpack_from(entry.batch)[4] > until_ns:
+        if entry.is_ours and time_of(entry) > until_ns:
             break
         last = entry.log_index
     return last
@@ -101,7 +102,7 @@ def _fill_node(copy: Path, home: Path, kept: Backup, name: str, end: tuple[int, 
     shutil.copytree(
         copy,
         home,
-        ignore=None if is_its_own else shutil.ignore_patterns(ARCHIVE),
+        ignore=shutil.ignore_patterns(".*", *([] if is_its_own else [ARCHIVE])),
         dirs_exist_ok=True,
     )
     for snapshot in snapshot_file.newest_first(home / "snapshots"):
@@ -134,10 +135,10 @@ def _rename_segment_owner(segment: Path, name: str) -> None:
 
 
 def _restore_settings(
-    file: Path, backup: Path, kind: type[NodeSettings | GatewaySettings], places: Sequence[str]
+    file: Path, content: Path, kind: type[NodeSettings | GatewaySettings], places: Sequence[str]
 ) -> None:
     """All but `places` are the backup's."""
-    kept = backup / SETTINGS / f"{file.parent.name}.toml"
+    kept = content / SETTINGS / f"{file.parent.name}.toml"
     if not kept.exists():
         return
     new, old = load(file, kind), load(kept, kind)

@@ -15,7 +15,7 @@ from typing import Final
 import msgspec
 
 from oms._core.engine import Engine, Tape
-from oms.backup.kept import FILE, NODE, read_backup
+from oms.backup.kept import FILE, damaged, read_backup
 from oms.config import SettingsError, VenueConfig
 from oms.history.log_files import LogFile, numbered
 from oms.lab.events import Events
@@ -134,7 +134,8 @@ def _read_folder(path: Path) -> bytes:
     """The log of one node of a venue, which may be running, or that of a backup."""
     if (path / FILE).exists():
         kept = read_backup(path)
-        data, name, cluster_id, last = path / NODE, kept.node_id, kept.cluster_id, kept.log_index
+        data, name = kept.node(path).path, kept.node_id
+        cluster_id, last = kept.cluster_id, kept.log_index
     else:
         folder = open_folder(path)
         name = next(one.node_id for one in folder.venue.nodes if not folder.is_lost(one.node_id))
@@ -150,6 +151,8 @@ def _read_folder(path: Path) -> bytes:
                 do="take the folder of a node that has its archive, or a file written before",
                 read="docs/operating.md, The log",
             )
+        if last is not None and reader.last_index < last:
+            raise damaged(path, str(reader.damage or f"its log ends at {reader.last_index:,}"))
         entries = reader.entries(1, last)
         return b"".join(numbered(one.log_index, one.batch) for one in entries if one.is_ours)
 

@@ -2,18 +2,20 @@
 
 import contextlib
 import os
+import shutil
 import time
 from datetime import UTC, datetime
 
 import pytest
 
+from oms.backup import source
 from oms.backup.copying import Agreed, copy_venue
-from oms.backup.kept import NODE, read_backup
+from oms.backup.kept import read_backup
 from oms.bounds import EVENT_BYTES
 from oms.client import Client
 from oms.lab import Market
+from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
-from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import no_progress
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD
@@ -47,6 +49,7 @@ def clock():
     return f"{datetime.now(UTC):%H:%M:%S.%f}"
 
 
+@pytest.mark.before_merge
 def test_a_copy_goes_on_as_it_was(venue, tmp_path):
     copy = tmp_path / "copy"
     with Client.connect(venue.gateway_addresses, "GUEST", PASSWORD) as client:
@@ -76,30 +79,57 @@ def test_outputs_that_the_node_has_not_written_yet_are_in_the_copy(venue, tmp_pa
             client.enter("ALDER", "BUY", qty, "1.00").outcome(timeout=60)
     run("backup", str(tmp_path / "first"), "--data", str(venue.folder.path))
     kept = read_backup(tmp_path / "first")
-    node = NodeFolder(tmp_path / "first" / NODE, kept.node_id, int(kept.cluster_id, 16), "core")
+    node = kept.node(tmp_path / "first")
     whole = node.events.read_bytes()
     os.truncate(node.events, len(whole) - 2 * EVENT_BYTES - EVENT_BYTES // 2)
 
     end = Agreed(kept.log_index, kept.digest, kept.timestamp_ns)
-    copy_venue(venue.folder, node, end, tmp_path / "second", no_progress)
+    second = copy_venue(venue.folder, node, end, tmp_path / "second", no_progress)
 
-    assert (tmp_path / "second" / NODE / node.events.name).read_bytes() == whole
+    assert second.node(tmp_path / "second").events.read_bytes() == whole
 
 
-def test_what_is_no_whole_copy_is_refused(venue, tmp_path):
-    """A byte of it was changed since, or it was never finished."""
+def test_damage_is_refused_by_a_restore_and_repaired_by_the_next_backup(venue, tmp_path):
+    copy, data = tmp_path / "copy", str(venue.folder.path)
+    run("backup", str(copy), "--data", data, "--node", "n1")
+    with read_backup(copy).node(copy).events.open("r+b") as events:
+        events.seek(100)
+        events.write(b"\xff")
+    for words in (["up", "--data", str(tmp_path / "new"), "--from"], ["backup", "--verify"]):
+        done = oms_here(*words, str(copy), environment={})
+        assert done.returncode == 1
+        assert "node/events.log does not match its checksum" in done.stderr
+    assert not (tmp_path / "new").exists()
+    run("backup", str(copy), "--data", data)
+    assert "the backup is intact" in run("backup", "--verify", str(copy))
+
+
+def test_the_directory_above_the_venue_is_refused(venue):
+    """The data directory is named `venue`, as a part of a backup once was."""
+    above = venue.folder.path.parent
+    before = sorted(above.iterdir())
+    done = oms_here("backup", str(above), "--data", str(venue.folder.path), environment={})
+    assert done.returncode == 1
+    assert "would overlap the venue's own files" in done.stderr
+    assert sorted(above.iterdir()) == before
+    assert (venue.folder.path / "venue.toml").exists()
+
+
+def test_a_node_without_a_leader_is_not_copied(venue, tmp_path, monkeypatch):
+    monkeypatch.setattr(source, "PATIENCE_S", 0.5)
+    follower = next(node.node_id for node in venue.nodes if node.node_id != venue.leader())
+    for node in venue.nodes:
+        if node.node_id != follower:
+            venue.kill(node.node_id)
     copy = tmp_path / "copy"
-    run("backup", str(copy), "--data", str(venue.folder.path), "--node", "n1")
-    with (copy / "node" / "events.log").open("r+b") as outputs:
-        outputs.seek(100)
-        outputs.write(b"\xff")
-    stat = (venue.folder.path / "n1" / "events.log").stat()
-    os.truncate(copy / "node" / "events.log", stat.st_size)
-    os.utime(copy / "node" / "events.log", ns=(stat.st_atime_ns, stat.st_mtime_ns))
     done = oms_here("backup", str(copy), "--data", str(venue.folder.path), environment={})
     assert done.returncode == 1
-    assert "byte 0 of events.log" in done.stderr
-    done = oms_here("up", "--from", str(copy), "--data", str(tmp_path / "new"), environment={})
-    assert done.returncode == 1
-    assert "there is no backup in" in done.stderr
-    assert not (tmp_path / "new").exists()
+    assert f"no leader confirms that {follower} is up to date" in done.stderr
+    assert not copy.exists()
+
+
+def test_a_node_whose_journal_is_deleted_stops():
+    with LocalVenue.temporary(demo_config(1), node_count=1) as alone:
+        shutil.rmtree(alone.folder.path / "n1/journal")
+        assert alone.wait_gone("n1", 60)
+        assert "journal_deleted" in alone.log_file("n1").read_text()

@@ -355,3 +355,12 @@ def test_entry_out_of_order_is_fatal(tmp_path: Path) -> None:
     with pytest.raises(Fatal, match="journal_misuse"):
         journal.truncate_from(9)
     journal.close()
+
+
+def test_a_deleted_segment_ends_the_process(tmp_path):
+    journal = make(tmp_path / "j")
+    journal.check_still_linked()
+    (tmp_path / "j/segment-00000001").unlink()
+    with pytest.raises(Fatal, match="journal_deleted"):
+        journal.check_still_linked()
+    journal.close(clean=False)

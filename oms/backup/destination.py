@@ -1,0 +1,150 @@
+"""The directory that a backup is written to: claiming it, and switching between generations.
+
+Only files that are known to be Quorate's are ever removed. These are the numbered directories
+beside `generations/lock`, and the files of a format 1 backup that a new generation has replaced.
+"""
+
+import contextlib
+import fcntl
+import os
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+from oms.backup.kept import (
+    FILE,
+    GENERATIONS,
+    LOCK,
+    NODE,
+    READ,
+    SETTINGS,
+    VENUE,
+    Backup,
+    files_below,
+    read_backup,
+)
+from oms.config import SettingsError
+from oms.local.folder import sync_folder, to_toml, write_whole
+from oms.replication.journal_archive import make_folder
+
+_NAMES_SHOWN: Final = 4
+_OF_A_FILE_SYSTEM: Final = "lost+found"  # The destination may be the root of its own disk.
+
+
+class Destination:
+    """A directory that this process has locked for writing a backup."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.current = read_backup(path) if (path / FILE).exists() else None
+        self.next_number = 1 if self.current is None else self.current.generation + 1
+        self.next_content = path / GENERATIONS / str(self.next_number)
+
+    def switch_to(self, new: Backup) -> None:
+        """Make the next generation current. Its files must have been synced."""
+        directories = [path for path in self.next_content.rglob("*") if path.is_dir()]
+        for directory in (*directories, self.next_content, self.next_content.parent):
+            sync_folder(directory)
+        write_whole(self.path / FILE, to_toml(new))
+        if self.current is not None and not self.current.generation:
+            self._retire_format_1(new)
+        if new.has_several_hosts:
+            (self.path / VENUE).mkdir(mode=0o700, exist_ok=True)
+
+    def remove_other_generations(self) -> None:
+        """Remove what is unfinished or superseded. The file on disk decides what is current."""
+        current = 0
+        if (self.path / FILE).exists():
+            current = read_backup(self.path).generation
+            sync_folder(self.path)  # An interrupted run may have renamed it without a sync.
+        for path in (self.path / GENERATIONS).iterdir():
+            if path.name.isdecimal() and (not current or path.name != str(current)):
+                shutil.rmtree(path)
+
+    def _retire_format_1(self, new: Backup) -> None:
+        """Files that the operator has added to `venue/` stay."""
+        retired = self.path / GENERATIONS / "0"
+        retired.mkdir(mode=0o700)
+        for name in (NODE, SETTINGS):
+            if (self.path / name).is_dir():
+                (self.path / name).rename(retired / name)
+        for file in files_below(new.content(self.path) / VENUE):
+            (self.path / VENUE / file.name).unlink(missing_ok=True)
+        with contextlib.suppress(OSError):  # It is not empty.
+            (self.path / VENUE).rmdir()
+
+
+@contextlib.contextmanager
+def claimed(out: Path, *, data: Path, node: Path) -> Iterator[Destination]:
+    """Lock `out` for a backup of the directories `data` and `node`. Raises: SettingsError."""
+    _refuse_overlap(out, data, node)
+    _refuse_foreign_files(out)
+    make_folder(out / GENERATIONS)
+    lock = os.open(out / GENERATIONS / LOCK, os.O_RDWR | os.O_CREAT, 0o600)
+    try:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            why = "another command is writing, verifying or restoring it"
+            raise _unusable(out, why, "wait until that command has finished") from None
+        sync_folder(out / GENERATIONS)
+        destination = Destination(out)
+        destination.remove_other_generations()
+        try:
+            yield destination
+        finally:
+            with contextlib.suppress(OSError):  # The next backup tries again.
+                destination.remove_other_generations()
+    finally:
+        os.close(lock)
+
+
+@contextlib.contextmanager
+def held_for_reading(backup: Path) -> Iterator[None]:
+    """Wait for a running `oms backup`, and keep another from removing the current generation."""
+    with contextlib.ExitStack() as stack:
+        with contextlib.suppress(OSError):  # Format 1 has no lock, and some file systems none.
+            fcntl.flock(stack.enter_context((backup / GENERATIONS / LOCK).open()), fcntl.LOCK_SH)
+        yield
+
+
+def _refuse_overlap(out: Path, data: Path, node: Path) -> None:
+    real = out.resolve()
+    parts = [real / name for name in (GENERATIONS, NODE, SETTINGS, VENUE)]
+    if real.is_relative_to(node.resolve()) or any(map(data.resolve().is_relative_to, parts)):
+        why = f"the backup would overlap the venue's own files in {data}"
+        raise _unusable(out, why, "give a new directory outside the data directory")
+
+
+def _refuse_foreign_files(out: Path) -> None:
+    do = "give a new or empty directory, or one that contains an earlier backup"
+    if not out.exists():
+        return
+    if not out.is_dir():
+        raise _unusable(out, "it is not a directory", do)
+    generations = out / GENERATIONS
+    is_marked = (generations / LOCK).is_file()
+    if (out / FILE).exists():
+        # A copy of the backup may have lost the empty lock file.
+        if read_backup(out).generation or is_marked or _is_missing_or_empty(generations):
+            return
+        raise _unusable(out, f"its {GENERATIONS} was not written by `oms backup`", do)
+    own = {_OF_A_FILE_SYSTEM}
+    if is_marked and any(path.name not in {LOCK, "1"} for path in generations.iterdir()):
+        raise _unusable(out, f"it is a backup that has lost its {FILE}", do)
+    if is_marked:  # The first backup was interrupted.
+        own |= {GENERATIONS, f"{FILE}.new"}
+    elif _is_missing_or_empty(generations):
+        own.add(GENERATIONS)
+    if foreign := sorted(path.name for path in out.iterdir() if path.name not in own):
+        shown = ", ".join(foreign[:_NAMES_SHOWN]) + (" ..." if foreign[_NAMES_SHOWN:] else "")
+        raise _unusable(out, f"it is not a backup, and contains other files: {shown}", do)
+
+
+def _is_missing_or_empty(path: Path) -> bool:
+    return not path.exists() or (path.is_dir() and not any(path.iterdir()))
+
+
+def _unusable(out: Path, why: str, do: str) -> SettingsError:
+    return SettingsError(what=f"cannot write a backup to {out}", why=why, do=do, read=READ)

@@ -1,0 +1,150 @@
+"""Fills a new generation of a backup with the files of a running node and its venue.
+
+A file that has not changed since the previous generation is not copied again, but linked. The node
+is only read. If it moves a file meanwhile, FileNotFoundError is raised, and the caller starts over.
+"""
+
+import os
+import time
+from pathlib import Path
+from typing import Final
+
+from oms import system
+from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
+from oms.local.folder import VENUE_FILE, DataFolder
+from oms.metrics.companion import TARGETS_FILE
+from oms.node.event_file import ARCHIVE, EVENTS
+from oms.replication.packed_file import PACKED
+from oms.transport import keys
+from oms.transport.published_keys import CLUSTER_FILE
+
+PIECE_BYTES: Final = 1 << 20
+REST: Final = (
+    1  # The pause after each piece, in multiples of its duration. The node needs the disk.
+)
+# These belong to the running process, or are created by every start.
+_NOT_OF_THE_NODE: Final = (
+    "lock",
+    "applying",
+    "mark",
+    "vote",
+    "reserve",
+    "members",
+    "node.toml",
+    "*.aside",
+    "*.making",
+    "*.new",
+)
+_NOT_OF_THE_VENUE: Final = ("lock", VENUE_FILE, CLUSTER_FILE, TARGETS_FILE)
+_ARCHIVED: Final = f"{NODE}/{ARCHIVE}/"
+_CURRENT_EVENTS: Final = f"{NODE}/{EVENTS}"
+
+
+class Generation:
+    """A generation that is being written to `content`."""
+
+    def __init__(self, content: Path, backup: Path, previous: Backup | None) -> None:
+        """`previous` is the current generation of `backup`, if its files may be reused."""
+        self._content = content
+        self._backup = backup
+        self._previous_content = backup if previous is None else previous.content(backup)
+        self._previous = {} if previous is None else _files_of(previous, self._previous_content)
+        self._source_mtimes_ns: dict[str, int] = {}
+
+    def copy_node(self, node: Path, *, may_link: bool) -> None:
+        """Snapshots and events are copied before the journal, so that the journal covers them."""
+        sources = [path for path in files_below(node) if _is_wanted(path.relative_to(node))]
+        for source in sorted(sources, key=lambda path: path.is_relative_to(node / "journal")):
+            name = f"{NODE}/{source.relative_to(node)}"
+            stat = source.stat()
+            self._source_mtimes_ns[name] = stat.st_mtime_ns
+            old = self._previous.get(name)
+            is_unchanged = (
+                old is not None
+                and (old.size, old.source_mtime_ns) == (stat.st_size, stat.st_mtime_ns)
+                and name != _CURRENT_EVENTS  # Its copy is appended to, so it cannot be shared.
+            )
+            if not (may_link and is_unchanged and self._link(name)):
+                _copy(source, self._content / name)
+
+    def keep_earlier_days(self) -> None:
+        """Days that the node has removed from its archive stay in the backup."""
+        for name, old in self._previous.items():
+            forms = (name.removesuffix(PACKED), name.removesuffix(PACKED) + PACKED)
+            if name.startswith(_ARCHIVED) and not any(
+                (self._content / form).exists() for form in forms
+            ):
+                self._source_mtimes_ns[name] = old.source_mtime_ns
+                if not self._link(name):
+                    why = f"{name} is missing or changed, and the node no longer has that file"
+                    raise damaged(self._backup, why)
+
+    def copy_settings_and_venue(self, folder: DataFolder) -> None:
+        venue = folder.venue
+        settings = {one.node_id: folder.node_settings(one.node_id) for one in venue.nodes}
+        settings |= {one.name: folder.gateway_settings(one.name) for one in venue.gateways}
+        shared = [*folder.path.iterdir(), *folder.keys.glob(f"{keys.API_KEYS}*")]
+        sources = {f"{SETTINGS}/{name}.toml": file for name, file in settings.items()}
+        sources |= {
+            f"{VENUE}/{file.name}": file for file in shared if file.name not in _NOT_OF_THE_VENUE
+        }
+        for name, source in sources.items():
+            if source.is_file():
+                _copy(source, self._content / name)
+
+    def sync_and_list(self) -> list[KeptFile]:
+        files = []
+        for path in files_below(self._content):
+            with path.open("rb") as file:
+                os.fsync(file.fileno())
+            name = str(path.relative_to(self._content))
+            mtime_ns = self._source_mtimes_ns.get(name, 0)
+            files.append(KeptFile(name, path.stat().st_size, sha256_of(path), mtime_ns))
+        return files
+
+    def _link(self, name: str) -> bool:
+        """Reuse a file of the previous generation. Return False if that file is damaged."""
+        old, new = self._previous_content / name, self._content / name
+        if not old.is_file() or self._previous[name].sha256 not in {"", sha256_of(old)}:
+            return False
+        new.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        try:
+            os.link(old, new)
+        except OSError:  # Some file systems have no hard links.
+            _copy(old, new)
+        return True
+
+
+def archived_days(kept: Backup, backup: Path) -> list[str]:
+    """The trading dates, as YYYYMMDD, of which a backup has archived files."""
+    names = _files_of(kept, kept.content(backup))
+    return sorted({name.split("/")[2] for name in names if name.startswith(_ARCHIVED)})
+
+
+def _files_of(kept: Backup, content: Path) -> dict[str, KeptFile]:
+    """Format 1 lists no files. They have no checksum here, and never count as unchanged."""
+    files = kept.files or [
+        KeptFile(str(path.relative_to(content)), -1, "", 0) for path in files_below(content / NODE)
+    ]
+    return {file.path: file for file in files}
+
+
+def _is_wanted(name: Path) -> bool:
+    return "set-aside" not in name.parts and not any(map(name.match, _NOT_OF_THE_NODE))
+
+
+def _copy(source: Path, target: Path) -> None:
+    target.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with source.open("rb") as old, open(target, "xb", opener=_open_privately) as new:
+        began = time.monotonic()
+        while piece := old.read(PIECE_BYTES):
+            new.write(piece)
+            if len(piece) == PIECE_BYTES:
+                new.flush()
+                system.sync_data(new.fileno())
+                time.sleep(REST * (time.monotonic() - began))
+                began = time.monotonic()
+
+
+def _open_privately(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)

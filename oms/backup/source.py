@@ -1,0 +1,71 @@
+"""Chooses the node that a backup is made from, and waits until that node is current."""
+
+import time
+from collections.abc import Collection
+from typing import Final
+
+from oms.backup.kept import READ
+from oms.config import SettingsError
+from oms.local.folder import is_of_several, venue_of_several
+from oms.local.requests import NodeRequests
+from oms.local.venue import STATUS_TIMEOUT_S, LocalVenue
+from oms.messages.link import GetStatus, Status
+from oms.transport import keys
+
+PATIENCE_S: Final = 10.0  # For an election, or for a node that is catching up.
+_POLL_S: Final = 0.05
+
+
+def current_status(venue: LocalVenue, candidates: Collection[str]) -> Status:
+    """The status of a candidate that has applied all that a leader had committed before.
+
+    A node that has restarted and found no leader has applied its log only up to a snapshot, and
+    cannot know that. A follower is preferred, to spare the leader's disk. Raises: SettingsError.
+    """
+    running = [name for name in candidates if name in venue.asked()]
+    if not running:
+        names = ", ".join(candidates)
+        raise _no_source(f"{names} is not running" if names else "this host has no node")
+    # On one host of several, only that node's own key is present.
+    asks_as = keys.Role.ADMIN if venue.folder.may_ask else keys.node_name(running[0])
+    path = venue.folder.path
+    nodes = venue_of_several(path).nodes if is_of_several(path) else venue.nodes
+    deadline = time.monotonic() + PATIENCE_S
+    committed: int | None = None
+    with NodeRequests(nodes, venue.keys, asks_as) as requests:
+        while time.monotonic() < deadline:
+            found = [one for one in _statuses(requests, running) if one.leader_id is not None]
+            if committed is None and found:
+                committed = _committed(requests, max(found, key=lambda one: one.term))
+            current = [one for one in found if committed and one.applied_index >= committed]
+            if current:
+                return min(current, key=lambda one: (one.accepting, one.is_joining, one.node_id))
+            time.sleep(_POLL_S)
+    if committed is None:
+        raise _no_source(f"no leader confirms that {', '.join(running)} is up to date")
+    raise _no_source(f"{', '.join(running)} has not caught up with log index {committed:,}")
+
+
+def _statuses(requests: NodeRequests, names: list[str]) -> list[Status]:
+    answers = requests.ask_all(GetStatus(), Status, STATUS_TIMEOUT_S, names)
+    return [one for one in answers.values() if one is not None]
+
+
+def _committed(requests: NodeRequests, status: Status) -> int | None:
+    """The commit index of that node's leader, or None if the leader does not confirm it."""
+    if status.leader_id not in requests.node_ids:
+        # The leader has replaced a node, and this host's files do not list it. The follower has
+        # its commit index from that leader.
+        return status.commit_index
+    leaders = _statuses(requests, [status.leader_id])
+    return next((one.commit_index for one in leaders if one.accepting), None)
+
+
+def _no_source(why: str) -> SettingsError:
+    return SettingsError(
+        what="no backup was made",
+        why=why,
+        do="start the venue with `oms up` and check `oms cluster health`, or select another node"
+        " with --node",
+        read=READ,
+    )
