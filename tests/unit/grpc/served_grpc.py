@@ -30,7 +30,7 @@ class Refused(Exception):
     def __init__(self, error: grpc.aio.AioRpcError) -> None:
         super().__init__(f"{error.code().name}: {error.details()}")
         self.status = error.code().name
-        self.trailer = dict(error.trailing_metadata())
+        self.trailer = dict(iter(error.trailing_metadata()))
         self.details = Status.FromString(self.trailer.get(DETAILS, b""))
 
     @property
@@ -68,7 +68,7 @@ class ServedGrpc:
             answer = await call
         except grpc.aio.AioRpcError as error:
             raise Refused(error) from None
-        self.trailer = dict(await call.trailing_metadata())
+        self.trailer = dict(iter(await call.trailing_metadata()))
         return answer
 
     def watch(self, wanted: Iterable[pb.Subscribe]) -> AsyncIterator[pb.WatchMessage]:
