@@ -3,8 +3,8 @@
  *
  * The child has only the calling thread: it must not use Python, and it runs only this file and the
  * snapshot writer (the C library's fork() keeps malloc usable). It has no open file but that one
- * and no signal handlers, may use every core at a lower priority, and dies with the thread that
- * made it.
+ * and no signal handlers, and may use every core at a lower priority. On Linux it dies with the
+ * thread that made it. On other systems it outlives that thread until it has written the file.
  */
 #ifndef QUORATE_ASIDE_H
 #define QUORATE_ASIDE_H
@@ -14,12 +14,25 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
+#ifdef __linux__
 #include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <unistd.h>
+#endif
 
 #define QUORATE_ASIDE_FD 3 /* the file's number in the child; below it only stderr */
 #define QUORATE_PIECE_BYTES ((size_t)2 << 20)
+
+#ifdef __APPLE__
+/* sysconf returns the process's own limit, which may be LONG_MAX. This applies the kernel's too. */
+int getdtablesize(void); /* <unistd.h> omits it if _POSIX_C_SOURCE is defined. */
+#define QUORATE_OPEN_MAX getdtablesize()
+/* write fails with EINVAL if the size exceeds INT_MAX. */
+#define QUORATE_WRITE_SIZE(bytes) ((bytes) < INT32_MAX ? (bytes) : INT32_MAX)
+#else
+#define QUORATE_OPEN_MAX sysconf(_SC_OPEN_MAX)
+#define QUORATE_WRITE_SIZE(bytes) (bytes)
+#endif
 
 __attribute__((unused)) static void quorate_close_from(int first)
 {
@@ -27,7 +40,7 @@ __attribute__((unused)) static void quorate_close_from(int first)
     if (syscall(SYS_close_range, (unsigned)first, ~0u, 0u) == 0)
         return;
 #endif
-    for (long fd = first, end = sysconf(_SC_OPEN_MAX); fd < end; fd++)
+    for (long fd = first, end = QUORATE_OPEN_MAX; fd < end; fd++)
         (void)close((int)fd);
 }
 
@@ -35,7 +48,6 @@ __attribute__((unused)) static void quorate_close_from(int first)
 __attribute__((unused)) static int quorate_fork_aside(int file)
 {
     const pid_t parent = getpid();
-    cpu_set_t every;
     sigset_t all, before;
     pid_t child;
 
@@ -46,7 +58,9 @@ __attribute__((unused)) static int quorate_fork_aside(int file)
         (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
         return child;
     }
+#ifdef __linux__
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+#endif
     if (getppid() != parent)
         _exit(1); /* it ended before the line above took effect */
     if (file != QUORATE_ASIDE_FD && dup2(file, QUORATE_ASIDE_FD) < 0)
@@ -54,8 +68,11 @@ __attribute__((unused)) static int quorate_fork_aside(int file)
     (void)close(0);
     (void)close(1);
     quorate_close_from(QUORATE_ASIDE_FD + 1);
+#ifdef __linux__
+    cpu_set_t every;
     memset(&every, 0xFF, sizeof(every));
     (void)sched_setaffinity(0, sizeof(every), &every);
+#endif
     (void)!nice(5);
     return 0;
 }
@@ -65,7 +82,7 @@ __attribute__((noreturn, unused)) static void quorate_end_aside(const void *data
 {
     const char *at = (const char *)data;
     while (bytes) {
-        ssize_t done = write(QUORATE_ASIDE_FD, at, bytes);
+        ssize_t done = write(QUORATE_ASIDE_FD, at, QUORATE_WRITE_SIZE(bytes));
         if (done <= 0)
             _exit(1);
         at += done;
@@ -75,9 +92,10 @@ __attribute__((noreturn, unused)) static void quorate_end_aside(const void *data
 }
 
 /* After a fork the kernel splits large pages when they are written: join them again, piece by
- * piece. Only advice; kernels before 6.1 do not know it. */
+ * piece. Only advice; Linux before 6.1 ignores it, and other systems have no such call. */
 __attribute__((unused)) static void quorate_join_pages(void *pages, size_t bytes)
 {
+#ifdef __linux__
 #ifndef MADV_COLLAPSE
 #define MADV_COLLAPSE 25
 #endif
@@ -86,6 +104,10 @@ __attribute__((unused)) static void quorate_join_pages(void *pages, size_t bytes
     const uintptr_t end = (uintptr_t)pages + bytes;
     for (uintptr_t at = first; at + QUORATE_PIECE_BYTES <= end; at += QUORATE_PIECE_BYTES)
         (void)madvise((void *)at, QUORATE_PIECE_BYTES, MADV_COLLAPSE);
+#else
+    (void)pages;
+    (void)bytes;
+#endif
 }
 
 #endif

@@ -196,7 +196,8 @@ __attribute__((unused)) static void quorate_want_huge(void *pages, size_t bytes)
 
 /* Arrays begin at different offsets within a page. Mostly their beginning is in use: at the same
  * offset they would compete for the same few sets of the cache, and a load would wait for stores to
- * other arrays. */
+ * other arrays. The system's pages may be larger (16 KiB on Apple's processors): a mapping begins
+ * at a multiple of QUORATE_PAGE there too, and the system rounds its length up. */
 #define QUORATE_PAGE ((size_t)4096)
 #define QUORATE_LINE ((size_t)64)
 #define QUORATE_LINES_APART 13 /* odd: the offsets repeat only after 64 arrays */
@@ -230,11 +231,30 @@ __attribute__((unused)) static void quorate_release(void *pages, size_t bytes)
         INVARIANT(munmap(quorate_page_of(pages), bytes + QUORATE_PAGE) == 0);
 }
 
-/* Enlarge memory of quorate_take, perhaps at another address; the system moves pages, not bytes. */
+#ifndef MREMAP_MAYMOVE
+/* Replace mremap, which only Linux has, by a copy into a new mapping. Blocks that contain only
+ * zeros are not written, so that the unused part of an array still takes no memory. */
+__attribute__((unused)) static void *quorate_stretch_by_copy(
+    void *pages, size_t before, size_t bytes)
+{
+    static const char zeros[QUORATE_PAGE];
+    const char *const source = pages;
+    const size_t kept = before < bytes ? before : bytes;
+    char *const copy = quorate_take(bytes);
+    for (size_t at = 0; at < kept; at += QUORATE_PAGE) {
+        const size_t size = kept - at < QUORATE_PAGE ? kept - at : QUORATE_PAGE;
+        if (memcmp(source + at, zeros, size) != 0)
+            memcpy(copy + at, source + at, size);
+    }
+    quorate_release(pages, before);
+    return copy;
+}
+#endif
+
+/* Enlarge memory of quorate_take, perhaps at another address. Linux moves pages, not bytes. */
 __attribute__((unused)) static void *quorate_stretch(void *pages, size_t before, size_t bytes)
 {
     char *stretched;
-    size_t place;
     if (pages == NULL)
         return quorate_take(bytes);
     if (QUORATE_SANITIZED) {
@@ -244,12 +264,16 @@ __attribute__((unused)) static void *quorate_stretch(void *pages, size_t before,
             memset((char *)stretched + before, 0, bytes - before); /* as the system does */
         return stretched;
     }
-    place = (size_t)((char *)pages - quorate_page_of(pages));
+#ifdef MREMAP_MAYMOVE
+    const size_t place = (size_t)((char *)pages - quorate_page_of(pages));
     stretched = mremap(quorate_page_of(pages), before + QUORATE_PAGE, bytes + QUORATE_PAGE,
                        MREMAP_MAYMOVE);
     INVARIANT(stretched != MAP_FAILED);
     quorate_want_huge(stretched, bytes + QUORATE_PAGE);
     return stretched + place;
+#else
+    return quorate_stretch_by_copy(pages, before, bytes);
+#endif
 }
 
 /* Enlarge a small array that doubles; called rarely. */

@@ -2,7 +2,19 @@
 
 cimport cython
 from libc.stdint cimport int64_t
-from posix.time cimport CLOCK_MONOTONIC, CLOCK_REALTIME, clock_gettime, clockid_t, timespec
+from posix.time cimport CLOCK_REALTIME, clock_gettime, clockid_t, timespec
+
+# Times read in C are compared with those of `time.monotonic`, so both must use the same clock. On
+# macOS, Python's clock stops while the computer sleeps, and CLOCK_MONOTONIC does not.
+cdef extern from "<time.h>" nogil:
+    """
+    #ifdef __APPLE__
+    #define QUORATE_MONOTONIC_CLOCK CLOCK_UPTIME_RAW
+    #else
+    #define QUORATE_MONOTONIC_CLOCK CLOCK_MONOTONIC
+    #endif
+    """
+    const clockid_t MONOTONIC_CLOCK "QUORATE_MONOTONIC_CLOCK"
 
 
 cdef inline int64_t read_clock(clockid_t clock) noexcept nogil:
@@ -12,7 +24,7 @@ cdef inline int64_t read_clock(clockid_t clock) noexcept nogil:
 
 
 cdef inline int64_t system_monotonic_ns() noexcept nogil:
-    return read_clock(CLOCK_MONOTONIC)
+    return read_clock(MONOTONIC_CLOCK)
 
 
 @cython.final

@@ -29,11 +29,14 @@ cdef enum:
     SCALE_MAX = 12
     AVERAGE_DIGITS = 6  # more than a price has
     AVERAGE_SCALE = 1_000_000
-    AVERAGE_MAX = 1_000_000_000_000  # 64 bits hold it with six more digits
     NS = 1_000_000_000
     SECOND_BYTES = 17  # YYYYMMDD-HH:MM:SS
     QUESTION_MARK = 1  # begins the id of a request that is not an order
     UNKNOWN = 0
+
+# With clang, a value that exceeds an int makes every constant of the same enum unsigned.
+cdef enum:
+    AVERAGE_MAX = 1_000_000_000_000  # 64 bits hold it with six more digits
 
 cdef const char* TERMS = b"API "  # of an order that lives for days (kept_terms.py)
 
