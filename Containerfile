@@ -4,7 +4,7 @@ FROM $BASE
 COPY dist/*.whl requirements.lock /tmp/dist/
 # The wheel is named by its path, because it is not in the public package index.
 RUN python3 -m venv /opt/quorate \
-  && wheel=$(ls /tmp/dist/*-cp311-*.whl) \
+  && wheel=$(ls /tmp/dist/*-cp311-*$(uname -m).whl) \
   && /opt/quorate/bin/pip install --no-cache-dir -c /tmp/dist/requirements.lock "$wheel[grpc]" \
   && /opt/quorate/bin/pip uninstall --yes pip setuptools \
   && useradd --create-home --home-dir /venue quorate

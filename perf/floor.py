@@ -152,7 +152,10 @@ def in_turn(
     """Measure both in each round, alternating which goes first."""
     firms = [account.firm for account in _CONFIG.accounts]
     requests = read_requests(recording, WARM_UP + rate * seconds, firms) if recording else []
-    systems = {"floor": floor, "venue": partial(venue, has_reader=bool(requests), is_full=is_full)}
+    systems: dict[str, Callable[[], contextlib.AbstractContextManager[Measured]]] = {
+        "floor": floor,
+        "venue": partial(venue, has_reader=bool(requests), is_full=is_full),
+    }
     pairs: list[tuple[Run, Run]] = []
     for number in range(rounds):
         runs: dict[str, Run] = {}
