@@ -28,7 +28,7 @@ def trade(venue):
 def use_a_venue():
     with LocalVenue.temporary(CONFIG, others=new_venues_others()) as venue:
         trade(venue)
-        assert "GUEST" in venue.provoke("GUEST", "late", ms=50)  # This uses a Unix socket.
+        assert "GUEST" in venue.provoke("GUEST", "late", ms=50, at="g1")  # By a Unix socket.
         leader = venue.leader()
         assert venue.kill(leader)
         assert not venue.kill(leader, signal.SIGTERM)

@@ -84,7 +84,7 @@ def test_oms_up_ignores_every_module_in_the_working_directory(prefix, project):
         status = json.loads(run(project, oms, "status", "--json", "--data", "venue"))
     finally:
         run(project, oms, "down", "--data", "venue")
-    assert [one["id"] for one in status["gateways"] if one["answers"]] == ["g1", "f1", "h1"]
+    assert [one["id"] for one in status["gateways"] if one["pid"]] == ["g1", "f1", "h1"]
 
 
 @pytest.mark.parametrize("command", [["bin/pytest"], ["bin/python", "-m", "pytest"]])

@@ -43,7 +43,7 @@ def test_the_lab_the_client_and_a_temporary_venue_work(pretended):
 def test_a_venue_is_operated_without_linux(tmp_path):
     data = tmp_path / ("a long name " * 10).strip()
     try:
-        for words in (["up"], ["backup", tmp_path / "backup"], ["admin", "show", "accounts"]):
+        for words in (["up"], ["backup", tmp_path / "backup"], ["admin", "show", "totals"]):
             done = oms(*words, "--data", data)
             assert done.returncode == 0, done.stdout + done.stderr
         status = json.loads(oms("status", "--json", "--data", data).stdout)
