@@ -14,6 +14,7 @@ from oms.chaos import process_faults
 from oms.chaos.fault_control import LOOK_S, PATIENCE_S, DueFault, FaultControl, not_whole
 from oms.chaos.switch import Place
 
+IO_ERROR_ATTEMPTS: Final = 6
 SLOW_SYNC_MS: Final = (20, 60, 150, 400)
 SYNCING_MS: Final = 150
 DAMAGED: Final = "journal damaged at log index"
@@ -61,9 +62,16 @@ async def fill(due: DueFault, *names: str) -> str:
 async def fail_sync(due: DueFault) -> str:
     """Have a sync fail with EIO, and lose half of its data. The node ends and is started again."""
     arena, name = due.arena, due.either
-    arena.disks[name].fail_next_sync(due.fault.seed)
-    blow = partial(arena.wait_gone, [name], PATIENCE_S)
-    told = await due.end([name], blow, arena.restore_power)
+
+    def fail_until_gone() -> None:
+        """The error may hit a snapshot instead of the journal, and the node survives that."""
+        for _ in range(IO_ERROR_ATTEMPTS):
+            arena.disks[name].fail_next_sync(due.fault.seed)
+            if arena.venue.wait_gone(name, PATIENCE_S / IO_ERROR_ATTEMPTS):
+                return
+        arena.wait_gone([name], 0)
+
+    told = await due.end([name], fail_until_gone, arena.restore_power)
     return f"{told}; the node ended by itself"
 
 
