@@ -6,7 +6,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final
 
-from oms.backup.kept import VENUE, Backup, damaged, files_below, read_backup, sha256_of
+from oms.backup.kept import VENUE, Backup, damaged, read_backup, sha256_of
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
 from oms.messages.records import BATCH_HEADER
@@ -57,10 +57,8 @@ def _compare_files(backup: Path, kept: Backup) -> None:
             raise damaged(backup, f"{name} has {size:,} bytes instead of {file.size:,}")
         if sha256_of(path) != file.sha256:
             raise damaged(backup, f"{name} does not match its checksum")
-    listed = {content / file.path for file in kept.files}
-    for path in files_below(content):
-        if path not in listed:
-            raise damaged(backup, f"{path.relative_to(backup)} is not part of the backup")
+    for path in kept.unlisted_files(backup):
+        raise damaged(backup, f"{path.relative_to(backup)} is not part of the backup")
 
 
 def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgress) -> None:

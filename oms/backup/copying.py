@@ -55,7 +55,9 @@ def _write_generation(
 ) -> Backup:
     previous = destination.current
     if previous is not None and int(previous.cluster_id, 16) != node.cluster_id:
-        raise _not_continued(destination.path, f"it is of another venue, {previous.cluster_id}")
+        raise _not_continued(
+            destination.path, f"the backup there is of another venue ({previous.cluster_id})"
+        )
     generation = _copy_node(node, end, destination, on_progress)
     generation.copy_settings_and_venue(folder)
     has_several_hosts = is_of_several(folder.path)
@@ -115,7 +117,10 @@ def _refuse_unless_continued(out: Path, old: Backup, new: Backup) -> None:
     Each batch has a timestamp in nanoseconds, so two histories never have the same one.
     """
     if new.log_index < old.log_index:
-        why = f"it ends at log index {old.log_index:,}, but the venue at {new.log_index:,}"
+        why = (
+            f"the backup there (log index {old.log_index:,}) is newer than the venue"
+            f" ({new.log_index:,})"
+        )
         raise _not_continued(out, why)
     if old.generation:
         old_last_ns = old.last_entry_ns
@@ -124,20 +129,18 @@ def _refuse_unless_continued(out: Path, old: Backup, new: Backup) -> None:
         old_last_ns = 0 if old_last is None else checking.time_of(old_last)
     same = checking.last_batch(new.node(out), old.log_index)
     if same is None:
-        why = f"{new.node_id} no longer has the entries around its end, index {old.log_index:,}"
+        why = f"{new.node_id} no longer has log index {old.log_index:,}, where that backup ends"
         raise _not_continued(out, why)
     if checking.time_of(same) != old_last_ns:
-        raise _not_continued(out, f"the venue has another history up to index {old.log_index:,}")
+        raise _not_continued(
+            out, "the venue has another history than that backup, as after a restore"
+        )
     if lost := sorted(set(archived_days(old, out)) - set(archived_days(new, out))):
-        raise _not_continued(out, f"it has archived days that {new.node_id} lacks, from {lost[0]}")
+        raise _not_continued(out, f"that backup has days that {new.node_id} lacks, from {lost[0]}")
 
 
 def _not_continued(out: Path, why: str) -> SettingsError:
-    return _not_made(
-        out,
-        f"the venue does not continue the backup that is there: {why}",
-        "keep that backup, and give a new directory",
-    )
+    return _not_made(out, why, "give a new directory, so that the earlier backup is kept")
 
 
 def _not_made(out: Path, why: str, do: str) -> SettingsError:

@@ -21,7 +21,6 @@ from oms.backup.kept import (
     SETTINGS,
     VENUE,
     Backup,
-    files_below,
     read_backup,
 )
 from oms.config import SettingsError
@@ -63,16 +62,22 @@ class Destination:
                 shutil.rmtree(path)
 
     def _retire_format_1(self, new: Backup) -> None:
-        """Files that the operator has added to `venue/` stay."""
+        """Format 1 has no list of files. A name counts as its own if the new generation has it."""
         retired = self.path / GENERATIONS / "0"
         retired.mkdir(mode=0o700)
-        for name in (NODE, SETTINGS):
-            if (self.path / name).is_dir():
-                (self.path / name).rename(retired / name)
-        for file in files_below(new.content(self.path) / VENUE):
-            (self.path / VENUE / file.name).unlink(missing_ok=True)
-        with contextlib.suppress(OSError):  # It is not empty.
-            (self.path / VENUE).rmdir()
+        for part in (NODE, SETTINGS, VENUE):
+            for own in new.content(self.path).glob(f"{part}/*"):
+                with contextlib.suppress(FileNotFoundError):
+                    (self.path / part / own.name).rename(retired / f"{part}-{own.name}")
+            with contextlib.suppress(OSError):  # It contains other files.
+                (self.path / part).rmdir()
+
+    def refuse_added_files(self) -> None:
+        """The current generation is going to be removed, so it must contain only its own files."""
+        if self.current is not None and self.current.generation:
+            for path in self.current.unlisted_files(self.path):
+                why = f"{path.relative_to(self.path)} is not part of the backup"
+                raise _unusable(self.path, why, "move that file away")
 
 
 @contextlib.contextmanager
@@ -90,6 +95,7 @@ def claimed(out: Path, *, data: Path, node: Path) -> Iterator[Destination]:
             raise _unusable(out, why, "wait until that command has finished") from None
         sync_folder(out / GENERATIONS)
         destination = Destination(out)
+        destination.refuse_added_files()
         destination.remove_other_generations()
         try:
             yield destination
@@ -132,7 +138,7 @@ def _refuse_foreign_files(out: Path) -> None:
         raise _unusable(out, f"its {GENERATIONS} was not written by `oms backup`", do)
     own = {_OF_A_FILE_SYSTEM}
     if is_marked and any(path.name not in {LOCK, "1"} for path in generations.iterdir()):
-        raise _unusable(out, f"it is a backup that has lost its {FILE}", do)
+        raise _unusable(out, f"it is a backup that has lost its {FILE}", "give a new directory")
     if is_marked:  # The first backup was interrupted.
         own |= {GENERATIONS, f"{FILE}.new"}
     elif _is_missing_or_empty(generations):

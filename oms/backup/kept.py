@@ -67,6 +67,10 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         path = self.content(backup) / NODE
         return NodeFolder(path, self.node_id, int(self.cluster_id, 16), "core")
 
+    def unlisted_files(self, backup: Path) -> list[Path]:
+        listed = {self.content(backup) / file.path for file in self.files}
+        return [path for path in files_below(self.content(backup)) if path not in listed]
+
     def with_checksum(self) -> "Backup":
         fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))
         return msgspec.structs.replace(self, checksum=hashlib.sha256(fields).hexdigest())
@@ -75,9 +79,13 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 def read_backup(path: Path) -> Backup:
     """Read and check `backup.toml`, but not the files that it lists. Raises: SettingsError."""
     if not (path / FILE).is_file():
+        if path.is_dir():
+            why = f"it has no {FILE}, which `oms backup` writes when a backup is complete"
+        else:
+            why = "it is a file, not a directory" if path.exists() else "it does not exist"
         raise SettingsError(
             what=f"there is no backup in {path}",
-            why=f"it has no {FILE}, which `oms backup` writes when a backup is complete",
+            why=why,
             do="give the directory that `oms backup` has written, or run that command again",
             read=READ,
         )

@@ -18,8 +18,8 @@ from typing import Final
 import msgspec
 
 from oms.backup.checking import time_of
-from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, files_below
-from oms.config import GatewaySettings, NodeSettings, load, plain_path
+from oms.backup.kept import NODE, READ, SETTINGS, VENUE, Backup, files_below
+from oms.config import GatewaySettings, NodeSettings, SettingsError, load, plain_path
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.local.folder import (
     HOST,
@@ -28,6 +28,7 @@ from oms.local.folder import (
     GatewayAddress,
     VenueFile,
     refuse_content,
+    sync_folder,
     to_toml,
     write_whole,
 )
@@ -38,6 +39,7 @@ from oms.node.event_file import ARCHIVE
 from oms.replication import journal_format as fmt
 from oms.replication import snapshot_file
 from oms.replication.journal import DiskJournal
+from oms.replication.journal_archive import make_folder
 from oms.replication.journal_reader import JournalReader
 from oms.replication.segment_maker import segment_numbers, segment_path
 from oms.replication.vote_file import VoteFile
@@ -46,6 +48,7 @@ from oms.transport import keys
 # Settings with addresses and paths, which the new venue has its own of.
 _PLACES: Final = ("nodes", "keys", "metrics")
 _NODES_PLACES: Final = (*_PLACES, "data", "genesis")
+_TIMETABLE: Final = "timetable.toml"
 _ELSEWHERE: Final = ("listen", "tls_certificate", "tls_key")
 
 
@@ -67,8 +70,7 @@ def open_backup(backup: Path, kept: Backup, data: Path, until_ns: int | None) ->
     ]
     cluster, secrets = with_keys(kept.cluster_id, nodes, keys.VENUE_ROLES, kept.time_zone)
     venue = VenueFile(FORMAT_VERSION, kept.cluster_id, cluster.addresses, gateways, kept.time_zone)
-    added = files_below(backup / VENUE) if kept.has_several_hosts else []
-    shared = {path.name: path.read_bytes() for path in (*added, *files_below(content / VENUE))}
+    shared = _shared_files(backup, kept)
     secrets |= {name: shared.pop(name) for name in list(shared) if name.startswith(keys.API_KEYS)}
 
     def fill_nodes_and_gateways(folder: DataFolder) -> None:
@@ -81,6 +83,23 @@ def open_backup(backup: Path, kept: Backup, data: Path, until_ns: int | None) ->
             _restore_settings(file, content, GatewaySettings, (*_PLACES, *moved))
 
     return lay_out(data, venue, NewVenue(cluster, shared, secrets), fill_nodes_and_gateways)
+
+
+def _shared_files(backup: Path, kept: Backup) -> dict[str, bytes]:
+    """The generation's files for the data directory, and those that the operator has added."""
+    shared = {path.name: path.read_bytes() for path in files_below(kept.content(backup) / VENUE)}
+    for path in files_below(backup / VENUE) if kept.generation else ():
+        if path.name != _TIMETABLE and not path.name.startswith(keys.API_KEYS):
+            continue
+        data = path.read_bytes()
+        if not kept.has_several_hosts or shared.setdefault(path.name, data) != data:
+            raise SettingsError(
+                what=f"cannot use {path}",
+                why="the backup itself already determines that file",
+                do="move the added file away",
+                read=READ,
+            )
+    return shared
 
 
 def _last_entry_to_keep(log: JournalReader, kept: Backup, until_ns: int | None) -> int:
@@ -99,12 +118,9 @@ def _fill_node(copy: Path, home: Path, kept: Backup, name: str, end: tuple[int, 
     last, term = end
     is_its_own = name == kept.node_id
     shutil.rmtree(home / JOURNAL)
-    shutil.copytree(
-        copy,
-        home,
-        ignore=shutil.ignore_patterns(".*", *([] if is_its_own else [ARCHIVE])),
-        dirs_exist_ok=True,
-    )
+    for source in files_below(copy):
+        if is_its_own or not source.is_relative_to(copy / ARCHIVE):
+            _restore_file(source, home / source.relative_to(copy))
     for snapshot in snapshot_file.newest_first(home / "snapshots"):
         if int(snapshot.stem, 16) > last:
             snapshot.unlink()
@@ -121,6 +137,16 @@ def _fill_node(copy: Path, home: Path, kept: Backup, name: str, end: tuple[int, 
         log.truncate_from(last + 1)
         log.sync()
     log.close()
+
+
+def _restore_file(source: Path, target: Path) -> None:
+    """Permissions are not copied, because a backup is often read-only."""
+    make_folder(target.parent)
+    target.touch(mode=0o600)
+    shutil.copyfile(source, target)
+    with target.open("rb") as file:
+        os.fsync(file.fileno())
+    sync_folder(target.parent)
 
 
 def _rename_segment_owner(segment: Path, name: str) -> None:

@@ -59,8 +59,12 @@ def backup(
         if node is not None:
             raise typer.BadParameter("it cannot be used with --verify", param_hint="--node")
         with held_for_reading(out):
-            _describe(out, _verified(out))
-        print("the backup is intact")
+            kept = _verified(out)
+            _describe(out, kept)
+        if kept.generation:
+            print("the backup is intact")
+        else:
+            print("the log is intact; format 1 has no checksums for the archive and the settings")
         return
     if data is None:
         raise typer.BadParameter("it is required, unless OMS_DATA is set", param_hint="--data")
@@ -88,7 +92,7 @@ def _verified(out: Path) -> Backup:
 def _describe(out: Path, kept: Backup) -> None:
     last_entry = utc_text(kept.last_entry_ns or kept.timestamp_ns)
     print(
-        f"{out}: {kept.node_id} up to log index {kept.log_index:,}, {last_entry}, "
+        f"{out}: {kept.node_id} up to log index {kept.log_index:,} of {last_entry}, "
         f"digest {kept.digest}"
     )
     if days := archived_days(kept, out):

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shlex
 import sys
 import time
 from decimal import Decimal
@@ -46,7 +47,10 @@ def book(
     publishers = venue.addresses_of("itch")
     if not publishers:
         why = "it has no gateway that publishes market data"
-        raise _no_books(why, f"`oms gateway add --protocol itch --data {data}`, then this again")
+        raise _no_books(
+            why,
+            f"`oms gateway add --protocol itch --data {shlex.quote(str(data))}`, then this again",
+        )
     is_screen = sys.stdout.isatty() and not (once or as_json)
     try:
         with (

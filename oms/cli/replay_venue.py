@@ -1,6 +1,7 @@
 """Makes the venue of `oms replay --data`, which stays after the replay, also an interrupted one."""
 
 import contextlib
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -47,7 +48,9 @@ def kept_venue(venue: LocalVenue, config: VenueConfig) -> Iterator[LocalVenue]:
             _print_how_to_trade(venue, config)
             yield venue
         finally:
-            say(f"what runs of the venue goes on; stop it with: oms down --data {data}")
+            say(
+                f"what runs of the venue goes on; stop it with: oms down --data {shlex.quote(str(data))}"
+            )
 
 
 def _print_how_to_trade(venue: LocalVenue, config: VenueConfig) -> None:

@@ -5,6 +5,7 @@ The work is done in `oms.local`; this file prints.
 
 import contextlib
 import os
+import shlex
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Annotated, Final
@@ -205,7 +206,7 @@ def _show(venue: LocalVenue) -> None:
     if plain:
         print(f"passwords and orders are not encrypted on the way to {', '.join(plain)}:")
         print("only in a network that you trust")
-    print(f"stop it with: oms down --data {venue.folder.path}")
+    print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")
 
 
 def log_on_line(venue: LocalVenue, gateway: GatewayAddress) -> str:

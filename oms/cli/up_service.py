@@ -9,6 +9,7 @@ write into a service's folder are given to the service's user.
 
 import contextlib
 import os
+import shlex
 import subprocess
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -146,7 +147,7 @@ def _start_units(venue: LocalVenue, names: Sequence[str]) -> None:
 def _command_for_root(venue: LocalVenue) -> str:
     if venue.folder.is_operators:
         return f"systemctl start {unit_of(TIMETABLE)}"
-    return f"oms up --data {venue.folder.path}"
+    return f"oms up --data {shlex.quote(str(venue.folder.path))}"
 
 
 def _write_target(venue: LocalVenue) -> None:

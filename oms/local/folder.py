@@ -20,6 +20,7 @@ has none of them: `cluster.toml` has their addresses.
 
 import contextlib
 import os
+import shlex
 import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -235,7 +236,7 @@ def _refuse_half_replaced(folder: DataFolder) -> None:
     raise SettingsError(
         what=f"a node of the venue in {folder.path} is half-replaced",
         why=f"the replacement of {after.retired[-1]} by {new} was interrupted",
-        do=f"finish it with `oms cluster replace {after.retired[-1]} {new} --data {folder.path}`",
+        do=f"finish it with `oms cluster replace {after.retired[-1]} {new} --data {shlex.quote(str(folder.path))}`",
         read="docs/trouble.md, Replace a node",
     )
 
@@ -302,7 +303,7 @@ def refuse_unformatted(path: Path) -> NoReturn:
         raise SettingsError(
             what=f"the venue in {path} is half-made",
             why="formatting was interrupted before it was finished, so no node ever ran here",
-            do=f"remove {path} and run `oms up` again",
+            do=f"remove {path} and run `oms up` again, with --from if this was a restore",
             read=READ,
         )
     if (path / CLUSTER_FILE).exists():

@@ -2,12 +2,12 @@
 
 import subprocess
 import sys
-from importlib.metadata import version
 
 import pytest
 
 from oms.client import Client
 from oms.local.venue import LocalVenue
+from oms.release import installed_version
 from tests.support import released
 from tests.support.numbering_trader import Trader
 
@@ -49,7 +49,7 @@ def test_each_machine_is_upgraded_while_the_others_trade(release, tmp_path):
         print(f"{len(found)} orders, the longest wait {trader.longest_s:.2f} s")
         said = released.oms(new, tmp_path, "log", "verify")
         assert said.count("as written") == len(MACHINES)
-        assert released.oms(new, tmp_path, "cluster", "status").count(version("quorate")) == 3
+        assert released.oms(new, tmp_path, "cluster", "status").count(installed_version()) == 3
     finally:
         released.oms(new, tmp_path, "down")
     trader.judge(venue.folder.path)

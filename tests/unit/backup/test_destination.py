@@ -2,12 +2,14 @@
 
 import shutil
 
+import msgspec
 import pytest
 
 from oms.backup.checking import verify
 from oms.backup.destination import held_for_reading
 from oms.backup.generation import archived_days
 from oms.backup.kept import FILE, files_below
+from oms.backup.opening import open_backup
 from oms.config import SettingsError
 from oms.replication.journal_reader import OWN_TYPE, no_progress
 from tests.support.backups import StoppedVenue, convert_to_format_1
@@ -92,7 +94,7 @@ def test_unchanged_files_are_shared_and_damaged_ones_are_copied_again(stopped, o
 def test_an_earlier_state_does_not_replace_a_later_one(stopped, out):
     stopped.back_up(out)
     before = contents(out)
-    with pytest.raises(SettingsError, match=f"it ends at log index {stopped.last_index:,}"):
+    with pytest.raises(SettingsError, match="is newer than the venue"):
         stopped.back_up(out, stopped.middle_index)
     assert contents(out) == before
 
@@ -121,11 +123,47 @@ def test_another_history_of_the_same_venue_does_not_replace_a_backup(stopped, ou
 def test_format_1_is_restored_and_then_converted(stopped, out, tmp_path):
     convert_to_format_1(out, stopped.back_up(out, stopped.middle_index))
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.middle_index
-    (out / "venue/added.toml").write_text("mine")
+    added = [out / "node/note.txt", out / "venue/note.txt"]
+    for path in added:
+        path.write_text("mine")
     assert stopped.back_up(out).format_version == 2
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
-    assert sorted(path.name for path in out.iterdir()) == [FILE, "generations", "venue"]
-    assert [path.name for path in (out / "venue").iterdir()] == ["added.toml"]
+    assert [path for path in files_below(out) if "generations" not in path.parts] == [
+        out / FILE,
+        *added,
+    ]
+
+
+def test_a_file_that_was_added_to_a_generation_is_not_removed(stopped, out):
+    note = stopped.back_up(out).content(out) / "note.txt"
+    note.write_text("mine")
+    with pytest.raises(SettingsError, match=r"note\.txt is not part of the backup"):
+        stopped.back_up(out)
+    assert note.exists()
+
+
+def test_a_read_only_backup_gives_a_venue_that_can_be_written(stopped, out, tmp_path):
+    kept = stopped.back_up(out)
+    for path in out.rglob("*"):
+        path.chmod(path.stat().st_mode & 0o555)
+    restored = open_backup(out, kept, tmp_path / "new", None)
+    assert all(path.stat().st_mode & 0o200 for path in restored.path.rglob("*"))
+    for path in out.rglob("*"):
+        path.chmod(0o700)
+
+
+@pytest.mark.parametrize("has_several_hosts", [False, True])
+def test_an_added_timetable_is_used_or_refused(stopped, out, tmp_path, has_several_hosts):
+    kept = msgspec.structs.replace(stopped.back_up(out), has_several_hosts=has_several_hosts)
+    (out / "venue").mkdir()
+    (out / "venue/timetable.toml").write_text("# the operator's")
+    if has_several_hosts:
+        restored = open_backup(out, kept, tmp_path / "new", None)
+        assert (restored.path / "timetable.toml").read_text() == "# the operator's"
+    else:
+        with pytest.raises(SettingsError, match=r"cannot use .*timetable"):
+            open_backup(out, kept, tmp_path / "new", None)
+        assert not (tmp_path / "new").exists()
 
 
 def test_a_day_that_the_node_has_removed_stays_in_the_backup(stopped, out, tmp_path):
@@ -134,7 +172,7 @@ def test_a_day_that_the_node_has_removed_stays_in_the_backup(stopped, out, tmp_p
     shutil.rmtree(day)
     assert archived_days(stopped.back_up(out), out) == [day.name]
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
-    with pytest.raises(SettingsError, match=f"archived days that n2 lacks, from {day.name}"):
+    with pytest.raises(SettingsError, match=f"days that n2 lacks, from {day.name}"):
         stopped.back_up(out, name="n2")
 
 
