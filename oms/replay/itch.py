@@ -123,12 +123,14 @@ def read(
 
 
 def _messages_of_others(locate: bytes) -> re.Pattern[bytes]:
-    """Matches any number of them in a row, since a day has hundreds of millions."""
+    """Matches many of them in a row, since a day has hundreds of millions."""
     forms = [
         rb"\x00%b.(?!%b).{%d}" % (re.escape(bytes([size])), re.escape(locate), size - 1)
         for size in _LENGTHS
     ]
-    return re.compile(b"(?:%b)*+" % b"|".join(forms), re.DOTALL)
+    # The limit bounds the matcher's stack. A possessive `*+` gives wrong matches before Python
+    # 3.11.5, and Debian 12 has 3.11.2.
+    return re.compile(b"(?:%b){0,1000}" % b"|".join(forms), re.DOTALL)
 
 
 def _choose(data: bytes, name: str, symbol: str | None) -> tuple[str, bytes]:
