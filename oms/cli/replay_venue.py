@@ -48,9 +48,8 @@ def kept_venue(venue: LocalVenue, config: VenueConfig) -> Iterator[LocalVenue]:
             _print_how_to_trade(venue, config)
             yield venue
         finally:
-            say(
-                f"what runs of the venue goes on; stop it with: oms down --data {shlex.quote(str(data))}"
-            )
+            place = shlex.quote(str(data))
+            say(f"what runs of the venue goes on; stop it with: oms down --data {place}")
 
 
 def _print_how_to_trade(venue: LocalVenue, config: VenueConfig) -> None:

@@ -236,7 +236,8 @@ def _refuse_half_replaced(folder: DataFolder) -> None:
     raise SettingsError(
         what=f"a node of the venue in {folder.path} is half-replaced",
         why=f"the replacement of {after.retired[-1]} by {new} was interrupted",
-        do=f"finish it with `oms cluster replace {after.retired[-1]} {new} --data {shlex.quote(str(folder.path))}`",
+        do=f"finish it with `oms cluster replace {after.retired[-1]} {new}"
+        f" --data {shlex.quote(str(folder.path))}`",
         read="docs/trouble.md, Replace a node",
     )
 

@@ -18,7 +18,8 @@ from tests.support.raft_cluster import Fatal
 from tests.support.seeds import seed_of_this_run
 
 STEPS = 250
-SCRIPTS = 8
+SCRIPTS = 8  # More are run if these end early and show too few steady entries.
+STEADY_ENTRIES_MIN = 50
 PROGRESS = ("next_index", "is_probing", "is_probe_out", "sent_at_s", "told_commit", "may_lead")
 SEED = seed_of_this_run()
 
@@ -173,7 +174,9 @@ class DamagingScript(Script):
 def test_the_steady_state_and_the_general_rules_agree(kind, role, tmp_path):
     print(f"seed {SEED}")
     steady_entries = 0
-    for number in range(SCRIPTS):
+    for number in range(10 * SCRIPTS):
+        if number >= SCRIPTS and steady_entries >= STEADY_ENTRIES_MIN:
+            break
         traces = []
         for steady in (False, True):
             folder = tmp_path / f"{number}-{steady}"
@@ -187,4 +190,4 @@ def test_the_steady_state_and_the_general_rules_agree(kind, role, tmp_path):
         for step, (general, compiled) in enumerate(zip(*traces, strict=False)):
             assert compiled == general, f"script {number}, step {step}"
         assert len(traces[0]) == len(traces[1])
-    assert steady_entries >= 50
+    assert steady_entries >= STEADY_ENTRIES_MIN
