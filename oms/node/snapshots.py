@@ -98,6 +98,7 @@ class Snapshots:
         event_log.day_crc = events_crc
         self._newest: SnapshotOffer | None = None
         self._kept: list[int] = []  # log indexes of the files here, newest first
+        self._damaged: set[int] = set()  # log indexes of files that are neither offered nor counted
         self._spare_from = 0  # no spare before this log index: the last write failed
         self._look_for_newest()
         offset = turn * SNAPSHOT_EVERY_ENTRIES // node_count
@@ -239,6 +240,7 @@ class Snapshots:
             return link.Refusal(f"the snapshot could not be written: {work.error}")
         if is_day_end:
             self.day_end_index = snapshot.log_index
+        self._damaged.discard(snapshot.log_index)
         self._look_for_newest()
         self._say.info(
             "snapshot_written",
@@ -258,6 +260,16 @@ class Snapshots:
         """The newest durable one, for a follower that is far behind (`port.SnapshotSource`)."""
         return self._newest
 
+    def on_refused(self, log_index: int) -> None:
+        """Stop offering the file if it is damaged. The loop waits for this check."""
+        path = snapshot_file.path_of(self._folder, log_index)
+        try:
+            snapshot_file.check(path)
+        except (snapshot_file.SnapshotDamaged, OSError) as error:
+            self._say.warning("snapshot_passed_over", file=path.name, reason=str(error))
+            self._damaged.add(log_index)
+            self._look_for_newest()
+
     def _look_for_newest(self) -> None:
         offers: list[SnapshotOffer] = []
         for path in snapshot_file.newest_first(self._folder):
@@ -266,9 +278,9 @@ class Snapshots:
                 offers.append(SnapshotOffer(log_index, path, path.stat().st_size))
             except (ValueError, FileNotFoundError):
                 continue  # somebody else's file, or taken away meanwhile
+        offers = [offer for offer in offers if offer.log_index not in self._damaged]
         self._kept = [offer.log_index for offer in offers]
-        if offers:
-            self._newest = offers[0]
+        self._newest = offers[0] if offers else None
 
     def stop(self, *, is_last_wanted: bool = True) -> None:
         """At the end: wait for the write in progress, then write the last state if wanted."""

@@ -56,6 +56,9 @@ class SnapshotSource(Protocol):
     def newest(self) -> SnapshotOffer | None:
         """The newest durable snapshot of this node. Called from inside `tick`; must not block."""
 
+    def on_refused(self, log_index: int) -> None:
+        """A follower has received all of that snapshot, and has refused it."""
+
 
 OnInstalled = Callable[[int, Path], None]
 """log_index, path: a snapshot from the leader is durable under `path`, and this node's journal

@@ -83,6 +83,9 @@ class SnapshotSender:
         self.drop(peer)
         if not reply.is_done:  # the copy was lost, or was not good: begin again
             self._not_before_s[peer.node_id] = now + AGAIN_S
+            is_all_sent = sending.offset + bounds.SNAPSHOT_CHUNK_BYTES >= sending.file_bytes
+            if is_all_sent and self._source is not None:
+                self._source.on_refused(sending.log_index)
 
     def drop(self, peer: RankedNode) -> None:
         """Stop sending to a peer that needs no snapshot any more, or is gone."""

@@ -89,6 +89,9 @@ class LogNode(Member):
             return SnapshotOffer(int(path.stem, 16), path, path.stat().st_size)
         return None
 
+    def on_refused(self, log_index: int) -> None:
+        """No snapshot of this simulation is damaged at its source."""
+
     # ---- life
 
     def start(self) -> None:

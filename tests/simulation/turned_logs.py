@@ -42,6 +42,14 @@ class Shelf:
             return SnapshotOffer(int(path.stem, 16), path, path.stat().st_size)
         return None
 
+    def on_refused(self, log_index):
+        """Remove a damaged one, so that an older one is offered."""
+        path = snapshot_file.path_of(self.folder, log_index)
+        try:
+            snapshot_file.check(path)
+        except snapshot_file.SnapshotDamaged:
+            path.unlink()
+
     def load(self):
         """Index and state of the newest; 0 without one."""
         for path in snapshot_file.newest_first(self.folder):

@@ -227,3 +227,20 @@ def test_a_failed_write_is_reported_and_tried_again(
     assert snapshot_file.newest_first(folder) == []
     made.stop()
     assert len(snapshot_file.newest_first(folder)) == 1
+
+
+def test_a_damaged_snapshot_that_a_follower_refuses_is_not_offered_again(tmp_path, folder):
+    one = OneReplica(tmp_path)
+    made = snapshots_of(one, folder)
+    offers = []
+    for command in (login(), order(1)):
+        one.apply(command)
+        made.stop()
+        offers.append(made.newest())
+    older, newer = offers
+    made.on_refused(newer.log_index)
+    assert made.newest() == newer
+    flip(newer.path, newer.path.stat().st_size - 1)
+    made.on_refused(newer.log_index)
+    assert made.newest() == older
+    assert made.is_due(is_leading=True, base_index=older.log_index)

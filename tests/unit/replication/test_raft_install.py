@@ -354,3 +354,16 @@ def test_copy_is_dropped_when_what_it_is_for_comes_as_entries(cluster: TurnedLog
     assert log.status().installing == 0
     assert not list(cluster.shelf(away).folder.glob("installing/*"))
     cluster.kill(away)
+
+
+def test_a_snapshot_that_is_damaged_at_the_leader_is_reported_to_its_source(cluster):
+    away = leave_behind(cluster)
+    shelf = cluster.shelf(cluster.leader_name())
+    sound = shelf.newest()
+    damaged = shelf.put(sound.log_index + 1, b"state")
+    damaged.write_bytes(damaged.read_bytes()[:-1] + b"X")
+    cluster.start(away)
+    cluster.settle()
+    assert not damaged.exists()
+    assert len(cluster.installed) == 1
+    assert numbers(cluster, away) == list(range(305))
