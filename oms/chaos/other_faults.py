@@ -26,6 +26,7 @@ from oms.local.guardian import marked
 from oms.messages.link import Status
 
 SKEW_MS: Final = (60, 200, 2_000, 60_000)  # the smallest is more than a leader may be wrong
+STATUS_LINKS_HEAL_S: Final = 6.0  # ZeroMQ replaces a stalled connection after five seconds.
 MISTAKEN_S: Final = 1.0
 SECOND_LOGIN_S: Final = 10.0
 _CANNOT_START: Final = (os.EX_CONFIG, os.EX_TEMPFAIL)  # exit codes of a node
@@ -88,6 +89,9 @@ async def set_clocks(due: DueFault) -> str:
     """Set all nodes' clocks back, and forward again. No node may give up leading."""
     control, fault = due.control, due.fault
     skew_ms = SKEW_MS[fault.choice % len(SKEW_MS)]
+    # After a network fault, a node may not receive its peers' status yet. It would then rightly
+    # distrust a step of its own clock.
+    await asyncio.sleep(STATUS_LINKS_HEAL_S)
     await control.until(_all_may_lead, "a node does not trust its clock", is_everybody_wanted=True)
     in_flight = await control.aim()
     try:
