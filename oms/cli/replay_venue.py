@@ -49,7 +49,7 @@ def kept_venue(venue: LocalVenue, config: VenueConfig) -> Iterator[LocalVenue]:
             yield venue
         finally:
             place = shlex.quote(str(data))
-            say(f"what runs of the venue goes on; stop it with: oms down --data {place}")
+            say(f"the venue keeps running; stop it with: oms down --data {place}")
 
 
 def _print_how_to_trade(venue: LocalVenue, config: VenueConfig) -> None:
