@@ -57,8 +57,8 @@ def _compare_files(backup: Path, kept: Backup) -> None:
             raise damaged(backup, f"{name} has {size:,} bytes instead of {file.size:,}")
         if sha256_of(path) != file.sha256:
             raise damaged(backup, f"{name} does not match its checksum")
-    for path in kept.unlisted_files(backup):
-        raise damaged(backup, f"{path.relative_to(backup)} is not part of the backup")
+    if unlisted := kept.unlisted_files(backup):
+        raise damaged(backup, f"{unlisted[0].relative_to(backup)} is not part of the backup")
 
 
 def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgress) -> None:

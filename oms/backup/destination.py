@@ -74,10 +74,11 @@ class Destination:
 
     def refuse_added_files(self) -> None:
         """The current generation is going to be removed, so it must contain only its own files."""
-        if self.current is not None and self.current.generation:
-            for path in self.current.unlisted_files(self.path):
-                why = f"{path.relative_to(self.path)} is not part of the backup"
-                raise _unusable(self.path, why, "move that file away")
+        if self.current is None or not self.current.generation:
+            return
+        if unlisted := self.current.unlisted_files(self.path):
+            why = f"{unlisted[0].relative_to(self.path)} is not part of the backup"
+            raise _unusable(self.path, why, "move that file away")
 
 
 @contextlib.contextmanager

@@ -35,6 +35,7 @@ from oms.local.folder import (
 from oms.local.listening import split
 from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.ports import bind_error, free_ports
+from oms.local.processes import TIMETABLE
 from oms.node.event_file import ARCHIVE
 from oms.replication import journal_format as fmt
 from oms.replication import snapshot_file
@@ -48,7 +49,6 @@ from oms.transport import keys
 # Settings with addresses and paths, which the new venue has its own of.
 _PLACES: Final = ("nodes", "keys", "metrics")
 _NODES_PLACES: Final = (*_PLACES, "data", "genesis")
-_TIMETABLE: Final = "timetable.toml"
 _ELSEWHERE: Final = ("listen", "tls_certificate", "tls_key")
 
 
@@ -89,7 +89,7 @@ def _shared_files(backup: Path, kept: Backup) -> dict[str, bytes]:
     """The generation's files for the data directory, and those that the operator has added."""
     shared = {path.name: path.read_bytes() for path in files_below(kept.content(backup) / VENUE)}
     for path in files_below(backup / VENUE) if kept.generation else ():
-        if path.name != _TIMETABLE and not path.name.startswith(keys.API_KEYS):
+        if path.name != f"{TIMETABLE}.toml" and not path.name.startswith(keys.API_KEYS):
             continue
         data = path.read_bytes()
         if not kept.has_several_hosts or shared.setdefault(path.name, data) != data:

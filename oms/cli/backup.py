@@ -29,6 +29,7 @@ app = typer.Typer()
 
 @app.command()
 def backup(
+    context: typer.Context,
     out: Annotated[
         Path, typer.Argument(metavar="DIR", help="A new or empty directory, or an earlier backup.")
     ],
@@ -58,6 +59,9 @@ def backup(
     if only_verifies:
         if node is not None:
             raise typer.BadParameter("it cannot be used with --verify", param_hint="--node")
+        source = context.get_parameter_source("data")
+        if source is not None and source.name == "COMMANDLINE":  # OMS_DATA may be set anyway.
+            raise typer.BadParameter("it cannot be used with --verify", param_hint="--data")
         with held_for_reading(out):
             kept = _verified(out)
             _describe(out, kept)

@@ -17,6 +17,7 @@ from oms.lab import Market
 from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.replication.journal_reader import no_progress
+from tests.support.days import roll
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD
 
@@ -133,3 +134,39 @@ def test_a_node_whose_journal_is_deleted_stops():
         shutil.rmtree(alone.folder.path / "n1/journal")
         assert alone.wait_gone("n1", 60)
         assert "journal_deleted" in alone.log_file("n1").read_text()
+
+
+@pytest.mark.parametrize("option", ["--data", "--node"])
+def test_verify_rejects_an_option_that_would_have_no_effect(tmp_path, option):
+    done = oms_here("backup", str(tmp_path), "--verify", option, "n1", environment={})
+    assert done.returncode == 2
+    assert "cannot be used with --verify" in done.stderr
+
+
+@pytest.mark.before_merge
+def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(tmp_path):
+    config, copy = demo_config(1), tmp_path / "copy"
+    password = next(user.password for user in config.users if user.name == "GUEST")
+    with LocalVenue.temporary(config) as own:
+        data = str(own.folder.path)
+
+        def fail_over():
+            leader = own.leader()
+            own.kill(leader)
+            own.restart(leader)
+
+        def split():
+            with Client.connect(own.gateway_addresses, "GUEST", password) as client:
+                client.enter("ALDER", "BUY", 11, "100.00").outcome(timeout=60)
+            run("admin", "phase", "ALDER", "HALTED", "--data", data)
+            run("admin", "split", "ALDER", "2:1", "--data", data)
+
+        run("backup", str(copy), "--data", data)
+        for change in (fail_over, lambda: roll(own), own.reset, split):
+            before = read_backup(copy).log_index
+            change()
+            run("backup", str(copy), "--data", data)
+            assert read_backup(copy).log_index > before
+    with opened(copy, tmp_path / "restored") as restored:
+        assert Market.open(copy).book("ALDER").bids[0].qty == 22
+        assert restored.wait_equal()[0].applied_index >= read_backup(copy).log_index
