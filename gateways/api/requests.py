@@ -172,6 +172,9 @@ class Requests:
         try:
             query = c.OrderStatusQuery(0, 0, 0, 0, int(Policy.WHOLE_ACCOUNT), account_id)
             found = await self.submit(asker, query, within_ms=SURVEY_WITHIN_MS)
+            if found.reason == "TOO_LATE":  # Only this query is late, not the client's request.
+                text = "the account's orders could not be loaded in time; nothing was sent"
+                raise Refusal("UNAVAILABLE", text, retry_after_s=1)
             if found.reason:
                 raise Refusal(found.reason, "the venue does not say how the account's orders stand")
             await asyncio.wait_for(done, MASS_CANCEL_WITHIN_S)

@@ -309,3 +309,17 @@ def test_everything_that_the_engine_offers(changes: dict[str, object], status: s
             assert {key: changed.body[key] for key in same} == {key: said.body[key] for key in same}
 
     play(scenario)
+
+
+def test_a_late_query_of_the_gateway_is_not_reported_as_the_orders_outcome(monkeypatch) -> None:
+    """TOO_LATE is final, but an earlier attempt with the same ID may have entered the order."""
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        with monkeypatch.context() as patch:
+            patch.setattr("oms.gateways.api.requests.SURVEY_WITHIN_MS", -500)
+            first = await api.call("POST", "/v1/orders", order("x-1"))
+        assert (first.status, first.body["code"]) == (503, "UNAVAILABLE")
+        assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
+
+    play(scenario)
