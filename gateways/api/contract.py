@@ -392,6 +392,8 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     members: list[Member] = []
     changes: list[LeaderChange] = []  # those that this gateway has seen, the newest last
     gateways: list[Gateway] = []  # empty for clients that are not logged in
+    history: int = 0  # It changes with each restore from a backup, and is 0 before the first.
+    restored_at: str | None = None
 
 
 class Fault(msgspec.Struct, frozen=True):

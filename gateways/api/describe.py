@@ -18,6 +18,7 @@ from oms.gateways.api.text import write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_auction, unpack_book_top, unpack_event
+from oms.messages.history import report_number
 from oms.messages.order import BUSTED, EXECUTED, REFUSALS, Happened, OrderState, StoredOrder
 from oms.messages.terms import Unit, named_terms
 from oms.messages.views import AccountView, BookView, InstrumentView, LevelView
@@ -108,7 +109,10 @@ def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
     event, state = happened.event, happened.order
     is_trade = event.kind in {EXECUTED, BUSTED}
     _, price_scale, quantity_scale = names.label(event.instrument_id)
-    number = exec_id(event.match_id, event.side) if is_trade else str(event.event_seq)
+    if is_trade:
+        number = exec_id(event.match_id, event.side)
+    else:
+        number = str(report_number(event.event_seq, event.timestamp_ns, names.directory))
     return c.OrderEvent(
         channel=channel, seq=str(event.topic_seq), time=write_time(event.timestamp_ns),
         event=words.ORDER_EVENTS[event.kind], exec_id=number, order=order(state, names),

@@ -30,6 +30,7 @@ Look = Callable[[Venue, str], Awaitable[tuple[object, msgspec.Struct]]]
 
 def cluster(venue: Venue) -> c.Cluster:
     leader, now_ns = venue.leader, venue.requests.log_ns()
+    directory = venue.names.directory
     return c.Cluster(
         venue_id=venue.venue_id,
         leader=leader.leader_id,
@@ -38,6 +39,8 @@ def cluster(venue: Venue) -> c.Cluster:
         trading_date=str(venue.trading_date),
         time=write_time(now_ns),
         version=_VERSION,
+        history=directory.history,
+        restored_at=write_time(directory.restored_ns) if directory.history else None,
         members=[
             c.Member(
                 name=name,

@@ -12,6 +12,7 @@ from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
+from oms.messages.history import report_number
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
@@ -84,7 +85,8 @@ class ExecutionWriter:
         is_refused = kind in _MAY_BE_REFUSED and own.ord_status == _REJECTED and reason > 0
         if is_bust or kind == _K.ORDER_STATUS:
             leaves = max(own.order_qty - own.traded, 0)
-        fields = _order_ids(order_id, subject) + _exec_ids(kind, event_seq, fill_id(match_id, side))
+        number = report_number(event_seq, timestamp_ns, self.names.views)
+        fields = _order_ids(order_id, subject) + _exec_ids(kind, number, fill_id(match_id, side))
         if self._is_42:
             fields.append((b"20", _TRANSACTIONS_42.get(kind, b"0")))
         fields += [(b"150", exec_type), (b"39", self._status(kind, own))]
@@ -169,10 +171,10 @@ def _order_ids(order_id: int, subject: Subject) -> list[Field]:
     return [(tag, name) for tag, name in names.items() if name]
 
 
-def _exec_ids(kind: int, event_seq: int, fill: bytes) -> list[Field]:
+def _exec_ids(kind: int, number: int, fill: bytes) -> list[Field]:
     if kind == _K.ORDER_EXECUTED:
         return [(b"17", fill)]
-    own = (b"17", _STATUS_ID if kind == _K.ORDER_STATUS else b"%d" % event_seq)
+    own = (b"17", _STATUS_ID if kind == _K.ORDER_STATUS else b"%d" % number)
     return [own, (b"19", fill)] if kind == _K.TRADE_BUSTED else [own]
 
 

@@ -71,6 +71,7 @@ class Outbound:
     def use_names(self, names: DirectoryIndex) -> None:
         self._reporter.use_names(names)
         self._plain.use_names(names.account_names, names.symbols, names.scales)
+        self._plain.first_restored_ns = names.views.first_restored_ns
 
     def answer(self, msg_type: bytes, body: list[Field]) -> bytes:
         """The answer to the Logon. It has the log's time, by which records find its login."""

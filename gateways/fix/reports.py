@@ -17,6 +17,7 @@ from oms.gateways.fix.translate import UNNAMED
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import CommandKind, EventKind, OrdStatus, StatusFlag
 from oms.messages.event_records import OrderName, called_as, lead_of, names_at, pick, place_of
+from oms.messages.history import report_number
 from oms.messages.reasons import RejectReason
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal
@@ -150,14 +151,15 @@ class Reporter:
         ]
 
     def _mass_cancel(self, data: bytes, offset: int) -> Message | None:
-        _, reason, _, event_seq, _ = _HEAD.unpack_from(data, offset)
+        _, reason, _, event_seq, timestamp_ns = _HEAD.unpack_from(data, offset)
         instrument_id = ORDER.unpack_from(data, offset)[1]
         own, _ = names_at(data, offset)
         if own is None or self._is_42:  # which has no such message
             return None
         scope = b"1" if instrument_id else b"7"
         asked = _AS_SENT.unpack_from(data, offset)[0].rstrip(b"\0") or scope
-        fields = [(b"37", b"%d" % event_seq), (b"11", own.client_order_id), (b"530", asked)]
+        number = report_number(event_seq, timestamp_ns, self._names.views)
+        fields = [(b"37", b"%d" % number), (b"11", own.client_order_id), (b"530", asked)]
         if data[offset] == EventKind.ORDER_REJECTED:
             is_unknown = reason == RejectReason.UNKNOWN_INSTRUMENT
             why = b"1" if is_unknown else b"0"  # 99, for others, is no character, as 532 has to be

@@ -5,7 +5,8 @@ the books alone. Promises: every publisher has the same packets under the same n
 are made of whole entries of the log, from the day's first one on. Packets are kept in a file
 without a name; that of the day before stays for readers that have not finished it.
 
-A message's number: its session (`yyyymmdd`, two digits of version), nine digits for its place.
+A message's number is its session, followed by nine digits for its place. The session is `yyyymmdd`
+and two digits: the version of the content, or the history number of a restored venue.
 """
 
 import errno
@@ -88,6 +89,7 @@ class Days:
         self.days: dict[int, Day] = {}
         self._coming: dict[int, Day] = {}  # they still take over orders, and cannot be read yet
         self.heard_seq = 0  # of the last event
+        self.history = 0  # It must be set before the first event.
         self._symbol_of = symbol_of
         self._has_file = has_file
         self._begun = b""  # events of an entry that may go on
@@ -117,7 +119,7 @@ class Days:
         kinds, started = events[::EVENT_BYTES], -1
         while (started := kinds.find(EventKind.DAY_STARTED, started + 1)) >= 0:
             date, midnight_ns = _STARTED.unpack_from(events, started * EVENT_BYTES)
-            session = date * 100 + VERSION
+            session = date * 100 + (self.history or VERSION)
             stream = ItchStream(self._symbol_of, midnight_ns, True)
             self._coming[session] = Day(stream, session, has_file=self._has_file)
             self._coming[session].take(events[entry_start(events, started) :])

@@ -30,6 +30,8 @@ class PublisherLink(VenueLink):
 
     def take_events(self, data: bytes) -> None:
         """Take the next events; none, if only the end of an entry may have become known."""
+        if self.events.directory is not None:
+            self.market.history = self.events.directory.views.history
         if not self.market.hear(data, self.events.whole_seq):
             return
         is_whole = self.market.heard_seq == self.events.whole_seq

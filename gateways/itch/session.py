@@ -34,6 +34,10 @@ class Session(session.Session):
             self._open(actions)
         return actions
 
+    def _asks_for_past_day(self) -> bool:
+        """A reader may request the previous day. `_open` checks the session name."""
+        return False
+
     def _open(self, actions: list[Action]) -> None:
         """Begin the stream at the session and number of the login request, or refuse these."""
         actions.pop()

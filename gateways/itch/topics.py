@@ -34,6 +34,8 @@ def answer(market: Days, topic: str, number: int) -> Frames | None:
     """
     session = market.newest
     last = session * PLACES + market.days[session].next_place - 1
+    if number // PLACES % 100 != session % 100:  # The number belongs to another history.
+        number = 0
     if topic == ITCH:
         return _stream_since(market, number, last)
     kind, symbol = parse_book(topic)

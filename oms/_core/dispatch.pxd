@@ -10,6 +10,7 @@ from oms._core.admin.admin cimport (
     apply_set_self_trade,
 )
 from oms._core.admin.currencies cimport apply_add_currency
+from oms._core.admin.history cimport apply_restore
 from oms._core.admin.identity cimport (
     apply_add_account, apply_add_participant, apply_add_user, apply_grant, apply_open_session,
     apply_set_credential, apply_set_session, apply_set_user,
@@ -72,6 +73,8 @@ cdef inline void apply_entry(
     state.other_commands = 0
     state.first_command = records
     calls_start(state)
+    if header.count and UNLIKELY(commands[0].kind == LATER_RESTORE):
+        apply_restore(state, <const RestoreRecord*>commands)
     state.moving.steps_left = WORK_STEPS_MAX
     if UNLIKELY(state.moving.command != 0):
         move_step(state)

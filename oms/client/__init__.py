@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from oms.client.aio import AsyncClient, AsyncOrder
     from oms.client.blocking import BlockingOrder, Client
-    from oms.client.errors import ClientError, OrderRejected, OrderStatusUnknown
+    from oms.client.errors import ClientError, OrderRejected, OrderStatusUnknown, VenueRestored
     from oms.client.feed import FeedReader
     from oms.client.market_data import MarketData
     from oms.client.orders import OrderState
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 __all__ = [
     "AsyncClient", "AsyncOrder", "BlockingOrder", "Client", "ClientError",
     "FeedForbidden", "FeedReader", "MarketData", "OrderRejected", "OrderState",
-    "OrderStatusUnknown", "PriceUnits", "RejectCode", "Terms",
+    "OrderStatusUnknown", "PriceUnits", "RejectCode", "Terms", "VenueRestored",
 ]  # fmt: skip
 
 _FILES = {  # of the names above
     "aio": ("AsyncClient", "AsyncOrder"),
     "blocking": ("BlockingOrder", "Client"),
-    "errors": ("ClientError", "OrderRejected", "OrderStatusUnknown"),
+    "errors": ("ClientError", "OrderRejected", "OrderStatusUnknown", "VenueRestored"),
     "feed": ("FeedReader",),
     "market_data": ("MarketData",),
     "orders": ("OrderState",),

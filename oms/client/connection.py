@@ -13,7 +13,8 @@ from enum import IntEnum, unique
 from typing import Final
 
 from oms.bounds import CLIENT_HEARTBEAT_NS, SERVER_SILENT_NS, SOUP_PASSWORD_BYTES, SOUP_USER_BYTES
-from oms.client.errors import LoginRejected
+from oms.client.errors import LoginRejected, VenueRestored
+from oms.messages.history import DATE_DIGITS
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
 
@@ -163,6 +164,10 @@ class Connection:
         if self._ended_session == accepted.session:  # it is not over: the venue lacks messages
             self.link = Link.DOWN
             raise LoginRejected(soupbin.REJECT_NO_SESSION)
+        history = accepted.session[DATE_DIGITS:]
+        if self._ended_session and self._ended_session[DATE_DIGITS:] != history:
+            self.link = Link.DOWN
+            raise VenueRestored
         self.session = accepted.session
         self.link = Link.UP
         if self._is_scouting:

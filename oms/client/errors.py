@@ -25,6 +25,18 @@ class LoginRejected(ClientError):
         self.code = code
 
 
+class VenueRestored(LoginRejected):
+    """The venue was restored from a backup, so the client's orders and trades may be lost."""
+
+    def __init__(self) -> None:
+        super().__init__(ord("S"))
+        message = (
+            "the venue was restored from a backup, and recent orders and trades may be lost; "
+            "connect a new client and reconcile its orders with your own records"
+        )
+        self.args = (message,)
+
+
 class ConnectionLost(ClientError):
     """No connection, and none could be made again (or reconnect is off)."""
 

@@ -12,7 +12,7 @@ import msgspec
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.history.store import Store
-from oms.messages.enums import CommandKind
+from oms.messages.enums import CommandKind, LaterKind
 from oms.messages.event_records import Event
 from oms.messages.record_fields import CommandText, command_fields, is_batch
 
@@ -49,12 +49,18 @@ class Administration:
         for command, not_after_ns in _admin_commands(batch):
             if command.kind == _GENESIS:
                 self._begins_with = int(command.text.fields.get("records_following", 0)) + 1
-            if self._begins_with:
+            if command.kind == LaterKind.RESTORE:  # It has no session and no deadline.
+                self._open.append(command)
+            elif self._begins_with:
                 self._begins_with -= 1
                 made.append(command)
             elif not_after_ns >= time_ns:
                 self._open.append(command)
         return made
+
+    def restore(self) -> Command:
+        """The command that has caused a RESTORED event. It is the first of its entry."""
+        return self._open.pop(0)
 
     def answered(self, answer: Event) -> Command | None:
         """Find and remove the command that an event answers; None: there is none."""

@@ -54,6 +54,7 @@ _ANSWERS: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))
 _OTHERS: Final = frozenset(
     (
         _K.PHASE_CHANGED, _K.SESSION_LOGGED_IN, _K.SESSION_LOGGED_OUT, _K.DAY_STARTED, _K.DAY_ENDED,
+        _K.RESTORED,
     )
 )  # fmt: skip
 _HAS_TERMS: Final = int(EventFlag.HAS_TERMS)
@@ -284,6 +285,8 @@ class Projector:
             )
         elif kind == _K.SESSION_LOGGED_OUT:
             self._rows[_LOGOUT].append((self._time_ns, event.session_id, event.conn_epoch))
+        elif kind == _K.RESTORED:
+            self._write_command(self._admin.restore(), _APPLIED)
         elif kind == _K.DAY_STARTED:
             self._orders.start_day()
             self._trading_date = event.order_id

@@ -285,6 +285,7 @@ class SetRules(Signed, frozen=True, tag=58):
 
 RULES_OF_LAST_PRICE = 6  # SetLastPrice and ForgetNames have no answer by older rules
 RULES_OF_SPLIT = 8  # nor has SplitShares by rules older than these
+RULES_OF_BACKUP_KEYS = 9  # Older rules reject a credential of the kind BACKUP_KEY.
 
 
 class SetLastPrice(Signed, frozen=True, tag=63):

@@ -235,6 +235,14 @@ class Genesis(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=32):
     client_order_ids_max: U32 = 0  # remembered, of all users; 0: a million
 
 
+class Restore(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=66):
+    """Begin a new history. `oms/backup` appends this to a restored log, and no node accepts it."""
+
+    history: U32  # It is between HISTORY_MIN and HISTORY_MAX.
+    last_id: U64  # Later order IDs and match IDs are higher.
+    halts: U8 = 0  # With 1, every instrument that is not closed is halted.
+
+
 OrderCommand = (
     NewOrder
     | ReplaceOrder
@@ -248,4 +256,4 @@ OrderCommand = (
     | SessionMessage
 )
 SessionCommand = Login | Logout | GatewayLost | CutOrder
-Command = OrderCommand | SessionCommand | Genesis | AdminCommand
+Command = OrderCommand | SessionCommand | Genesis | Restore | AdminCommand

@@ -71,6 +71,7 @@ class LaterKind(IntEnum):
     SET_LAST_PRICE = 63  # this and the next from rule version 6 on; ignored before
     FORGET_NAMES = 64
     SPLIT_SHARES = 65  # from rule version 8 on
+    RESTORE = 66  # It begins rule version 9, if that has not begun yet.
 
 
 @unique
@@ -122,6 +123,8 @@ class EventKind(IntEnum):
     DAY_STARTED = 49
     DAY_ENDED = 50
     MASS_CANCEL_DONE = 51
+    RESTORED = 52  # The venue was restored from a backup. `order_id` is the history number.
+    SEQUENCE_RESET = 53  # A restore has reset the sequence numbers of the session `session_id`.
 
 
 @unique
@@ -382,6 +385,7 @@ class CredentialKind(IntEnum):
     ED25519 = 3
     FEED_KEY = 4
     API_KEY = 5  # its id alone: the secret is in no log (oms/transport/keys.py)
+    BACKUP_KEY = 6  # From rule version 9 on. It may only read the log, for `oms backup --follow`.
 
 
 class EventFlag(IntFlag):

@@ -21,7 +21,8 @@ BATCH_HEADER: Final = struct.Struct("<BBHIqQQ")
 assert BATCH_HEADER.size == BATCH_HEADER_BYTES
 
 RULES_OLDEST: Final = 4  # the lowest rule version that this program applies
-RULES_KNOWN: Final = 8  # the highest rule version that this program applies (reference/engine.py)
+RULES_KNOWN: Final = 9  # the highest rule version that this program applies (reference/engine.py)
+RULES_OF_RESTORE: Final = 9  # RESTORE raises an older version to this one.
 
 _K = CommandKind
 # The first 32 bytes of every record.
@@ -150,6 +151,7 @@ _BODIES: Final[dict[int, dict[str, str]]] = {
     LaterKind.SET_LAST_PRICE: {"instrument_id": "I", "last_price": "q"},
     LaterKind.FORGET_NAMES: {},
     LaterKind.SPLIT_SHARES: {"instrument_id": "I", "new_shares": "I", "old_shares": "I"},
+    LaterKind.RESTORE: {"history": "I", "halts": "B", "last_id": "Q"},
 }  # fmt: skip
 _SECOND_AND_THIRD: Final[dict[int, tuple[str, str]]] = {  # of the head, in kinds with other ones
     _K.ORDER_NAME: ("role", "options"),

@@ -153,6 +153,9 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     fees: list[FeeView] = []
     currencies: list[CurrencyView] = []  # by currency_id, from 1; none before genesis
     tick_tables: list[TickTableView] = []
+    history: int = 0  # This and the two times are 0 until the venue is restored from a backup.
+    restored_ns: int = 0
+    first_restored_ns: int = 0
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True):

@@ -199,7 +199,8 @@ class EventIndex:
         out_seqs = records["out_seq"]
         logins = records["kind"] == EventKind.SESSION_LOGGED_IN
         # A login with an empty stream ends the stream before it, if it takes no number itself.
-        chosen = np.flatnonzero((out_seqs > 0) | (logins & (records["order_id"] == 0)))
+        ends = (logins & (records["order_id"] == 0)) | (records["kind"] == EventKind.SEQUENCE_RESET)
+        chosen = np.flatnonzero((out_seqs > 0) | ends)
         for session_id, group in _groups(records["session_id"][chosen]):
             at = chosen[group]
             positions = self._sessions.setdefault(session_id, array("q"))

@@ -14,7 +14,8 @@ it by one. 4 is the oldest. 5: a session's numbers restart each day. 6: refusals
 that were measured, and each reason has one meaning (refusals.py); SET_LAST_PRICE and FORGET_NAMES
 exist. 7: each event of an order has its terms, a refusal the id by which the request referred to
 its order, ADMIN_REJECTED the wrong field; `.` and `..` are no names. 8: shares can be split, and
-logins can have API keys.
+logins can have API keys. 9: the state includes the history that RESTORE begins (history.py), and
+users can have backup keys.
 """
 
 from typing import Protocol
@@ -22,7 +23,7 @@ from typing import Protocol
 from oms import bounds
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.messages import records
-from oms.messages.enums import CommandKind, EventKind, NameRole
+from oms.messages.enums import CommandKind, EventKind, LaterKind, NameRole
 from oms.messages.views import AccountView, BookView, Directory, OrderView, Totals
 from oms.reference import (
     admin,
@@ -33,6 +34,7 @@ from oms.reference import (
     day,
     digest,
     hashing,
+    history,
     kill,
     mass_cancel,
     matcher,
@@ -110,6 +112,8 @@ class Engine:
         numbers.last_timestamp = timestamp_ns
         events = Events(self._venue, timestamp_ns, has_public=self._has_public)
         budget = Budget()
+        if commands and commands[0][0] == LaterKind.RESTORE:
+            history.restore(self._venue, events, commands[0])
         phase_change.take_turns(self._venue, events, budget)
         day.sweep_step(self._venue, events)
         day.restate_step(self._venue, events)

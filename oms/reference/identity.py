@@ -6,6 +6,7 @@ Called by the administration. Promises: ids are dense; a refused command changes
 from msgspec.structs import replace
 
 from oms.messages import records
+from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
 from oms.messages.enums import CommandKind, CredentialKind, LaterKind, Protocol
 from oms.messages.reasons import RejectReason
 from oms.reference import risk_admin
@@ -132,6 +133,8 @@ def set_credential(venue: Venue, record: bytes) -> Answer:
         return RejectReason.UNKNOWN_ID, user_id
     knows_api_keys = venue.numbers.rule_version >= _RULES_KNOW_API_KEYS
     last = CredentialKind.API_KEY if knows_api_keys else CredentialKind.FEED_KEY
+    if venue.numbers.rule_version >= RULES_OF_BACKUP_KEYS:
+        last = CredentialKind.BACKUP_KEY
     if venue.refuses(place=place >= _PLACES, credential_kind=kind > last):
         return RejectReason.BAD_VALUE, user_id
     user = venue.users[user_id - 1]

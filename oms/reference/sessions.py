@@ -100,7 +100,7 @@ def logout(venue: Venue, events: Events, head: Head, record: bytes) -> None:
     session = _in_force(venue, head)
     if session is not None:
         session.hear(_LOGOUT.unpack(record)[0])
-        _log_out(venue, events, session)
+        log_out(venue, events, session)
 
 
 def _in_force(venue: Venue, head: Head) -> Session | None:
@@ -123,10 +123,10 @@ def gateway_lost(venue: Venue, events: Events, record: bytes) -> None:
     (gateway_id,) = _LOST.unpack(record)
     for session in venue.sessions:
         if session.is_logged_in and session.gateway_id == gateway_id:
-            _log_out(venue, events, session)
+            log_out(venue, events, session)
 
 
-def _log_out(venue: Venue, events: Events, session: Session) -> None:
+def log_out(venue: Venue, events: Events, session: Session) -> None:
     session.is_logged_in = False
     mass_cancel.disconnected(venue, session)
     event = Draft(

@@ -218,6 +218,9 @@ class Counters:
     matches_left: int = 0  # matches that this entry may still make; no part of the state
     bad_field: str = ""  # the wrong field of a refused command; no part of the state
     lanes: list[int] = field(default_factory=lambda: [1, 2, 3, 4])
+    history: int = 0  # This and the two times are 0 until the first RESTORE.
+    restored_ns: int = 0
+    first_restored_ns: int = 0
 
     def take_order_id(self) -> int:
         """Assign the next order_id, also used for new public numbers."""

@@ -62,6 +62,9 @@ def directory(venue: Venue) -> views.Directory:
         session_defaults=_limits(venue.session_limits[0]) if venue.capacities else None,
         default_limits=list(venue.default_limits) if venue.capacities else [],
         rule_version=n.rule_version,
+        history=n.history,
+        restored_ns=n.restored_ns,
+        first_restored_ns=n.first_restored_ns,
         fees=[
             views.FeeView(number, f.maker_rate, f.taker_rate, f.fee_account_id)
             for number, f in enumerate(venue.fees, 1)

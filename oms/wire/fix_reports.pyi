@@ -7,6 +7,8 @@ from typing import final
 class ReportWriter:
     """Writes the reports of one login."""
 
+    first_restored_ns: int  # As in the directory. It changes the ExecID of later reports.
+
     def __init__(
         self,
         *,

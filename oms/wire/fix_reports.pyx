@@ -70,6 +70,7 @@ cdef class ReportWriter:
     cdef bytes account, symbol
     cdef int price_scale, quantity_scale
     cdef readonly int64_t last_ns
+    cdef public int64_t first_restored_ns
 
     def __init__(
         self, *, uint32_t session_id, tuple head not None, int time_digits, dict ord_types not None,
@@ -203,7 +204,7 @@ cdef class ReportWriter:
             put(text, b"\x0141=")
             put_chars(text, <const char*> names.before.client_order_id, id_size(names.before))
         put(text, b"\x0117=")
-        put_number(text, event.cl_ord_id[0] if is_fill else event.event_seq)
+        put_number(text, event.cl_ord_id[0] if is_fill else self.report_number(event))
         if is_fill:
             put(text, b"-")
             put_number(text, event.side)
@@ -223,6 +224,12 @@ cdef class ReportWriter:
         put(text, b"\x0154=")
         put_number(text, event.side)
         return 0
+
+    cdef uint64_t report_number(self, const EventRecord* event) noexcept:
+        """The same number as `report_number` in oms/messages/history.py."""
+        if 0 < self.first_restored_ns <= event.timestamp_ns:
+            return event.event_seq + <uint64_t>event.timestamp_ns
+        return event.event_seq
 
     cdef uint8_t exec_type(self, const EventRecord* event, const OrderNameEvent* own) noexcept:
         if event.kind == EVENT_ORDER_ACCEPTED:

@@ -44,7 +44,7 @@ def fill_in(step: Step, venue: Venue) -> list[c.Command]:
     known: dict[int, _Conversation] = {}
     commands: list[c.Command] = []
     for command, natural in step.planned:
-        if isinstance(command, c.GatewayLost | c.Genesis) or not natural:
+        if isinstance(command, c.GatewayLost | c.Genesis | c.Restore) or not natural:
             commands.append(command)
             continue
         session = venue.session(command.session_id)

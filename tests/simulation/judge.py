@@ -16,11 +16,11 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.client import orders as o
-from oms.gateways.binary.session import session_name
 from oms.link.directory import DirectoryIndex
 from oms.messages import link
 from oms.messages.enums import EventKind, Protocol
 from oms.messages.event_records import unpack_event
+from oms.messages.history import ouch_session
 from oms.reference.engine import Engine
 from oms.robots.auditor import is_conserved
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
@@ -138,7 +138,7 @@ class Judge(Agreement):
             days = sessions[event.session_id]
             if event.out_seq == 1:  # the first message ever, or that of a new day
                 directory = engine.directory()
-                days[session_name(directory.trading_date)] = _Stream(directory.midnight_ns)
+                days[ouch_session(directory.trading_date, 0)] = _Stream(directory.midnight_ns)
             stream = days[next(reversed(days))]
             stream.records.append((events, offset))
             stream.log_indexes.append(log_index)

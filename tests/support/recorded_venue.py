@@ -12,7 +12,6 @@ from pathlib import Path
 from oms.bounds import EVENT_BYTES
 from oms.check.history import SUFFIX, Clock, RecordedConnection, Recorder
 from oms.config import VenueConfig
-from oms.gateways.binary.session import session_name
 from oms.gateways.binary.translate import Translator
 from oms.link.directory import DirectoryIndex
 from oms.local.genesis import build_genesis
@@ -21,6 +20,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Protocol
 from oms.messages.event_records import unpack_event
+from oms.messages.history import ouch_session
 from oms.messages.packing import pack_batch
 from oms.node.engine import Engine
 from oms.reference.engine import Engine as ReferenceEngine
@@ -172,7 +172,7 @@ class RecordedVenue:
     def learn(self) -> None:
         """Names and numbers as they are now."""
         self.directory = DirectoryIndex(self.engine.directory())
-        self.soup_session = session_name(self.directory.trading_date)
+        self.soup_session = ouch_session(self.directory.trading_date, 0)
 
     def connected(self, client: RecordedClient) -> RecordedConnection:
         """A connection of this client, as its recorder sees it."""

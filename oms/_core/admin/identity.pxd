@@ -147,7 +147,7 @@ cdef inline bint is_credential(const State* state, uint64_t kind) noexcept nogil
     """Whether the rule version has this kind of credential."""
     return kind <= CREDENTIAL_FEED_KEY or (
         kind == CREDENTIAL_API_KEY and state.numbers.rule_version >= RULES_KNOW_API_KEYS
-    )
+    ) or (kind == CREDENTIAL_BACKUP_KEY and state.numbers.rule_version >= RULES_BACKUP_KEYS)
 
 
 cdef inline uint8_t apply_set_credential(

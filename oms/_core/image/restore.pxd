@@ -120,10 +120,22 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         read_names(state, &reader)
         pass_last_names(state, NULL, &reader)
         read_identities(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_RESTORE:
+        read_history(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)
     return broken_promise(state) == 0
+
+
+cdef inline void read_history(State* state, Reader* reader) noexcept nogil:
+    state.history.number = get_up_to(reader, HISTORY_MAX)
+    state.history.restored_ns = <int64_t>get_up_to(reader, <uint64_t>state.numbers.last_timestamp)
+    state.history.first_restored_ns = <int64_t>get_up_to(
+        reader, <uint64_t>state.history.restored_ns
+    )
+    if state.history.number < HISTORY_MIN:
+        expect(reader, state.history.number == 0 and state.history.restored_ns == 0)
 
 
 cdef inline bint are_numbers_good(

@@ -31,12 +31,13 @@ from oms._core.state.sessions cimport (
 )
 from oms._core.state.state cimport Capacities, Numbers, State, grant_of, keyed_count, ring_of
 from oms._core.state.state_parts cimport (
-    CancelTask, Currency, FeeSchedule, KeyedPosting, MOVING_BYTES, TickTable, TradeRecord,
+    CancelTask, Currency, FeeSchedule, History, KeyedPosting, MOVING_BYTES, TickTable, TradeRecord,
 )
 from oms._core.state.trades cimport first_trade, trade_find
 
 cdef enum:
     # New in 7: client order ids, messages numbered in both directions, long names, credentials.
+    # From rule version 9 on, the history follows at the end.
     SNAPSHOT_VERSION = 7
     SNAPSHOT_VERSION_OLDEST = 6
     SNAPSHOT_HEADER_WORDS = 4  # magic, version, size in words, checksum
@@ -93,6 +94,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
         write_names(writer, state)
         pass_last_names(<State*>state, writer, NULL)
         write_identities(writer, state)
+        if state.numbers.rule_version >= RULES_RESTORE:
+            put_block(writer, &state.history, sizeof(History))
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

@@ -28,6 +28,8 @@ cdef enum:
     RULES_KNOW_API_KEYS = 8  # users can have API keys
     RULES_NAME_FIELDS = 7  # the refusal of an administrator's command has the wrong field
     RULES_SPLIT = 8  # SPLIT_SHARES exists
+    RULES_RESTORE = 9  # The state includes the history that RESTORE has begun.
+    RULES_BACKUP_KEYS = 9  # Users can have backup keys.
 
 cdef enum:
     GRANT_DISABLED = 0x80  # bit of a grant: the user has stopped its own new orders

@@ -26,8 +26,8 @@ from oms._core.state.names cimport Names, names_close, names_open
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
-    Copies, Currency, EndedName, FeeSchedule, KeyedPosting, Moving, Naming, Restating, Tasks,
-    TickTable, TradeRecord,
+    Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving, Naming, Restating,
+    Tasks, TickTable, TradeRecord,
 )
 
 cdef struct Capacities:
@@ -126,6 +126,7 @@ cdef struct State:
     Identities identities
     Copies copies
     const OrderRecord* first_command  # of this entry; no state
+    History history
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:

@@ -99,6 +99,12 @@ cdef struct Copies:
     uint32_t* accounts  # accounts with such events
     uint32_t readers  # how many sessions read copies
 
+# What RESTORE has set. All fields are 0 in a venue that was never restored.
+cdef struct History:
+    uint64_t number
+    int64_t restored_ns
+    int64_t first_restored_ns
+
 # One side of a trade, whichever order was the incoming one. 40 bytes.
 cdef struct TradeSide:
     uint64_t order_id

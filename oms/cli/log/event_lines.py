@@ -34,6 +34,7 @@ WORDS: Final[dict[int, str]] = ORDERS | {
     _K.PHASE_CHANGED: "phase",
     _K.DAY_STARTED: "day started",
     _K.DAY_ENDED: "day ended",
+    _K.RESTORED: "restored",
 }
 FILLS: Final = frozenset((_K.ORDER_EXECUTED, _K.TRADE_BUSTED))
 _ADMIN: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))
@@ -162,6 +163,8 @@ def row(line: EventLine) -> list[object]:
 def _reason(kind: int, reason: int, command: int = 0, date: int = 0) -> str:
     if kind in _DAYS:
         return str(date)
+    if kind == _K.RESTORED:
+        return f"history {date}"
     said = [_COMMANDS[command]] if kind in _ADMIN else []
     if kind in _REASONS:
         said.append(_REASONS[kind][reason])
