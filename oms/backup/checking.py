@@ -4,19 +4,21 @@ import os
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
-from oms.backup.kept import VENUE, Backup, damaged, read_backup, sha256_of
+from oms.backup import followed
+from oms.backup.archive_check import ArchiveDamaged, check_archive
+from oms.backup.followed import End
+from oms.backup.kept import VENUE, Backup, damaged, files_below, read_backup, sha256_of
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
-from oms.messages.records import BATCH_HEADER
 from oms.node import skip_orders, snapshot_shelf
-from oms.node.engine import make_engine
+from oms.node.engine import Engine, make_engine
 from oms.node.event_file import ARCHIVE, AllEvents, seq_at
-from oms.node.log_replay import LogReplay
+from oms.node.log_replay import PROGRESS_ENTRIES, LogReplay
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication import snapshot_file
-from oms.replication.journal_reader import JournalEntry, JournalReader, OnProgress
+from oms.replication.journal_reader import JournalReader, OnProgress
 
 _GENESIS: Final = "genesis.bin"
 
@@ -25,15 +27,26 @@ class CopyDiffers(Exception):
     """A copy of a node's directory does not give the venue's state. The text names the place."""
 
 
-def verify(backup: Path, on_progress: OnProgress) -> Backup:
+class Verified(NamedTuple):
+    """A backup that has passed every check."""
+
+    path: Path
+    kept: Backup
+    end: End
+    engine: Engine  # It has the state at that end.
+
+
+def verify(backup: Path, on_progress: OnProgress) -> Verified:
     """Check all of a backup without changing it. Raises: SettingsError."""
     kept = read_backup(backup)
-    node = kept.node(backup)
+    node, end = kept.node(backup), followed.read_end(backup, kept)
     try:
         if kept.generation:
-            _compare_files(backup, kept)
+            _compare_files(backup, kept)  # The archive was replayed when it was copied.
         elif not (backup / VENUE / _GENESIS).is_file():
             raise damaged(backup, f"{VENUE}/{_GENESIS} is missing")
+        else:
+            check_archive(node, files_below(node.path / ARCHIVE), None, on_progress)
         replay = _replay(node, kept.log_index, kept.digest, on_progress, None)
         with closing(AllEvents(node.events)) as events:
             if events.event_seq < replay.report.event_seq:
@@ -41,9 +54,26 @@ def verify(backup: Path, on_progress: OnProgress) -> Backup:
         for view in snapshot_shelf.load_all(node)[0]:
             if view.fault:
                 raise damaged(backup, f"snapshot {view.file}: {view.fault}")
-    except (CopyDiffers, OSError) as error:
+        verified = Verified(backup, kept, end, replay.engine)
+        _replay_followed(verified, on_progress)
+    except (ArchiveDamaged, CopyDiffers, OSError) as error:
         raise damaged(backup, str(error)) from error
-    return kept
+    return verified
+
+
+def _replay_followed(backup: Verified, on_progress: OnProgress) -> None:
+    path, kept, end, engine = backup
+    if not kept.is_followed:
+        return
+    followed.check_entries(path, kept, end)
+    for entry in followed.read_entries(path, kept, end):
+        if entry.batch:
+            engine.apply(entry.log_index, entry.batch)
+        if entry.log_index % PROGRESS_ENTRIES == 0:
+            on_progress(entry.log_index - kept.log_index, end.log_index - kept.log_index)
+    engine.skip_to(end.log_index)
+    if (digest := f"{engine.digest():016x}") != end.digest:
+        raise damaged(path, f"the followed entries give the digest {digest}, not {end.digest}")
 
 
 def _compare_files(backup: Path, kept: Backup) -> None:
@@ -91,7 +121,7 @@ def _replay(
     on_events: Callable[[bytes], None] | None,
 ) -> LogReplay:
     """Replay the journal up to `log_index`, where the state must have `digest`."""
-    with closing(AllEvents(copy.events)) as events, _reader(copy, None) as reader:
+    with closing(AllEvents(copy.events)) as events, open_journal(copy) as reader:
         if reader.last_index < log_index:
             found = reader.damage or f"the log ends at index {reader.last_index:,}"
             raise CopyDiffers(f"{copy.journal} does not reach log index {log_index:,}: {found}")
@@ -111,29 +141,9 @@ def _replay(
     return replay
 
 
-def _reader(node: NodeFolder, archive: Path | None) -> JournalReader:
+def open_journal(node: NodeFolder) -> JournalReader:
+    """Raises: CopyDiffers."""
     try:
-        return JournalReader(
-            node.journal, cluster_id=node.cluster_id, node_id=node.node_id, archive=archive
-        )
+        return JournalReader(node.journal, cluster_id=node.cluster_id, node_id=node.node_id)
     except SettingsError as error:
         raise CopyDiffers(f"{node.journal} is missing, or is not {node.node_id}'s") from error
-
-
-def last_batch(node: NodeFolder, log_index: int) -> JournalEntry | None:
-    """The last entry with commands up to `log_index`, or None if the node does not have it.
-
-    The archive is read only if the journal begins later. Raises: CopyDiffers.
-    """
-    for archive in (None, node.path / ARCHIVE):
-        with _reader(node, archive) as reader:
-            if reader.last_index < log_index:
-                return None
-            for index in range(log_index, reader.base_index, -1):
-                if (entry := next(reader.entries(index, index))).is_ours:
-                    return entry
-    return None
-
-
-def time_of(entry: JournalEntry) -> int:
-    return int(BATCH_HEADER.unpack_from(entry.batch)[4])

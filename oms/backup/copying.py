@@ -1,23 +1,30 @@
-"""Makes a backup of a running venue from one node's directory.
+"""Makes a backup of a venue from one node's directory.
 
 A backup counts only if its log, replayed, gives the state that the venue had after the same entry.
 The previous backup stays valid until the new one is complete, checked and synced.
 """
 
+import re
 import shutil
+from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms.backup import checking
+from oms.backup import checking, segments
+from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.backup.destination import Destination, claimed
+from oms.backup.followed import read_end, time_of_batch
 from oms.backup.generation import Generation, archived_days
-from oms.backup.kept import FORMAT_VERSION, NODE, READ, Backup
+from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, files_below
+from oms.backup.rebuilding import EventsMissing, Rebuilder
 from oms.config import SettingsError
 from oms.local.folder import DataFolder, is_of_several, venue_of_several
+from oms.node.event_file import ARCHIVE
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
 
 ATTEMPTS: Final = 3  # A day may end while the files are copied.
+_DAMAGE: Final = (ArchiveDamaged, EventsMissing, checking.CopyDiffers, segments.SegmentDamaged)
 
 
 class Agreed(NamedTuple):
@@ -29,17 +36,24 @@ class Agreed(NamedTuple):
 
 
 def copy_venue(
-    folder: DataFolder, node: NodeFolder, end: Agreed, out: Path, on_progress: OnProgress
+    folder: DataFolder, node: NodeFolder, end: Agreed | None, out: Path, on_progress: OnProgress
 ) -> Backup:
-    """Copy a node's directory up to `end`, which it has already applied. Raises: SettingsError."""
+    """Copy a node's directory up to `end`, which it has already applied.
+
+    Without `end`, the node must be stopped, and all of its journal is used. Raises: SettingsError.
+    """
     try:
         with claimed(out, data=folder.path, node=node.path) as destination:
             made = _write_generation(folder, node, end, destination, on_progress)
             destination.switch_to(made)
-    except (OSError, checking.CopyDiffers) as error:
+    except (OSError, *_DAMAGE) as error:
+        copy = re.escape(f"{out}/{GENERATIONS}/") + rf"\d+/{NODE}"
+        why = str(error)
+        if not isinstance(error, OSError):  # The damage is in the original.
+            why = re.sub(copy, lambda _: str(node.path), why)
         raise _not_made(
             out,
-            str(error),
+            why,
             "check the destination's free space and permissions; `oms log verify` checks the"
             " node's own files, and --node selects another node",
         ) from error
@@ -49,20 +63,30 @@ def copy_venue(
 def _write_generation(
     folder: DataFolder,
     node: NodeFolder,
-    end: Agreed,
+    agreed: Agreed | None,
     destination: Destination,
     on_progress: OnProgress,
 ) -> Backup:
     previous = destination.current
+    if previous is not None and agreed is None:
+        raise _not_continued(destination.path, "an offline backup must not replace another backup")
     if previous is not None and int(previous.cluster_id, 16) != node.cluster_id:
         raise _not_continued(
             destination.path, f"the backup there is of another venue ({previous.cluster_id})"
         )
-    generation = _copy_node(node, end, destination, on_progress)
+    if agreed is None:
+        generation, end = _copy_stopped_node(node, destination, on_progress)
+    else:
+        generation, end = _copy_node(node, agreed, destination, on_progress), agreed
+    copy = _copy_of(node, destination)
+    is_same_node = previous is not None and previous.generation and previous.node_id == node.node_id
+    earlier = previous.node(destination.path) if previous is not None and is_same_node else None
+    unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
+    check_archive(copy, unchecked, earlier, on_progress)
     generation.copy_settings_and_venue(folder)
     has_several_hosts = is_of_several(folder.path)
     venue = venue_of_several(folder.path) if has_several_hosts else folder.venue
-    last = checking.last_batch(_copy_of(node, destination), end.log_index)
+    last = segments.last_batch(copy.path, end.log_index)
     made = Backup(
         format_version=FORMAT_VERSION,
         cluster_id=venue.cluster_id,
@@ -74,8 +98,10 @@ def _write_generation(
         gateways=venue.gateways,
         time_zone=venue.time_zone,
         generation=destination.next_number,
-        last_entry_ns=0 if last is None else checking.time_of(last),
+        last_entry_ns=0 if last is None else time_of_batch(last.batch),
         has_several_hosts=has_several_hosts,
+        is_offline=agreed is None,
+        first_log_index=segments.first_index(copy.path),
         files=generation.sync_and_list(),
     ).with_checksum()
     if previous is not None:
@@ -111,27 +137,49 @@ def _copy_node(
             return generation
 
 
+def _copy_stopped_node(
+    node: NodeFolder, destination: Destination, on_progress: OnProgress
+) -> tuple[Generation, Agreed]:
+    """A power cut may have torn the event log, so the copy's events are written again."""
+    with checking.open_journal(node) as journal:  # Only the original shows what had been synced.
+        if journal.damage is not None:
+            raise checking.CopyDiffers(f"{node.journal}: {journal.damage}")
+        destination.next_content.mkdir(mode=0o700)
+        generation = Generation(destination.next_content, destination.path, None)
+        generation.copy_node(node.path, may_link=False)
+        copy = _copy_of(node, destination)
+        with closing(Rebuilder(copy, journal.base_index)) as state:
+            engine = state.engine
+            for entry in journal.entries(engine.applied_index + 1):
+                state.apply(entry.log_index, entry.batch)
+            if not engine.has_genesis:
+                raise checking.CopyDiffers(f"{node.journal} is empty")
+            state.finish()
+    end = Agreed(engine.applied_index, f"{engine.digest():016x}", engine.last_timestamp_ns)
+    checking.complete(copy, end.log_index, end.digest, on_progress)
+    return generation, end
+
+
 def _refuse_unless_continued(out: Path, old: Backup, new: Backup) -> None:
     """The new backup must contain all that the old one has.
 
     Each batch has a timestamp in nanoseconds, so two histories never have the same one.
     """
-    if new.log_index < old.log_index:
+    end = read_end(out, old)
+    if new.log_index < end.log_index:
         why = (
-            f"the backup there (log index {old.log_index:,}) is newer than the venue"
+            f"the backup there (log index {end.log_index:,}) is newer than the venue"
             f" ({new.log_index:,})"
         )
         raise _not_continued(out, why)
-    if old.generation:
-        old_last_ns = old.last_entry_ns
-    else:
-        old_last = checking.last_batch(old.node(out), old.log_index)
-        old_last_ns = 0 if old_last is None else checking.time_of(old_last)
-    same = checking.last_batch(new.node(out), old.log_index)
+    old_last_ns = end.last_entry_ns
+    if not old.generation and (old_last := segments.last_batch(old.node(out).path, end.log_index)):
+        old_last_ns = time_of_batch(old_last.batch)
+    same = segments.last_batch(new.node(out).path, end.log_index)
     if same is None:
-        why = f"{new.node_id} no longer has log index {old.log_index:,}, where that backup ends"
+        why = f"{new.node_id} no longer has log index {end.log_index:,}, where that backup ends"
         raise _not_continued(out, why)
-    if checking.time_of(same) != old_last_ns:
+    if time_of_batch(same.batch) != old_last_ns:
         raise _not_continued(
             out, "the venue has another history than that backup, as after a restore"
         )

@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from oms.backup.kept import (
     FILE,
     GENERATIONS,
@@ -27,6 +29,7 @@ from oms.config import SettingsError
 from oms.local.folder import sync_folder, to_toml, write_whole
 from oms.replication.journal_archive import make_folder
 
+_FOLLOWER: Final = "follower.lock"
 _NAMES_SHOWN: Final = 4
 _OF_A_FILE_SYSTEM: Final = "lost+found"  # The destination may be the root of its own disk.
 
@@ -92,8 +95,9 @@ def claimed(out: Path, *, data: Path, node: Path) -> Iterator[Destination]:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            why = "another command is writing, verifying or restoring it"
-            raise _unusable(out, why, "wait until that command has finished") from None
+            why = "another command is writing, following, verifying or restoring it"
+            do = "wait until that command has finished, or stop `oms backup --follow`"
+            raise _unusable(out, why, do) from None
         sync_folder(out / GENERATIONS)
         destination = Destination(out)
         destination.refuse_added_files()
@@ -116,10 +120,37 @@ def held_for_reading(backup: Path) -> Iterator[None]:
         yield
 
 
+@contextlib.contextmanager
+def held_for_following(backup: Path) -> Iterator[None]:
+    """Allow readers, but no other writer. Raises: SettingsError."""
+    if not read_backup(backup).generation:
+        raise _unusable(backup, "it has format 1", "run `oms backup` once more to convert it")
+    with contextlib.ExitStack() as stack:
+        lock = os.open(backup / GENERATIONS / LOCK, os.O_RDWR | os.O_CREAT, 0o600)
+        stack.callback(os.close, lock)
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        only_follower = os.open(backup / GENERATIONS / _FOLLOWER, os.O_RDWR | os.O_CREAT, 0o600)
+        stack.callback(os.close, only_follower)
+        try:
+            fcntl.flock(only_follower, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            why = "another `oms backup --follow` is writing to it"
+            raise _unusable(backup, why, "give each follower its own backup") from None
+        yield
+
+
+def mark_as_followed(backup: Path, kept: Backup) -> None:
+    """From now on the backup counts as damaged if its followed entries are missing."""
+    if not kept.is_followed:
+        marked = msgspec.structs.replace(kept, is_followed=True).with_checksum()
+        write_whole(backup / FILE, to_toml(marked))
+
+
 def _refuse_overlap(out: Path, data: Path, node: Path) -> None:
     real = out.resolve()
     parts = [real / name for name in (GENERATIONS, NODE, SETTINGS, VENUE)]
-    if real.is_relative_to(node.resolve()) or any(map(data.resolve().is_relative_to, parts)):
+    is_inside = real.is_relative_to(node.resolve()) or real == data.resolve()
+    if is_inside or any(map(data.resolve().is_relative_to, parts)):
         why = f"the backup would overlap the venue's own files in {data}"
         raise _unusable(out, why, "give a new directory outside the data directory")
 

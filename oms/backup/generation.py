@@ -50,10 +50,12 @@ class Generation:
         self._previous_content = backup if previous is None else previous.content(backup)
         self._previous = {} if previous is None else _files_of(previous, self._previous_content)
         self._source_mtimes_ns: dict[str, int] = {}
+        self._linked_sha256: dict[str, str] = {}
+        self.copied_archive: list[Path] = []  # The archived files that were not linked.
 
     def copy_node(self, node: Path, *, may_link: bool) -> None:
         """Snapshots and events are copied before the journal, so that the journal covers them."""
-        sources = [path for path in files_below(node) if _is_wanted(path.relative_to(node))]
+        sources = node_files(node)
         for source in sorted(sources, key=lambda path: path.is_relative_to(node / "journal")):
             name = f"{NODE}/{source.relative_to(node)}"
             stat = source.stat()
@@ -66,6 +68,8 @@ class Generation:
             )
             if not (may_link and is_unchanged and self._link(name)):
                 _copy(source, self._content / name)
+                if name.startswith(_ARCHIVED):
+                    self.copied_archive.append(self._content / name)
 
     def keep_earlier_days(self) -> None:
         """Days that the node has removed from its archive stay in the backup."""
@@ -99,7 +103,8 @@ class Generation:
                 os.fsync(file.fileno())
             name = str(path.relative_to(self._content))
             mtime_ns = self._source_mtimes_ns.get(name, 0)
-            files.append(KeptFile(name, path.stat().st_size, sha256_of(path), mtime_ns))
+            sha256 = self._linked_sha256.get(name) or sha256_of(path)
+            files.append(KeptFile(name, path.stat().st_size, sha256, mtime_ns))
         return files
 
     def _link(self, name: str) -> bool:
@@ -112,6 +117,9 @@ class Generation:
             os.link(old, new)
         except OSError:  # Some file systems have no hard links.
             _copy(old, new)
+        else:
+            if name.startswith(_ARCHIVED):  # A snapshot may still be replaced.
+                self._linked_sha256[name] = self._previous[name].sha256
         return True
 
 
@@ -127,6 +135,11 @@ def _files_of(kept: Backup, content: Path) -> dict[str, KeptFile]:
         KeptFile(str(path.relative_to(content)), -1, "", 0) for path in files_below(content / NODE)
     ]
     return {file.path: file for file in files}
+
+
+def node_files(node: Path) -> list[Path]:
+    """The files of a node's directory that belong into a copy of it."""
+    return [path for path in files_below(node) if _is_wanted(path.relative_to(node))]
 
 
 def _is_wanted(name: Path) -> bool:

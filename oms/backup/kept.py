@@ -5,6 +5,7 @@
     generations/N/node/     one node's directory: its journal, archive, snapshots and event log
     generations/N/settings/ the settings of each node and gateway on that host
     generations/N/venue/    the other files of the data directory, and `api-keys.*`
+    generations/N/followed/ the later entries that `oms backup --follow` has added (followed.py)
     venue/                  for a venue on several hosts, the files that the operator adds
 
 A new generation is written beside the current one. Replacing `backup.toml` makes it current. Format
@@ -28,8 +29,12 @@ LOCK: Final = "lock"
 NODE: Final = "node"
 VENUE: Final = "venue"
 SETTINGS: Final = "settings"
+FOLLOWED: Final = "followed"
+_FOLLOWED_FILES: Final = ("entries", "end.toml", "end.toml.new")
 FORMAT_VERSION: Final = 2
-READ: Final = "docs/operating.md, Back up the venue"
+READ: Final = "docs/backup.md, Back up the venue"
+READ_FOLLOW: Final = "docs/backup.md, Continuous backup"
+READ_RESTORE: Final = "docs/backup.md, Restore a backup"
 
 
 class KeptFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -56,6 +61,9 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     generation: int = 0
     last_entry_ns: int = 0
     has_several_hosts: bool = False
+    is_offline: bool = False  # It was copied from a stopped node, without a leader's confirmation.
+    is_followed: bool = False  # The generation continues in `followed/`.
+    first_log_index: int = 1  # It is higher if the earliest days are missing.
     files: list[KeptFile] = []
     checksum: str = ""  # Of all other fields.
 
@@ -69,6 +77,7 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def unlisted_files(self, backup: Path) -> list[Path]:
         listed = {self.content(backup) / file.path for file in self.files}
+        listed |= {self.content(backup) / FOLLOWED / name for name in _FOLLOWED_FILES}
         return [path for path in files_below(self.content(backup)) if path not in listed]
 
     def with_checksum(self) -> "Backup":

@@ -1,7 +1,7 @@
 """Chooses the node that a backup is made from, and waits until that node is current."""
 
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from oms.backup.kept import READ
@@ -10,6 +10,8 @@ from oms.local.folder import is_of_several, venue_of_several
 from oms.local.requests import NodeRequests
 from oms.local.venue import STATUS_TIMEOUT_S, LocalVenue
 from oms.messages.link import GetStatus, Status
+from oms.node.snapshot_shelf import NodeFolder
+from oms.replication.journal_reader import JournalReader
 from oms.transport import keys
 
 PATIENCE_S: Final = 10.0  # For an election, or for a node that is catching up.
@@ -61,11 +63,32 @@ def _committed(requests: NodeRequests, status: Status) -> int | None:
     return next((one.commit_index for one in leaders if one.accepting), None)
 
 
+def most_advanced(nodes: Sequence[NodeFolder]) -> tuple[NodeFolder, int]:
+    """The stopped node whose log Raft would prefer, and that log's last term.
+
+    A node with a damaged journal is chosen only if there is no other. Raises: SettingsError.
+    """
+    if not nodes:
+        raise _no_source("this host has no node")
+    ranked = []
+    for node in nodes:
+        try:
+            with JournalReader(
+                node.journal, cluster_id=node.cluster_id, node_id=node.node_id
+            ) as log:
+                ranked.append(((log.damage is None, log.last_term, log.last_index), node))
+        except SettingsError:
+            if node is nodes[-1] and not ranked:
+                raise
+    (_, term, _), best = max(ranked, key=lambda one: one[0])
+    return best, term
+
+
 def _no_source(why: str) -> SettingsError:
     return SettingsError(
         what="no backup was made",
         why=why,
         do="start the venue with `oms up` and check `oms cluster health`, or select another node"
-        " with --node",
+        " with --node; if the other nodes' disks are lost, stop this node and use --offline",
         read=READ,
     )

@@ -1,4 +1,4 @@
-"""`oms backup`: copies a venue while it runs. `oms up --from` starts a venue from the copy."""
+"""`oms backup`: copies a venue, verifies a backup, or keeps one up to date."""
 
 import os
 import shlex
@@ -11,18 +11,28 @@ import typer
 from oms.backup.checking import verify
 from oms.backup.copying import Agreed, copy_venue
 from oms.backup.destination import held_for_reading
+from oms.backup.followed import End, read_end
 from oms.backup.generation import archived_days
 from oms.backup.kept import FILE, Backup, read_backup
-from oms.backup.opening import open_backup
-from oms.backup.source import current_status
-from oms.cli.log.directory import kept_directory
-from oms.cli.node_folders import chosen_nodes
+from oms.backup.source import current_status, most_advanced
+from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.cli.texts import utc_text
-from oms.lab.past import moment_of
 from oms.local.venue import LocalVenue
+from oms.node.snapshot_shelf import NodeFolder, stopped
 
-NICE: Final = 19  # the copying thread's: orders have priority
+NICE: Final = 19  # Of the copying thread, so that orders have priority.
+OFFLINE_WARNING: Final = (
+    "warning: this is an offline backup. Its last entries may never have been acknowledged, and"
+    " acknowledged orders are missing if the node was behind the others."
+)
+# The options that each mode accepts. The empty name is that of an ordinary backup.
+_OPTIONS_OF: Final = {
+    "": ("--data", "--node"),
+    "--offline": ("--data", "--node"),
+    "--verify": (),
+    "--follow": ("--key", "--metrics"),
+}
 
 app = typer.Typer()
 
@@ -44,74 +54,117 @@ def backup(
     ] = None,
     *,
     node: Annotated[
-        str | None, typer.Option(help="The node to copy (default: a follower, or the same again).")
+        str | None,
+        typer.Option(help="The node to copy (default: the same as last time, or a follower)."),
     ] = None,
     only_verifies: Annotated[
         bool, typer.Option("--verify", help="Only check the backup in DIR. No venue is needed.")
     ] = False,
+    is_offline: Annotated[
+        bool,
+        typer.Option("--offline", help="Copy a stopped node, after the other disks were lost."),
+    ] = False,
+    follows: Annotated[
+        bool, typer.Option("--follow", help="Keep the backup in DIR up to date until interrupted.")
+    ] = False,
+    key: Annotated[
+        Path | None,
+        typer.Option(metavar="DIR", help="With --follow: the key from `oms admin backup-key`."),
+    ] = None,
+    metrics: Annotated[
+        str | None,
+        typer.Option(
+            metavar="HOST:PORT",
+            help="With --follow: the address for metrics (default: a free local port).",
+        ),
+    ] = None,
 ) -> None:
-    """Copy a venue while it runs, and check the copy.
+    """Back up a venue while it runs, verify a backup, or keep one up to date.
 
     An earlier backup in DIR stays valid until the new one is complete.
 
     Example: oms backup /mnt/backup --data venue
     """
+    source = context.get_parameter_source("data")
+    given = {
+        "--verify": only_verifies,
+        "--offline": is_offline,
+        "--follow": follows,
+        "--data": source is not None and source.name == "COMMANDLINE",  # OMS_DATA may be set.
+        "--node": node is not None,
+        "--key": key is not None,
+        "--metrics": metrics is not None,
+    }
+    _check_options([name for name, is_given in given.items() if is_given])
     if only_verifies:
-        if node is not None:
-            raise typer.BadParameter("it cannot be used with --verify", param_hint="--node")
-        source = context.get_parameter_source("data")
-        if source is not None and source.name == "COMMANDLINE":  # OMS_DATA may be set anyway.
-            raise typer.BadParameter("it cannot be used with --verify", param_hint="--data")
-        with held_for_reading(out):
-            kept = _verified(out)
-            _describe(out, kept)
-        if kept.generation:
-            print("the backup is intact")
-        else:
-            print("the log is intact; format 1 has no checksums for the archive and the settings")
-        return
-    if data is None:
+        _verify(out)
+    elif follows:
+        if key is None:
+            raise typer.BadParameter("it is required with --follow", param_hint="--key")
+        from oms.cli.backup_follow import follow
+
+        follow(out, key, metrics)
+    elif data is None:
         raise typer.BadParameter("it is required, unless OMS_DATA is set", param_hint="--data")
-    if node is None and (out / FILE).exists():
-        node = read_backup(out).node_id
-    venue = LocalVenue.open(data)
-    folders = {one.node_id: one for one in chosen_nodes(data, node)}
-    status = current_status(venue, folders)
+    else:
+        nodes = present_nodes(data) if node is None else chosen_nodes(data, node)
+        made = (_copy_stopped if is_offline else _copy_running)(LocalVenue.open(data), nodes, out)
+        describe(out, made, read_end(out, made))
+        print(f"to restore it: oms up --from {shlex.quote(str(out))} --data NEW")
+
+
+def _check_options(given: list[str]) -> None:
+    mode = next((name for name in given if name in _OPTIONS_OF), "")
+    for name in given:
+        if name != mode and name not in _OPTIONS_OF[mode]:
+            problem = f"it cannot be used with {mode}" if mode else "it requires --follow"
+            raise typer.BadParameter(problem, param_hint=name)
+
+
+def _verify(out: Path) -> None:
+    with held_for_reading(out), progress("verifying", "entries") as on_progress:
+        _, kept, end, _ = verify(out, on_progress)
+        describe(out, kept, end)
+    if kept.generation:
+        print("the backup is intact")
+    else:
+        print("the log is intact; format 1 has no checksums for the settings")
+
+
+def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Backup:
+    folders = {one.node_id: one for one in nodes}
+    # Files can be shared with the earlier backup only if they come from the same node.
+    same = read_backup(out).node_id if (out / FILE).exists() else None
+    status = current_status(venue, [same] if same in folders and same in venue.asked() else folders)
     end = Agreed(status.applied_index, status.digest, status.timestamp_ns)
     with (
         ThreadPoolExecutor(1, initializer=os.nice, initargs=(NICE,)) as aside,
         progress(f"{status.node_id} checking", "entries") as on_progress,
     ):
-        node_folder = folders[status.node_id]
-        made = aside.submit(copy_venue, venue.folder, node_folder, end, out, on_progress).result()
-    _describe(out, made)
-    print(f"to restore it: oms up --from {shlex.quote(str(out))} --data NEW")
+        node = folders[status.node_id]
+        return aside.submit(copy_venue, venue.folder, node, end, out, on_progress).result()
 
 
-def _verified(out: Path) -> Backup:
-    with progress("verifying", "entries") as on_progress:
-        return verify(out, on_progress)
+def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Backup:
+    node, term = most_advanced(nodes)
+    with stopped(node), progress(f"{node.node_id} checking", "entries") as on_progress:
+        made = copy_venue(venue.folder, node, None, out, on_progress)
+    print(f"the log of {node.node_id} ends in term {term} at index {made.log_index:,}")
+    return made
 
 
-def _describe(out: Path, kept: Backup) -> None:
-    last_entry = utc_text(kept.last_entry_ns or kept.timestamp_ns)
+def describe(out: Path, kept: Backup, end: End) -> None:
+    last_entry = utc_text(end.last_entry_ns or end.timestamp_ns)
     print(
-        f"{out}: {kept.node_id} up to log index {kept.log_index:,} of {last_entry}, "
-        f"digest {kept.digest}"
+        f"{out}: {kept.node_id} up to log index {end.log_index:,} of {last_entry}, "
+        f"digest {end.digest}"
     )
     if days := archived_days(kept, out):
         print(f"archived days: {len(days):,}, from {days[0]} to {days[-1]}")
-
-
-def open_copy(out: Path, data: Path, at: str | None, *, has_more: bool) -> None:
-    """For `oms up --from`. `has_more`: a configuration was given, too. Raises: SettingsError."""
-    if has_more:
-        raise typer.BadParameter("the backup has the configuration", param_hint="--config")
-    with held_for_reading(out):
-        kept, until_ns = _verified(out), None
-        if at is not None:
-            midnight_ns = kept_directory(kept.node(out)).midnight_ns
-            until_ns = moment_of(at, midnight_ns, (midnight_ns, kept.timestamp_ns))
-        open_backup(out, kept, data, until_ns)
-    end = kept.timestamp_ns if until_ns is None else until_ns
-    print(f"made a venue in {data}: cluster {kept.cluster_id} as it was at {utc_text(end)}")
+    if kept.first_log_index > 1:
+        print(
+            f"warning: the log before index {kept.first_log_index:,} is missing. The venue can be"
+            " restored, but its reports cannot be rebuilt from this backup."
+        )
+    if kept.is_offline:
+        print(OFFLINE_WARNING)

@@ -13,7 +13,7 @@ import typer
 
 from oms.cli import up_metrics
 from oms.cli.up_service import services_files
-from oms.local import listening
+from oms.local import listening, restored
 from oms.local.children import child_environment, module_command
 from oms.local.cluster_file import HostedNode, place
 from oms.local.host import Host
@@ -89,8 +89,12 @@ def _is_begun(host: Host, node: HostedNode) -> bool:
     name = keys.node_name(node.node_id)
     with NodeRequests(there, host.folder.keys, asks_as=name) as requests:
         said = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S).values()
+    term, log_index = 0, NEVER_LED
+    if host.is_restored(node):
+        first = restored.read_list(host.path)
+        term, log_index = first.term, first.log_index
     return any(
-        status is not None and (status.term > 0 or status.commit_index > NEVER_LED)
+        status is not None and (status.term > term or status.commit_index > log_index)
         for status in said
     )
 

@@ -15,6 +15,14 @@ def chosen_nodes(data: Path, node_id: str | None) -> list[NodeFolder]:
     return [_node_folder(venue, node.node_id) for node in venue.venue.nodes]
 
 
+def present_nodes(data: Path) -> list[NodeFolder]:
+    """The folders of all nodes that have not been lost. Raises: SettingsError if all are."""
+    venue = open_folder(data)
+    names = [node.node_id for node in venue.venue.nodes]
+    present = [name for name in names if not venue.is_lost(name) and name not in venue.unusable]
+    return [_node_folder(venue, name) for name in present or names]
+
+
 def one_node(data: Path, node_id: str | None) -> NodeFolder:
     """The named node's folder, or the first that exists. Raises: SettingsError."""
     venue = open_folder(data)

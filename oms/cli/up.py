@@ -33,6 +33,7 @@ Venue = Annotated[Path, typer.Option("--data", help="The venue's data folder.", 
 
 @app.command()
 def up(
+    context: typer.Context,
     data: Venue,
     config: Annotated[
         Path | None,
@@ -51,7 +52,7 @@ def up(
     ] = None,
     backup: Annotated[
         Path | None,
-        typer.Option("--from", metavar="BACKUP", help="Make it of a folder of `oms backup`."),
+        typer.Option("--from", metavar="BACKUP", help="Restore this backup as a new venue."),
     ] = None,
     at: Annotated[
         str | None, typer.Option(metavar="TIME", help="With --from: as it was then, as 10:15.")
@@ -61,6 +62,9 @@ def up(
         typer.Option(min=0, metavar="HOURS", help="A new venue has traded so long: for candles."),
     ] = 0,
     *,
+    halted: Annotated[
+        bool, typer.Option("--halted", help="With --from: leave the market halted.")
+    ] = False,
     projector: Annotated[
         bool, typer.Option(help="Whether a process keeps the tables of `oms report`.")
     ] = True,
@@ -76,11 +80,15 @@ def up(
     """
     one_machine.check_up(data)
     if backup is not None:
-        from oms.cli.backup import open_copy
+        from oms.cli.restore import restore_here
 
-        open_copy(backup, data, at, has_more=config is not None)
-    elif at is not None:
-        raise typer.BadParameter("it belongs to --from", param_hint="--at")
+        if config is not None:
+            raise typer.BadParameter("the backup has the configuration", param_hint="--config")
+        source = context.get_parameter_source("nodes")
+        node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
+        restore_here(backup, data, at, halts=halted, node_count=node_count)
+    elif at is not None or halted:
+        raise typer.BadParameter("it requires --from", param_hint="--halted" if halted else "--at")
     wanted = {"binary": listen, "fix": fix_listen}
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
     _up(data, config, nodes, places, past_hours=past, keeps_history=projector)

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms._core.engine import Engine, Tape
+from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
 from oms.config import SettingsError, VenueConfig
 from oms.history.log_files import LogFile, numbered
@@ -136,11 +137,15 @@ def _read_folder(path: Path) -> bytes:
         kept = read_backup(path)
         data, name = kept.node(path).path, kept.node_id
         cluster_id, last = kept.cluster_id, kept.log_index
+        end = followed.read_end(path, kept)
+        followed.check_entries(path, kept, end)
+        later = [one for one in followed.read_entries(path, kept, end) if one.batch]
     else:
         folder = open_folder(path)
         name = next(one.node_id for one in folder.venue.nodes if not folder.is_lost(one.node_id))
         node = load_node(folder, name)
         data, cluster_id, last = Path(node.data), node.cluster_id, None
+        later = []
     with JournalReader(
         data / "journal", cluster_id=int(cluster_id, 16), node_id=name, archive=data / ARCHIVE
     ) as reader:
@@ -153,8 +158,10 @@ def _read_folder(path: Path) -> bytes:
             )
         if last is not None and reader.last_index < last:
             raise damaged(path, str(reader.damage or f"its log ends at {reader.last_index:,}"))
-        entries = reader.entries(1, last)
-        return b"".join(numbered(one.log_index, one.batch) for one in entries if one.is_ours)
+        batches = [
+            numbered(one.log_index, one.batch) for one in reader.entries(1, last) if one.is_ours
+        ]
+    return b"".join([*batches, *(numbered(one.log_index, one.batch) for one in later)])
 
 
 def _find_moments(path: Path, data: bytes | mmap.mmap) -> list[Moment]:

@@ -57,6 +57,7 @@ class ClusterFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     gateways: list[HostedGateway] = []
     time_zone: str = "UTC"
     retired: list[str] = []  # names of replaced nodes, which are never used again
+    restored: list[str] | None = None  # These nodes begin with the log of a backup (restored.py).
 
     @property
     def addresses(self) -> list[NodeAddress]:

@@ -50,8 +50,8 @@ def remove(user_id: int, place: int) -> SetCredential:
 
 
 def public_text(view: CredentialView) -> str:
-    """A public key as Z85 (feed keys) or hex, or an API key's id; empty for a password."""
-    if view.kind == CredentialKind.FEED_KEY:
+    """A public key as Z85 (ZeroMQ keys) or hex, or an API key's id; empty for a password."""
+    if view.kind in {CredentialKind.FEED_KEY, CredentialKind.BACKUP_KEY}:
         return z85.encode(view.verifier).decode()
     if view.kind == CredentialKind.API_KEY:
         return view.verifier.rstrip(b"\0").decode()

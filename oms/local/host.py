@@ -16,8 +16,8 @@ from typing import Final
 
 import msgspec
 
-from oms.config import NodeAddress, SettingsError, is_name, plain_path
-from oms.local import listening
+from oms.config import GatewaySettings, NodeAddress, SettingsError, is_name, plain_path
+from oms.local import listening, restored
 from oms.local.cluster_file import (
     PORTS_OF_NODE,
     ClusterFile,
@@ -40,7 +40,7 @@ from oms.local.folder import (
     write_whole,
 )
 from oms.local.ports import bind_error
-from oms.local.process_folders import add_gateway, keep, make_node
+from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
 from oms.transport import keys
 from oms.transport.published_keys import READ
 
@@ -115,11 +115,20 @@ class Host:
         own = node.listening(listen or node.host)
         for address in (own.raft, own.pull, own.pub, own.feed, own.router):
             self._check_free(node.node_id, address)
-        is_joining = is_joining or bool(self.cluster.retired)
-        make_node(self.folder, node.node_id, self._nodes_for(node, listen), is_joining=is_joining)
+        addresses = self._nodes_for(node, listen)
+        if self.is_restored(node):
+            settings = new_node_settings(self.folder, node.node_id, addresses)
+            restored.install_node(self.path, settings, is_joining=is_joining)
+        else:
+            is_joining = is_joining or bool(self.cluster.retired)
+            make_node(self.folder, node.node_id, addresses, is_joining=is_joining)
         nodes = [*self.folder.venue.nodes, node.address]
         keep(self.folder, msgspec.structs.replace(self.folder.venue, nodes=nodes))
         return True
+
+    def is_restored(self, node: HostedNode) -> bool:
+        """Whether the node begins with the log of a backup."""
+        return node.node_id in (self.cluster.restored or ())
 
     def _host_without_port(self, node: HostedNode, listen: str) -> str:
         host = listen.removeprefix("[").removesuffix("]")
@@ -210,6 +219,12 @@ class Host:
         if former is None:
             keys.load(self.folder.keys, keys.Role.GATEWAY)
             add_gateway(self.folder, address, self.cluster.addresses)
+            restored.take_settings(
+                self.folder.gateway_settings(gateway.name),
+                self.path / restored.RESTORED,
+                GatewaySettings,
+                except_for=(*restored.GATEWAY_PLACES, "listen"),
+            )
             return True
         settings = load_gateway(self.folder, gateway.name)
         moved = msgspec.structs.replace(

@@ -42,15 +42,7 @@ def make_node(
     home = folder.node_settings(node_id).parent
     if home.exists():
         return
-    settings = NodeSettings(
-        node_id=node_id,
-        cluster_id=folder.venue.cluster_id,
-        nodes=nodes,
-        data=str(home),
-        keys=str(folder.keys),
-        genesis=str(folder.genesis),
-        has_journal=True,
-    )
+    settings = new_node_settings(folder, node_id, nodes)
     if former is not None:
         kept = {name: getattr(former, name) for name in _KEPT}
         settings = msgspec.structs.replace(settings, **kept)
@@ -69,6 +61,18 @@ def make_node(
     sync_folder(making)
     making.rename(home)
     sync_folder(folder.path)
+
+
+def new_node_settings(folder: DataFolder, node_id: str, nodes: list[NodeAddress]) -> NodeSettings:
+    return NodeSettings(
+        node_id=node_id,
+        cluster_id=folder.venue.cluster_id,
+        nodes=nodes,
+        data=str(folder.node_settings(node_id).parent),
+        keys=str(folder.keys),
+        genesis=str(folder.genesis),
+        has_journal=True,
+    )
 
 
 def make_gateway(folder: DataFolder, gateway: GatewayAddress, nodes: list[NodeAddress]) -> None:

@@ -39,11 +39,20 @@ class RequestRefused(Exception):
     """The node refused the request; the text has its reason."""
 
 
+class RequestForbidden(RequestRefused):
+    """The key does not permit the request, and no other node would accept it either."""
+
+
 class NodeRequests:
     """A connection to each node."""
 
     def __init__(
-        self, nodes: Sequence[NodeAddress], key_folder: Path, asks_as: str = keys.Role.ADMIN
+        self,
+        nodes: Sequence[NodeAddress],
+        key_folder: Path,
+        asks_as: str = keys.Role.ADMIN,
+        *,
+        identity: bytes = b"",
     ) -> None:
         """`asks_as`: the owner of the key; nodes answer fewer requests of others than `admin`."""
         known = keys.KeyFolder(key_folder)
@@ -54,7 +63,7 @@ class NodeRequests:
         self._context = sockets.context()
         self._sockets = {
             node.node_id: sockets.dealer(
-                self._context, node.router, pair=pair, server_public=public
+                self._context, node.router, pair=pair, server_public=public, identity=identity
             )
             for node, public in zip(nodes, publics, strict=True)
         }
@@ -136,7 +145,8 @@ def _decode(node_id: str, reply: Reply, answer: type[_T]) -> _T:
     if code == link.NOT_LEADER:
         refusal = msgspec.msgpack.decode(body, type=link.NotLeader)
         raise NotTheLeader(node_id, refusal.leader_id)
-    raise RequestRefused(f"{node_id}: {msgspec.msgpack.decode(body, type=link.Refusal).reason}")
+    refusal_type = RequestForbidden if code == link.FORBIDDEN else RequestRefused
+    raise refusal_type(f"{node_id}: {msgspec.msgpack.decode(body, type=link.Refusal).reason}")
 
 
 def _milliseconds_to(deadline: float) -> int:

@@ -11,11 +11,13 @@ same `cluster.toml`, and only its owner's secrets:
 Promises: wrong input is refused before anything is written, and all folders are written or none.
 """
 
+import contextlib
 import itertools
 import re
 import shutil
 import socket
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import ip_address
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -34,7 +36,7 @@ from oms.local.cluster_file import (
 )
 from oms.local.folder import sync_folder
 from oms.local.gateway_kinds import KINDS, Gateway
-from oms.local.new_venue import GENESIS, new_venue, write_folder
+from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.transport import keys
 from oms.transport.published_keys import READ
 
@@ -74,28 +76,55 @@ def parse(text: str, *, what: str = _NOT_MADE) -> Placed:
 def make_site(
     out: Path, config: VenueConfig, nodes: Sequence[Placed], gateways: Sequence[Placed]
 ) -> ClusterFile:
-    out = plain_path(out)
+    hosted, hosted_gateways = checked_places(out, nodes, gateways)
+    kinds = [Gateway(one.protocol, one.name) for one in hosted_gateways]
+    new = new_venue(config, hosted, kinds)
+    new = new._replace(cluster=msgspec.structs.replace(new.cluster, gateways=hosted_gateways))
+    with making(out) as folder:
+        write_folders(folder, new, {})
+    return new.cluster
+
+
+def checked_places(
+    out: Path, nodes: Sequence[Placed], gateways: Sequence[Placed]
+) -> tuple[list[HostedNode], list[HostedGateway]]:
+    """Check the arguments of `oms cluster init`. Raises: SettingsError."""
     if out.exists() and (not out.is_dir() or any(out.iterdir())):
-        raise _refused(f"{out} is there already", "name a new folder with --out")
+        raise _refused(f"{plain_path(out)} is there already", "name a new folder with --out")
     hosted = [HostedNode(one.name, one.host, one.port or NODE_PORT) for one in nodes]
     hosted_gateways = [gateway_at(one) for one in gateways]
     check_places(hosted, hosted_gateways)
-    kinds = [Gateway(one.protocol, one.name) for one in hosted_gateways]
-    made, beginning, secrets = new_venue(config, hosted, kinds)
-    cluster = msgspec.structs.replace(made, gateways=hosted_gateways)
-    making = out.with_name(f"{out.name}.making")
-    if making.exists():  # left by an interruption
-        shutil.rmtree(making)
+    return hosted, hosted_gateways
+
+
+@contextlib.contextmanager
+def making(out: Path) -> Iterator[Path]:
+    """Yield a new directory, which becomes `out` on success and is removed on an error."""
+    out = out.resolve()
+    out.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    folder = Path(tempfile.mkdtemp(prefix=f"{out.name}.", suffix=".making", dir=out.parent))
+    try:
+        yield folder
+        folder.rename(out)  # This fails unless `out` is missing or empty.
+    except BaseException:
+        shutil.rmtree(folder)
+        raise
+    sync_folder(out.parent)
+
+
+def write_folders(site: Path, new: NewVenue, api_keys: Mapping[str, bytes]) -> None:
+    """`api_keys` are the secrets that the operator shares with the HTTP gateways."""
+    cluster, beginning, secrets = new
     needed = {OPERATOR: beginning}
-    needed |= {node.node_id: {GENESIS: beginning[GENESIS]} for node in hosted}
+    needed |= {node.node_id: {GENESIS: beginning[GENESIS]} for node in cluster.nodes}
+    http = {one.name for one in cluster.gateways if one.protocol == "http"}
+    with_http = [name for name, own in gateways_by_folder(cluster).items() if http & set(own)]
     for name, files in secrets_by_folder(cluster).items():
         own = {file: secrets[file] for file in files}
-        write_folder(making / name, cluster, needed.get(name, {}), own)
-    if out.exists():
-        out.rmdir()
-    making.rename(out)
-    sync_folder(out.parent)
-    return cluster
+        if name in {OPERATOR, *with_http}:
+            own |= api_keys
+        write_folder(site / name, cluster, needed.get(name, {}), own)
+    sync_folder(site)
 
 
 def secrets_by_folder(cluster: ClusterFile) -> dict[str, list[str]]:

@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from oms import system
 from oms.bounds import EVENT_BYTES
@@ -182,25 +182,47 @@ def _base(path: Path) -> int:
         return sys.maxsize
 
 
+class _Day(NamedTuple):
+    """A file with the events after `base`, up to `event_seq`."""
+
+    path: Path
+    base: int
+    event_seq: int
+
+
 class AllEvents:
     """Every record that a node has kept, of all days, as one: the archive and the current file.
 
-    What is behind the end of the current file when this is made is not looked at.
+    Records that are appended later are not seen. Only one archived file is open at a time.
     """
 
     def __init__(self, current: Path) -> None:
         """`current` is the node's events.log, which need not be there. Raises: OSError."""
-        paths = [*reversed(list(archived(current.parent))), current]
-        self._files = [(path, EventFile.open(path)) for path in paths if path.exists()]
         self._current = current
-        self.event_seq = max((file.event_seq for _, file in self._files), default=0)
-        self.odd_bytes = self._files[-1][1].odd_bytes if self._files else 0
+        self._days: list[_Day] = []
+        self._open: dict[Path, EventFile] = {}
+        self.odd_bytes = 0
+        for path in (*reversed(list(archived(current.parent))), current):
+            if path.exists():
+                file = self._file_at(path)
+                self._days.append(_Day(path, file.base, file.event_seq))
+                self.odd_bytes = file.odd_bytes
+        self.event_seq = max((day.event_seq for day in self._days), default=0)
+        self._days.sort(key=lambda day: day.base)
+
+    def _file_at(self, path: Path) -> EventFile:
+        if path not in self._open:
+            for other in self._open.keys() - {self._current}:
+                self._open.pop(other).close()
+            self._open[path] = EventFile.open(path)
+        return self._open[path]
 
     def file_of(self, event_seq: int) -> tuple[Path, EventFile] | None:
         """The newest file that has a record."""
-        for path, file in reversed(self._files):
-            if file.base < event_seq <= file.event_seq:
-                return path, file
+        count = bisect_left(self._days, event_seq, key=lambda day: day.base)
+        for at in reversed(range(count)):
+            if event_seq <= (day := self._days[at]).event_seq:
+                return day.path, self._file_at(day.path)
         return None
 
     def kinds(self, from_event_seq: int) -> bytes:
@@ -234,11 +256,11 @@ class AllEvents:
         """crc32 of the records (after, event_seq] of one day; None: one is missing."""
         if after == event_seq:
             return 0
-        for _, file in reversed(self._files):
-            if file.base <= after and event_seq <= file.event_seq:
-                return file.crc(after, event_seq)
+        for day in reversed(self._days):
+            if day.base <= after and event_seq <= day.event_seq:
+                return self._file_at(day.path).crc(after, event_seq)
         return None
 
     def close(self) -> None:
-        for _, file in self._files:
-            file.close()
+        while self._open:
+            self._open.popitem()[1].close()

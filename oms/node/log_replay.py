@@ -7,9 +7,9 @@ each kind is named exactly, with its place.
 """
 
 import zlib
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Protocol
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
@@ -20,7 +20,7 @@ from oms.node.engine import Engine
 from oms.node.event_file import AllEvents
 from oms.node.skip_orders import SkipOrder
 from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_reader import JournalEntry, JournalReader, OnProgress, no_progress
+from oms.replication.journal_reader import JournalEntry, OnProgress, no_progress
 from oms.replication.snapshot_file import Snapshot
 
 PROGRESS_ENTRIES: Final = 1_024
@@ -52,6 +52,18 @@ class ReplayReport:
     differences: list[Difference] = field(default_factory=list)
 
 
+class EntrySource(Protocol):
+    """A log with the entries from `base_index + 1` to `last_index`, such as a `JournalReader`."""
+
+    @property
+    def base_index(self) -> int: ...
+
+    @property
+    def last_index(self) -> int: ...
+
+    def entries(self, from_index: int, to_index: int, /) -> Iterator[JournalEntry]: ...
+
+
 class LogReplay:
     """One pass over a log from its first entry; if what was before is not kept any more, from the
     first snapshot at or behind that place.
@@ -71,7 +83,7 @@ class LogReplay:
         `on_events` gets the records of each entry that makes some; `skips` are the orders that
         the node's folder has.
         """
-        self._engine = engine
+        self.engine = engine
         self._on_events = on_events
         self._spare = spare
         self._skips = skips or {}
@@ -86,7 +98,7 @@ class LogReplay:
 
     def run(
         self,
-        reader: JournalReader,
+        reader: EntrySource,
         *,
         until: int | None = None,
         on_progress: OnProgress = no_progress,
@@ -96,7 +108,7 @@ class LogReplay:
         last = reader.last_index if until is None else min(until, reader.last_index)
         if not self._begin(reader.base_index, last):
             return report
-        first = report.first_index = self._engine.applied_index + 1
+        first = report.first_index = self.engine.applied_index + 1
         try:
             for entry in reader.entries(first, last):
                 self._apply(entry)
@@ -107,9 +119,9 @@ class LogReplay:
                 Difference("journal", f"log index {error.log_index}", error.reason)
             )
         on_progress(last - first + 1, last - first + 1)
-        report.last_index = self._engine.applied_index
-        report.event_seq = self._engine.event_seq
-        report.digest = self._engine.digest()
+        report.last_index = self.engine.applied_index
+        report.event_seq = self.engine.event_seq
+        report.digest = self.engine.digest()
         if until is None:
             self._compare_ends(reader)
         return report
@@ -118,7 +130,7 @@ class LogReplay:
         """A snapshot of the state reached; None: not all of the day was replayed."""
         if self._events_base is None:
             return None
-        engine = self._engine
+        engine = self.engine
         numbers = engine.applied_index, engine.event_seq, engine.digest()
         day = self._events_crc, self._events_base
         return Snapshot(cluster_id, *numbers, engine.snapshot(), *day)
@@ -134,7 +146,7 @@ class LogReplay:
             if not base_index <= log_index <= last_index:
                 continue
             try:
-                self._engine.restore(bytes(snapshot.state))
+                self.engine.restore(bytes(snapshot.state))
             except ValueError:
                 continue  # `faults` of the shelf names it
             is_whole_day = snapshot.event_seq == snapshot.events_base
@@ -146,7 +158,7 @@ class LogReplay:
         return False
 
     def _apply(self, entry: JournalEntry) -> None:
-        engine, report = self._engine, self.report
+        engine, report = self.engine, self.report
         if not entry.is_ours or skip_orders.find(self._skips, entry.log_index, entry.batch):
             engine.skip_to(entry.log_index)
         else:
@@ -165,7 +177,7 @@ class LogReplay:
             self._on_events(data)
         if self._events is None:
             return
-        first = self._engine.event_seq - len(data) // EVENT_BYTES + 1
+        first = self.engine.event_seq - len(data) // EVENT_BYTES + 1
         kept = self._events.read(first, len(data) // EVENT_BYTES)
         self.report.events_compared += len(kept) // EVENT_BYTES
         if kept == data[: len(kept)] or self._is_event_differing:
@@ -189,13 +201,13 @@ class LogReplay:
         """Restart the checksum of the outputs with every day but the first, as the node does."""
         if _DAY_STARTED in data[::EVENT_BYTES]:
             if self._is_day_known:
-                self._events_base = self._engine.event_seq - len(data) // EVENT_BYTES
+                self._events_base = self.engine.event_seq - len(data) // EVENT_BYTES
                 self._events_crc = 0
             self._is_day_known = True
         self._events_crc = zlib.crc32(data, self._events_crc)
 
     def _compare_snapshot(self, snapshot: Snapshot) -> None:
-        engine = self._engine
+        engine = self.engine
         self.report.snapshots_compared.append(snapshot.log_index)
         found = [
             f"{name} {kept} in the file, {replayed} by the log"
@@ -228,7 +240,7 @@ class LogReplay:
             ("checksum of the events", snapshot.events_crc, self._events_crc),
         ]
 
-    def _compare_ends(self, reader: JournalReader) -> None:
+    def _compare_ends(self, reader: EntrySource) -> None:
         """Report snapshots and events beyond the log, and missing events that a snapshot needs."""
         differences = self.report.differences
         for log_index in sorted(self._snapshots):
@@ -238,9 +250,9 @@ class LogReplay:
         if self._events is None:
             return
         kept = self._events.event_seq
-        if kept > self._engine.event_seq:
-            text = f"the log makes {self._engine.event_seq} events, the file has {kept}"
-            differences.append(Difference("events", f"event {self._engine.event_seq + 1}", text))
+        if kept > self.engine.event_seq:
+            text = f"the log makes {self.engine.event_seq} events, the file has {kept}"
+            differences.append(Difference("events", f"event {self.engine.event_seq + 1}", text))
         relying = [item for item in self._snapshots.values() if item.events_base < item.event_seq]
         needed = max((item.event_seq for item in relying), default=0)
         if kept < needed:

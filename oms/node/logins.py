@@ -19,13 +19,14 @@ NOT_ANY_MORE: Final = "this key is no login's any more: ask the operator for ano
 
 
 class Logins:
-    """The FEED_KEY credentials of all users, by key."""
+    """The feed keys and backup keys of all users."""
 
     def __init__(self, engine: Engine, index: EventIndex) -> None:
         self._engine = engine
         self._index = index
         self._changes = -1  # the index' `reader_changes` at the last reading
         self._users: dict[bytes, UserView] = {}
+        self._backup_keys: dict[bytes, UserView] = {}
         self._symbols: frozenset[str] = frozenset()
 
     def refresh(self) -> None:
@@ -36,24 +37,26 @@ class Logins:
         self._changes = self._index.reader_changes
         directory = self._engine.directory()
         self._symbols = frozenset(item.symbol for item in directory.instruments)
-        self._users = {
-            credential.verifier: user
-            for user in directory.users
-            for credential in user.credentials
-            if credential.kind == CredentialKind.FEED_KEY
-        }
+        self._users = _owners(directory.users, CredentialKind.FEED_KEY)
+        self._backup_keys = _owners(directory.users, CredentialKind.BACKUP_KEY)
 
     def name_of(self, key: bytes) -> str | None:
         """The key's owner as the name of a peer; None: it is no login's key."""
         self.refresh()
-        user = self._users.get(key)
+        user = self._users.get(key) or self._backup_keys.get(key)
         return None if user is None else f"{Role.LOGIN}-{user.user_id}"
+
+    def may_read_log(self, key: bytes) -> bool:
+        self.refresh()
+        return key in self._backup_keys
 
     def why_not(self, key: bytes, topic: str) -> str:
         """Why the owner of the key may not read the topic; empty: it may. As of `refresh`."""
         user = self._users.get(key)
         if user is None:
-            return NOT_ANY_MORE
+            return (
+                "a backup key can only read the log" if key in self._backup_keys else NOT_ANY_MORE
+            )
         try:
             wanted = topics.parse(topic.encode())
         except ValueError as error:
@@ -65,3 +68,7 @@ class Logins:
                 if topics.may_read(user.entitlements.get(account_id, 0)):
                     return ""
                 return f"{user.name} has no right to read {topic}"
+
+
+def _owners(users: list[UserView], kind: CredentialKind) -> dict[bytes, UserView]:
+    return {one.verifier: user for user in users for one in user.credentials if one.kind == kind}

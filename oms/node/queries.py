@@ -120,7 +120,7 @@ class Queries:
             case link.ReplayLog(from_index):
                 if role is not Role.ADMIN:
                     raise CannotAnswer("the log holds passwords' hashes: it is the administrator's")
-                return self._replay_log(from_index)
+                return self.replay_log(from_index)
             case link.FollowTopic():
                 raise CannotAnswer("FollowTopic is for logins' keys: this one may have the feed")
             case (
@@ -173,7 +173,7 @@ class Queries:
     def _records(self, data: bytes, *, is_end: bool, day_seq: int = 0) -> link.Records:
         return link.Records(data, self.applied_index, self.event_log.event_seq, is_end, day_seq)
 
-    def _replay_log(self, from_index: int) -> link.Entries:
+    def replay_log(self, from_index: int) -> link.Entries:
         assert self.log is not None, "nobody asks before the loop runs"
         found: list[link.Entry] = []
         size, at, applied_index = 0, max(from_index, self.log.first_index), self.applied_index

@@ -157,12 +157,23 @@ class JournalReader:
         sizes = [path.stat().st_size for path in self._paths.values()]
         for place, (number, path) in enumerate(self._paths.items()):
             data, is_torn = read_file(path), self.unfinished_bytes > 0
-            if found.enter(self._folder, data, number, self._owner, is_torn=is_torn):
+            owner = self._owner if path.parent == self._folder else self._archived_owner(data)
+            if found.enter(self._folder, data, number, owner, is_torn=is_torn):
                 self._data = data
                 found.walk(data)
             self._on_progress(sum(sizes[: place + 1]), sum(sizes))
         check_end(found, self._data, synced)
         self._on_progress(sum(sizes), sum(sizes))
+
+    def _archived_owner(self, data: bytes) -> tuple[int, str]:
+        """A restored archive has the name of the node that was copied.
+
+        The chain of checksums, which continues into the journal, shows that it is part of this log.
+        """
+        with contextlib.suppress(ValueError):
+            if (header := fmt.unpack_segment_header(data)) is not None:
+                return self._owner[0], header.node_id
+        return self._owner
 
     # ---- entries
 

@@ -34,6 +34,11 @@ _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(Replaced).decode
 
 
+def change_in(payload: bytes) -> Replaced | None:
+    """The membership change in a log entry, or None if the entry is of another kind."""
+    return _decode(payload[_HEAD_BYTES:]) if payload[:1] == CHANGE else None
+
+
 class _Change(msgspec.Struct, frozen=True, array_like=True):
     """An entry that this node took into its log. `is_done`: it was known to be committed."""
 

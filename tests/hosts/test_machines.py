@@ -28,7 +28,7 @@ from oms.config import VenueConfig
 from tests.hosts.machines import PATIENCE_S, HostMachine, NameServer, Wiretap, copy
 from tests.hosts.traders import FIX_PORT, OUCH_PORT
 from tests.support.booted_machine import PYTHON, SOURCE
-from tests.support.procedures import ROOT
+from tests.support.procedures import ROOT, console_blocks
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 ORDERS: Final = 100  # that have to be accepted while something is broken
@@ -45,13 +45,13 @@ class Machines:
         self.by_name = {machine.name: machine for machine in machines}
         self.traded = self.last.root / "srv/traded"
 
-    def follow(self, title: str) -> None:
+    def follow(self, title: str, page: str = "machines.md") -> None:
         """Type the lines under a heading of the page, each on the machines that it names."""
         chapter = re.split(
-            r"\n##+ ", (ROOT / "docs/machines.md").read_text("utf-8").partition(f"# {title}\n")[2]
+            r"\n##+ ", (ROOT / "docs" / page).read_text("utf-8").partition(f"# {title}\n")[2]
         )[0]
         chapter = chapter.replace(" --out site", f"{MORE_GATEWAYS} --out site")
-        for block in re.findall(r"^```console\n(.*?)^```", chapter, re.MULTILINE | re.DOTALL):
+        for block in console_blocks(chapter):
             _, *pieces = _LINE.split(block)
             lines = list(zip(pieces[::3], pieces[1::3], pieces[2::3], strict=True))
             if lines[0][0] == "nodes#":

@@ -2,7 +2,8 @@
 
 `python -m tests.hosts.traders VENUE.toml FOLDER HOST...` trades at the gateways of all HOSTs, each
 client at one of them, until the file FOLDER/stop is there. Then FOLDER has the histories, for
-`oms check`, and what was seen in `seen.json`. Used by test_machines.py.
+`oms check`, and what was seen in `seen.json`. With the file FOLDER/abandon they do not wait for
+outstanding responses. Used by test_machines.py.
 """
 
 import asyncio
@@ -97,7 +98,7 @@ async def trade(config: VenueConfig, folder: Path, hosts: list[str]) -> None:
         await asyncio.wait([reading, trading, writing], return_when=asyncio.FIRST_COMPLETED)
         stop.set()
         await asyncio.gather(trading, writing)
-        await crowd.settle(SETTLE_S)
+        await crowd.settle(0 if (folder / "abandon").exists() else SETTLE_S)
         unsettled = crowd.in_flight
         await crowd.close()
         await reading

@@ -109,3 +109,10 @@ def test_without_etcd_nothing_is_measured(tmp_path):
     )  # fmt: skip
     assert "skipped" in done.stderr
     assert not done.stdout
+
+
+def test_backups_are_measured_with_an_archive_and_a_follower(tmp_path):
+    options = "--commands", "4000", "--day", "2000", "--rate", "100", "--seconds", "1"
+    figures = table(run(tmp_path, "bench_backup.py", *options), "4000")
+    assert all(figures[step]["peak_mib"] for step in ("backup", "next_backup", "verify", "restore"))
+    assert figures["lag_ms"]["max"] > 0

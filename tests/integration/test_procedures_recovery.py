@@ -99,7 +99,7 @@ def test_a_venue_comes_back_from_a_backup(venue, tmp_path):
     for node_id in ("n1", "n2"):
         venue.strike(node_id, signal.SIGKILL)
         shutil.rmtree(venue.data / node_id)
-    venue.terminal.follow("Restore the venue from a backup", {"BACKUP": str(backup)})
+    venue.terminal.follow("Restore a backup", {"BACKUP": str(backup)})
     assert venue.facts() == before
     venue.trade()
     venue.check_files()

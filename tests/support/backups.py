@@ -5,13 +5,16 @@ import shutil
 import msgspec
 
 from oms import bounds
-from oms.backup.checking import time_of, verify
+from oms.backup.checking import verify
 from oms.backup.copying import Agreed, copy_venue
+from oms.backup.followed import time_of_batch
 from oms.backup.kept import FILE, GENERATIONS, NODE, SETTINGS, VENUE
+from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.lab.made_up_past import format_with_past
 from oms.local.folder import to_toml
 from oms.local.samples import demo_config
+from oms.messages.enums import LaterKind
 from oms.node import snapshot_shelf
 from oms.node.engine import make_engine
 from oms.node.log_replay import LogReplay
@@ -52,6 +55,12 @@ class StoppedVenue:
 
     def back_up(self, out, log_index=None, name="n1"):
         """Copy as if the node had applied its log up to `log_index`."""
+        return self.copy(out, self.agreed(log_index, name), name)
+
+    def copy(self, out, end, name="n1"):
+        return copy_venue(self.folder, self.node(name), end, out, no_progress)
+
+    def agreed(self, log_index=None, name="n1"):
         log_index = log_index or self.last_index
         node = self.node(name)
         with JournalReader(
@@ -61,17 +70,20 @@ class StoppedVenue:
             report = LogReplay(make_engine("core"), snapshots=snapshots).run(
                 reader, until=log_index
             )
-        end = Agreed(log_index, f"{report.digest:016x}", time_of(self.entries[log_index - 1]))
-        return copy_venue(self.folder, node, end, out, no_progress)
+        return Agreed(
+            log_index, f"{report.digest:016x}", time_of_batch(self.entries[log_index - 1].batch)
+        )
 
     def assert_restores(self, out, data):
         """Return the backup's last index, after checking the restored log entry by entry."""
-        kept = verify(out, no_progress)
-        open_backup(out, kept, data, None)
-        restored = entries_of(NodeFolder(data / "n1", "n1", self.cluster_id, "core"))
+        verified = verify(out, no_progress)
+        kept = verified.end
+        open_backup(verified, data, RestoreOptions(), no_progress)
+        *restored, last = entries_of(NodeFolder(data / "n1", "n1", self.cluster_id, "core"))
         assert [one.batch for one in restored] == [
             one.batch for one in self.entries[: kept.log_index]
         ]
+        assert last.batch[bounds.BATCH_HEADER_BYTES] == LaterKind.RESTORE
         shutil.rmtree(data)
         return kept.log_index
 
@@ -94,3 +106,14 @@ def convert_to_format_1(out, kept):
     names = kept.__struct_fields__[:FORMAT_1_FIELDS]
     old = msgspec.defstruct("Backup", names)(1, *msgspec.structs.astuple(kept)[1:FORMAT_1_FIELDS])
     (out / FILE).write_text(to_toml(old))
+
+
+def archive_a_day(stopped, out):
+    """Move the node's older segments to its archive, as the end of a day does."""
+    copy = stopped.back_up(out, stopped.middle_index).node(out)
+    shutil.copytree(copy.snapshots, stopped.node().snapshots, dirs_exist_ok=True)
+    shutil.copy(copy.events, stopped.node().events)
+    journal, day = stopped.journal(), stopped.node().path / "archive/20260102"
+    assert journal.archive(day, stopped.middle_index)
+    journal.close()
+    return day

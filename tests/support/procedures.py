@@ -1,4 +1,4 @@
-"""The procedures of docs/operating.md and docs/trouble.md, read there and typed into a shell.
+"""The procedures of operating.md, trouble.md and backup.md, read there and typed into a shell.
 
 Used by tests/integration/test_procedures_*.py. A procedure is a `###` heading under `## Procedures`
 with `console` blocks: a line with `$` is a command, `# exit code N` behind it what it must end
@@ -11,6 +11,7 @@ import re
 import shlex
 import subprocess
 import sys
+import textwrap
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,7 +20,7 @@ from typing import Final
 from tests.support.oms_command import NODE_MODULE, oms_here
 
 ROOT: Final = Path(__file__).resolve().parents[2]
-PAGES: Final = (ROOT / "docs" / "operating.md", ROOT / "docs" / "trouble.md")
+PAGES: Final = tuple(ROOT / "docs" / name for name in ("operating.md", "trouble.md", "backup.md"))
 COMMAND_S: Final = 240  # a line of the page may start fifteen programs, on a busy machine
 _UNKNOWN: Final = re.compile(r"\b(?:FILE|N|HASH|DATE|BACKUP|EVIDENCE|ELSEWHERE)\b")
 _OF_A_SHELL: Final = frozenset("|<>;&*`(")
@@ -39,9 +40,9 @@ class Step:
 
 
 def all_procedures() -> dict[str, list[Step]]:
-    """Of both pages."""
+    """Of all pages."""
     found = [procedures(page.read_text(encoding="utf-8")) for page in PAGES]
-    return found[0] | found[1]
+    return {title: steps for page in found for title, steps in page.items()}
 
 
 def procedures(page: str) -> dict[str, list[Step]]:
@@ -57,9 +58,15 @@ def in_text(page: str, program: str) -> list[str]:
     return list(dict.fromkeys(re.findall(rf"`({program} [^`\n]+)`", text)))
 
 
+def console_blocks(text: str) -> list[str]:
+    """The content of each `console` block, which may be indented as part of a list item."""
+    blocks = re.findall(r"^ *```console\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL)
+    return [textwrap.dedent(block) for block in blocks]
+
+
 def _steps(text: str) -> list[Step]:
     steps: list[Step] = []
-    for block in re.findall(r"^```console\n(.*?)^```", text, re.MULTILINE | re.DOTALL):
+    for block in console_blocks(text):
         _, *pieces = re.split(r"^\$ (.+)$", block, flags=re.MULTILINE)
         for line, printed in zip(pieces[::2], pieces[1::2], strict=True):
             code = _EXIT_CODE.search(line)

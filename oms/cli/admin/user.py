@@ -39,6 +39,7 @@ _WORDS: Final = {
     CredentialKind.PASSWORD: "password",
     CredentialKind.ED25519: "Ed25519",
     CredentialKind.FEED_KEY: "feed key",
+    CredentialKind.BACKUP_KEY: "backup key",
     _API_KEY: "API key",
 }
 

@@ -31,6 +31,7 @@ add_later(
         ("currency", "currency", "Currencies."),
         ("ticks", "ticks", "Ticks and tick tables."),
         ("feed-key", "feed_key", "Make a login's key for the feeds."),
+        ("backup-key", "backup_key", "Create a read-only key for `oms backup --follow`."),
         ("instrument", "instrument", "Instruments."),
         ("account", "account", "Accounts."),
         ("fees", "fees", "Fee schedules."),

@@ -16,8 +16,9 @@ app = typer.Typer()
 @app.command()
 def init(
     config: Annotated[
-        Path, typer.Argument(metavar="VENUE.toml", help="Instruments, accounts, logins.")
-    ],
+        Path | None,
+        typer.Argument(metavar="VENUE.toml", help="The configuration, unless --from is given."),
+    ] = None,
     *,
     node: Annotated[
         list[str], typer.Option(metavar="NAME=HOST", help="A node and its machine; one for each.")
@@ -27,6 +28,16 @@ def init(
         typer.Option(metavar="NAME=HOST", help="The same: g1 speaks OUCH, f1 FIX, h1 HTTP."),
     ] = None,
     out: Annotated[Path, typer.Option(metavar="SITE", help="A new folder for all of them.")],
+    backup: Annotated[
+        Path | None,
+        typer.Option(
+            "--from", metavar="BACKUP", help="Restore this backup, with the market halted."
+        ),
+    ] = None,
+    at: Annotated[
+        str | None,
+        typer.Option(metavar="TIME", help="With --from: stop at this time of its last day."),
+    ] = None,
 ) -> None:
     """Make the folders of a venue on several machines.
 
@@ -37,10 +48,21 @@ def init(
     g1=host4 --out site
     """
     placed = [parse(text) for text in node], [parse(text) for text in gateway or []]
-    wanted = load(config, VenueConfig)
-    cluster = make_site(out, wanted, *placed)
+    if backup is not None:
+        from oms.cli.restore import restore_on_hosts
+
+        if config is not None:
+            raise typer.BadParameter("the backup has the configuration", param_hint="VENUE.toml")
+        cluster, units = restore_on_hosts(backup, out, at, *placed), ""
+    elif at is not None:
+        raise typer.BadParameter("it requires --from", param_hint="--at")
+    elif config is None:
+        raise typer.BadParameter("it is required, unless --from is given", param_hint="VENUE.toml")
+    else:
+        wanted = load(config, VenueConfig)
+        cluster, units = make_site(out, wanted, *placed), lowest_limit(wanted)
     print(f"made the folders of cluster {cluster.cluster_id} in {out}")
-    if units := lowest_limit(wanted):
+    if units:
         print(units)
     hosts = {one.node_id: one.host for one in cluster.nodes}
     hosts |= {one.name: one.host for one in cluster.gateways}

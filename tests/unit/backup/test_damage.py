@@ -119,9 +119,12 @@ def test_a_full_disk_at_any_operation_leaves_a_backup_that_can_be_continued(
         if back_up_until(number, fail, stopped, out):
             break
         if earlier != "none":
-            assert verify(out, no_progress).log_index in {stopped.middle_index, stopped.last_index}
+            assert verify(out, no_progress).end.log_index in {
+                stopped.middle_index,
+                stopped.last_index,
+            }
         stopped.back_up(out)
-        assert verify(out, no_progress).log_index == stopped.last_index
+        assert verify(out, no_progress).end.log_index == stopped.last_index
     assert 30 < number < 999
 
 

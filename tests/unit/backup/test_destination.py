@@ -9,26 +9,17 @@ from oms.backup.checking import verify
 from oms.backup.destination import held_for_reading
 from oms.backup.generation import archived_days
 from oms.backup.kept import FILE, files_below
+from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.config import SettingsError
 from oms.replication.journal_reader import OWN_TYPE, no_progress
-from tests.support.backups import StoppedVenue, convert_to_format_1
+from oms.timetable.timetable_file import suspension
+from tests.support.backups import StoppedVenue, archive_a_day, convert_to_format_1
 from tests.support.journals import flip
 
 
 def contents(path):
     return {file: file.read_bytes() for file in files_below(path)}
-
-
-def archive_a_day(stopped, out):
-    """Move the node's older segments to its archive, as the end of a day does."""
-    copy = stopped.back_up(out, stopped.middle_index).node(out)
-    shutil.copytree(copy.snapshots, stopped.node().snapshots, dirs_exist_ok=True)
-    shutil.copy(copy.events, stopped.node().events)
-    journal, day = stopped.journal(), stopped.node().path / "archive/20260102"
-    assert journal.archive(day, stopped.middle_index)
-    journal.close()
-    return day
 
 
 @pytest.mark.parametrize(
@@ -88,7 +79,7 @@ def test_unchanged_files_are_shared_and_damaged_ones_are_copied_again(stopped, o
     journal = stopped.back_up(out).node(out).journal
     assert (journal / "segment-00000001").stat().st_ino == inodes[0]
     assert (journal / "segment-00000002").stat().st_ino != inodes[1]
-    assert verify(out, no_progress).log_index == stopped.last_index
+    assert verify(out, no_progress).end.log_index == stopped.last_index
 
 
 def test_an_earlier_state_does_not_replace_a_later_one(stopped, out):
@@ -143,11 +134,11 @@ def test_a_file_that_was_added_to_a_generation_is_not_removed(stopped, out):
 
 
 def test_a_read_only_backup_gives_a_venue_that_can_be_written(stopped, out, tmp_path):
-    kept = stopped.back_up(out)
+    stopped.back_up(out)
     for path in out.rglob("*"):
         path.chmod(path.stat().st_mode & 0o555)
-    restored = open_backup(out, kept, tmp_path / "new", None)
-    assert all(path.stat().st_mode & 0o200 for path in restored.path.rglob("*"))
+    open_backup(verify(out, no_progress), tmp_path / "new", RestoreOptions(), no_progress)
+    assert all(path.stat().st_mode & 0o200 for path in (tmp_path / "new").rglob("*"))
     for path in out.rglob("*"):
         path.chmod(0o700)
 
@@ -155,14 +146,16 @@ def test_a_read_only_backup_gives_a_venue_that_can_be_written(stopped, out, tmp_
 @pytest.mark.parametrize("has_several_hosts", [False, True])
 def test_an_added_timetable_is_used_or_refused(stopped, out, tmp_path, has_several_hosts):
     kept = msgspec.structs.replace(stopped.back_up(out), has_several_hosts=has_several_hosts)
+    backup, new = verify(out, no_progress)._replace(kept=kept), tmp_path / "new"
     (out / "venue").mkdir()
     (out / "venue/timetable.toml").write_text("# the operator's")
     if has_several_hosts:
-        restored = open_backup(out, kept, tmp_path / "new", None)
-        assert (restored.path / "timetable.toml").read_text() == "# the operator's"
+        open_backup(backup, new, RestoreOptions(halts=True), no_progress)
+        assert (new / "timetable.toml").read_text() == "# the operator's"
+        assert suspension(new / "timetable.toml").exists()
     else:
         with pytest.raises(SettingsError, match=r"cannot use .*timetable"):
-            open_backup(out, kept, tmp_path / "new", None)
+            open_backup(backup, new, RestoreOptions(), no_progress)
         assert not (tmp_path / "new").exists()
 
 

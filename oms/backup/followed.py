@@ -1,0 +1,137 @@
+"""The log entries that `oms backup --follow` has appended to a generation.
+
+    followed/entries    each entry's log index (u64) and length (u32), little-endian, then its batch
+    followed/end.toml   how many of those bytes are valid, their checksum, and the state after them
+
+Entries are synced before `end.toml` is replaced, so a crash leaves at most a surplus, which is
+ignored. Raft's own entries are not included, and an entry that an operator has skipped is empty.
+"""
+
+import hashlib
+import os
+import struct
+import tomllib
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from oms import system
+from oms.backup.kept import FOLLOWED, Backup, damaged
+from oms.config import read_utf8
+from oms.local.folder import to_toml, write_whole
+from oms.messages.link import Entry
+from oms.messages.records import BATCH_HEADER
+from oms.replication.journal_archive import make_folder
+
+ENTRIES: Final = "entries"
+END: Final = "end.toml"
+_HEAD: Final = struct.Struct("<QI")
+_PIECE_BYTES: Final = 1 << 20
+
+
+class End(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Where a backup ends, including any followed entries."""
+
+    log_index: int
+    digest: str  # Of the state after that entry.
+    timestamp_ns: int  # When the venue had that state.
+    last_entry_ns: int  # The timestamp of the last entry with commands.
+    size: int = 0  # Of the valid part of `entries`.
+    sha256: str = hashlib.sha256().hexdigest()
+    checksum: str = ""  # Of all other fields.
+
+    def with_checksum(self) -> "End":
+        fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))
+        return msgspec.structs.replace(self, checksum=hashlib.sha256(fields).hexdigest())
+
+
+def time_of_batch(batch: bytes) -> int:
+    return int(BATCH_HEADER.unpack_from(batch)[4])
+
+
+def read_end(backup: Path, kept: Backup) -> End:
+    """Raises: SettingsError."""
+    if not kept.is_followed:
+        return End(kept.log_index, kept.digest, kept.timestamp_ns, kept.last_entry_ns)
+    path = kept.content(backup) / FOLLOWED / END
+    name = path.relative_to(backup)
+    try:
+        end = msgspec.convert(tomllib.loads(read_utf8(path)), End)
+    except FileNotFoundError as error:
+        raise damaged(backup, f"{name} is missing") from error
+    except (OSError, ValueError) as error:
+        raise damaged(backup, f"{name} cannot be read: {error}") from error
+    if end != end.with_checksum():
+        raise damaged(backup, f"{name} does not match its own checksum")
+    return end
+
+
+def check_entries(backup: Path, kept: Backup, end: End) -> "hashlib._Hash":
+    """Compare the entries with their checksum, and return the hash. Raises: SettingsError."""
+    content = hashlib.sha256()
+    if not kept.is_followed:
+        return content
+    path = kept.content(backup) / FOLLOWED / ENTRIES
+    name = path.relative_to(backup)
+    if not path.is_file():
+        raise damaged(backup, f"{name} is missing")
+    if (size := path.stat().st_size) < end.size:
+        raise damaged(backup, f"{name} has {size:,} bytes instead of {end.size:,}")
+    with path.open("rb") as file:
+        for offset in range(0, end.size, _PIECE_BYTES):
+            content.update(file.read(min(_PIECE_BYTES, end.size - offset)))
+    if content.hexdigest() != end.sha256:
+        raise damaged(backup, f"{name} does not match its checksum")
+    return content
+
+
+def read_entries(backup: Path, kept: Backup, end: End) -> Iterator[Entry]:
+    """The followed entries, which `check_entries` must have accepted."""
+    if not end.size:
+        return
+    with (kept.content(backup) / FOLLOWED / ENTRIES).open("rb") as file:
+        offset = 0
+        while offset < end.size:
+            log_index, length = _HEAD.unpack(file.read(_HEAD.size))
+            yield Entry(log_index, file.read(length))
+            offset += _HEAD.size + length
+
+
+class Appender:
+    """Appends entries to a verified generation. Only one process may do so at a time."""
+
+    def __init__(self, backup: Path, kept: Backup, end: End) -> None:
+        """Raises: OSError, SettingsError."""
+        self._folder = kept.content(backup) / FOLLOWED
+        self._hash = check_entries(backup, kept, end)
+        self.end = end
+        make_folder(self._folder)
+        self._fd = os.open(self._folder / ENTRIES, os.O_WRONLY | os.O_CREAT, 0o600)
+        os.ftruncate(self._fd, end.size)
+        write_whole(self._folder / END, to_toml(end.with_checksum()))
+
+    def append(self, entries: Sequence[Entry], log_index: int, digest: str) -> None:
+        """Make the entries durable. The log has `digest` at `log_index`. Raises: OSError."""
+        data = b"".join(_HEAD.pack(one.log_index, len(one.batch)) + one.batch for one in entries)
+        written = 0
+        while written < len(data):
+            written += os.pwrite(self._fd, data[written:], self.end.size + written)
+        system.sync_data(self._fd)
+        self._hash.update(data)
+        batches = [one.batch for one in entries if one.batch]
+        last_entry_ns = time_of_batch(batches[-1]) if batches else self.end.last_entry_ns
+        end = End(
+            log_index,
+            digest,
+            max(self.end.timestamp_ns, last_entry_ns),
+            last_entry_ns,
+            self.end.size + len(data),
+            self._hash.hexdigest(),
+        )
+        write_whole(self._folder / END, to_toml(end.with_checksum()))
+        self.end = end
+
+    def close(self) -> None:
+        os.close(self._fd)

@@ -1,0 +1,173 @@
+"""Keeps a backup up to date by reading the committed log from the venue's nodes.
+
+Each round reads the leader's position and digest, fetches the entries up to that position, applies
+them to an engine and appends them to the backup. Entries that lead to another digest are not
+stored. A follower node serves the entries if it can, so that the leader has less work.
+"""
+
+import time
+from typing import Final
+
+from oms.backup.followed import Appender
+from oms.backup.kept import READ_FOLLOW
+from oms.config import SettingsError
+from oms.local.requests import NoAnswer, NodeRequests, RequestForbidden, RequestRefused
+from oms.messages import link
+from oms.metrics import counted_log
+from oms.metrics.sheet import Sheet
+from oms.node.engine import Engine
+from oms.process_log import Log
+
+PAUSE_S: Final = 0.1  # Between two rounds.
+STATUS_S: Final = 0.5
+STATUS_MAX_S: Final = 4.0  # A distant venue gets more time after each round without a response.
+ENTRIES_S: Final = 5.0
+READY_LAG_S: Final = 5.0
+HUNG_S: Final = 120.0
+_NEW_BACKUP: Final = "make a backup in a new directory with `oms backup`, and follow that backup"
+
+
+class Follower:
+    """Follows one venue. `engine` has the state at the end of the backup."""
+
+    def __init__(self, nodes: NodeRequests, appender: Appender, engine: Engine, log: Log) -> None:
+        self._nodes = nodes
+        self._appender = appender
+        self._engine = engine
+        self._log = log
+        self._leader = self._source = ""  # They are empty until the next round has found them.
+        self._status_s = STATUS_S
+        self._is_in_contact: bool | None = None
+        self._round_began_s = time.monotonic()
+        # The last time at which the backup had everything that the venue had acknowledged.
+        self._current_s = time.monotonic() - max(0, time.time() - appender.end.timestamp_ns / 1e9)
+
+    @property
+    def lag_s(self) -> float:
+        return time.monotonic() - self._current_s
+
+    def run_round(self) -> None:
+        """Fetch what is new. Raises: SettingsError if following cannot continue, OSError."""
+        began_s = self._round_began_s = time.monotonic()
+        try:
+            status = self._newest_status()
+            # A leader that is behind the backup cannot confirm it, and may have been deposed.
+            confirms = status.accepting and status.applied_index >= self._engine.applied_index
+            self._fetch_up_to(status)
+        except RequestForbidden as error:
+            do = "create a new key with `oms admin backup-key`"
+            raise _cannot_follow("the key has been revoked, or is not a backup key", do) from error
+        except (NoAnswer, RequestRefused) as error:
+            self._leader = self._source = ""
+            self._note_contact(str(error))
+            return
+        if confirms:
+            self._current_s = began_s
+        self._note_contact("" if confirms else "no leader confirms that the backup is up to date")
+
+    def _note_contact(self, problem: str) -> None:
+        if self._is_in_contact != (not problem):
+            self._is_in_contact = not problem
+            if problem:
+                self._log.warning("not_following", reason=problem)
+            else:
+                self._log.info("following", log_index=self._appender.end.log_index)
+
+    def _newest_status(self) -> link.Status:
+        """The leader's status, or without a leader that of the most advanced node."""
+        if self._leader:
+            status = self._nodes.ask(self._leader, link.GetStatus(), link.Status, self._status_s)
+            if status.accepting:
+                return status
+        answers = self._nodes.ask_all(link.GetStatus(), link.Status, self._status_s)
+        found = [one for one in answers.values() if one is not None]
+        if not found:
+            self._status_s = min(2 * self._status_s, STATUS_MAX_S)
+            raise NoAnswer("no node responds; the venue is down, unreachable or has other keys")
+        self._status_s = max(self._status_s / 2, STATUS_S)
+        found.sort(key=lambda one: (one.accepting, one.applied_index), reverse=True)
+        self._leader = found[0].node_id if found[0].accepting else ""
+        self._source = found[1].node_id if self._leader and found[1:] else found[0].node_id
+        return found[0]
+
+    def _fetch_up_to(self, status: link.Status) -> None:
+        engine = self._engine
+        self._compare(status)
+        while engine.applied_index < status.applied_index:
+            found = self._next_entries(status.node_id)
+            for entry in found.entries:
+                self._skip_to(entry.log_index - 1, status)
+                if entry.batch:
+                    engine.apply(entry.log_index, entry.batch)
+                self._skip_to(entry.log_index, status)
+            self._skip_to(found.applied_index, status)
+            self._appender.append(found.entries, engine.applied_index, f"{engine.digest():016x}")
+            self._round_began_s = time.monotonic()
+
+    def _next_entries(self, newest: str) -> link.Entries:
+        """At least one more entry, from the usual source or else from the node `newest`."""
+        wanted = self._engine.applied_index + 1
+        first_indexes = []
+        for name in dict.fromkeys([self._source, newest, *self._nodes.node_ids]):
+            try:
+                found = self._nodes.ask(
+                    name, link.ReplayLog(wanted), link.Entries, self._wait_s(name, newest)
+                )
+            except NoAnswer:
+                self._source = newest
+                continue
+            if found.first_index <= wanted <= found.applied_index:
+                return found
+            first_indexes.append(found.first_index)
+        if first_indexes and min(first_indexes) > wanted:
+            why = f"the nodes have archived the entries after log index {wanted - 1:,}"
+            raise _cannot_follow(why, _NEW_BACKUP)
+        raise NoAnswer(f"no node has sent log index {wanted:,}")
+
+    def _wait_s(self, name: str, newest: str) -> float:
+        """A node that hangs must not delay the backup for long if another one has responded."""
+        return ENTRIES_S if name == newest else self._status_s
+
+    def _skip_to(self, log_index: int, status: link.Status) -> None:
+        """Pass the entries without commands. They do not change the digest."""
+        if self._engine.applied_index < status.applied_index <= log_index:
+            self._engine.skip_to(status.applied_index)
+        self._compare(status)
+        self._engine.skip_to(log_index)
+
+    def _compare(self, status: link.Status) -> None:
+        if self._engine.applied_index != status.applied_index:
+            return
+        if (digest := f"{self._engine.digest():016x}") != status.digest:
+            why = (
+                f"the venue has another history: at log index {status.applied_index:,} the digest"
+                f" is {status.digest} on {status.node_id}, and {digest} in the backup"
+            )
+            raise _cannot_follow(why, _NEW_BACKUP)
+
+    def metrics(self) -> str:
+        sheet = Sheet()
+        counted_log.describe(sheet, self._log)
+        sheet.gauge(
+            "quorate_backup_lag_seconds",
+            "Time since the backup was last known to contain every acknowledged order.",
+            round(self.lag_s, 3),
+        )
+        sheet.gauge(
+            "quorate_backup_log_index",
+            "The last log index that is synced to the backup.",
+            self._appender.end.log_index,
+        )
+        return sheet.text()
+
+    def why_not_alive(self) -> str:
+        idle_s = time.monotonic() - self._round_began_s
+        return f"the process has made no progress for {idle_s:.0f} s" if idle_s > HUNG_S else ""
+
+    def why_not_ready(self) -> str:
+        return f"the backup is {self.lag_s:.0f} s behind" if self.lag_s > READY_LAG_S else ""
+
+
+def _cannot_follow(why: str, do: str) -> SettingsError:
+    what = "the backup cannot follow the venue; it is valid up to its last entry"
+    return SettingsError(what=what, why=why, do=do, read=READ_FOLLOW)

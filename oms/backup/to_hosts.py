@@ -1,0 +1,102 @@
+"""Restores a verified backup as a venue on several hosts, for `oms cluster init --from`.
+
+The directories are those of a new venue (oms/local/site.py), with new keys and addresses. Each also
+has `restored/`, which `oms node format` and `oms gateway format` use (oms/local/restored.py).
+"""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from oms.backup.checking import Verified
+from oms.backup.generation import node_files
+from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
+from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
+from oms.backup.opening import venue_files
+from oms.config import SettingsError
+from oms.local import restored as restored_files
+from oms.local import site
+from oms.local.cluster_file import ClusterFile, HostedGateway
+from oms.local.folder import write_whole
+from oms.local.gateway_kinds import KINDS
+from oms.local.new_venue import NewVenue, with_keys
+from oms.local.site import Placed
+from oms.messages import views
+from oms.messages.enums import Protocol
+from oms.node.snapshot_shelf import NodeFolder
+from oms.replication.journal_archive import make_folder
+from oms.replication.journal_reader import OnProgress
+from oms.transport import keys
+
+
+def restore_to_hosts(
+    backup: Verified,
+    out: Path,
+    places: tuple[Sequence[Placed], Sequence[Placed]],
+    options: RestoreOptions,
+    on_progress: OnProgress,
+) -> tuple[ClusterFile, Restored]:
+    """`places` has the nodes and the gateways. Raises: OSError, SettingsError."""
+    kept = backup.kept
+    nodes, gateways = site.checked_places(out, *places)
+    for gateway in gateways:
+        _check_sessions(gateway, backup.engine.directory())
+    roles = (keys.Role.GATEWAY, keys.Role.ADMIN)
+    cluster, secrets = with_keys(kept.cluster_id, nodes, roles, kept.time_zone)
+    files, api_keys = venue_files(backup, options)
+    names = [node.node_id for node in nodes]
+    with site.making(out) as making:
+        first, *others = (
+            NodeFolder(
+                restored_files.node_in(making / name), name, int(kept.cluster_id, 16), "core"
+            )
+            for name in names
+        )
+        restored = restore_node(backup, first, options, on_progress)
+        for node in others:
+            copy_node(first, node, restored.term)
+        for node in (first, *others):
+            _keep_only_node_files(node)
+            restored_files.write_list(making / node.node_id, restored.log_index, restored.term)
+        cluster = msgspec.structs.replace(
+            cluster, gateways=gateways, retired=retired_names(restored, names), restored=names
+        )
+        site.write_folders(making, NewVenue(cluster, files, secrets), api_keys)
+        _write_settings(making, cluster, kept.content(backup.path) / SETTINGS)
+    return cluster, restored
+
+
+def _check_sessions(gateway: HostedGateway, directory: views.Directory) -> None:
+    """A gateway needs sessions in the log, and only a running venue can add them."""
+    protocol = KINDS[gateway.protocol].protocol
+    names = {one.name.strip(" \0") for one in directory.sessions if one.protocol == protocol}
+    if protocol == Protocol.HTTP and gateway.name not in names:
+        why = f"the venue in the backup has no gateway {gateway.name}"
+    elif protocol == Protocol.FIX and not names:
+        why = f"the venue in the backup has no FIX sessions for {gateway.name}"
+    else:
+        return
+    raise SettingsError(
+        what="the backup was not restored",
+        why=why,
+        do="leave that gateway out, and add it afterwards with `oms gateway add`",
+        read=READ_RESTORE,
+    )
+
+
+def _keep_only_node_files(node: NodeFolder) -> None:
+    """Remove the vote, lock and reserve that the restore has created. Each host makes its own."""
+    for path in set(files_below(node.path)) - set(node_files(node.path)):
+        path.unlink()
+
+
+def _write_settings(making: Path, cluster: ClusterFile, settings: Path) -> None:
+    """Give each process the settings that the process of the same name has in the backup."""
+    homes = {node.node_id: node.node_id for node in cluster.nodes}
+    for home, names in site.gateways_by_folder(cluster).items():
+        homes |= dict.fromkeys(names, home)
+    for name, home in homes.items():
+        if (source := settings / f"{name}.toml").exists():
+            make_folder(making / home / restored_files.RESTORED)
+            write_whole(making / home / restored_files.RESTORED / source.name, source.read_bytes())

@@ -1,0 +1,77 @@
+"""`oms backup --follow`: the process that keeps a backup up to date."""
+
+import contextlib
+import signal
+import sys
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+import typer
+
+from oms.backup import backup_key
+from oms.backup.checking import verify
+from oms.backup.destination import held_for_following, mark_as_followed
+from oms.backup.followed import Appender
+from oms.backup.following import PAUSE_S, Follower
+from oms.backup.kept import READ_FOLLOW, read_backup
+from oms.cli.progress import progress
+from oms.config import METRICS_ANYWHERE, SettingsError
+from oms.local import listening
+from oms.local.ports import bind_error
+from oms.metrics.counted_log import CountedLog
+from oms.metrics.server import MetricsServer
+
+_STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
+
+
+def follow(out: Path, key: Path, metrics: str | None) -> None:
+    """Follow the venue until SIGINT or SIGTERM. Raises: SettingsError."""
+    if metrics is not None:
+        _check_address(metrics)
+    try:
+        with _stop_signal() as stop, held_for_following(out):
+            _follow_until(stop, out, key, metrics or METRICS_ANYWHERE)
+    except OSError as error:
+        raise SettingsError(
+            what=f"cannot write to the backup in {out}; it is valid up to its last synced entry",
+            why=str(error),
+            do="check its free space and permissions, and run the command again",
+            read=READ_FOLLOW,
+        ) from error
+
+
+def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> None:
+    log = CountedLog("backup", sys.stderr, role="process")
+    with backup_key.connect(key, read_backup(out)) as nodes:
+        with progress("verifying", "entries") as on_progress:
+            _, kept, end, engine = verify(out, on_progress)
+        with contextlib.closing(Appender(out, kept, end)) as appender:
+            mark_as_followed(out, kept)
+            follower = Follower(nodes, appender, engine, log)
+            with contextlib.closing(MetricsServer(follower, metrics, log)):
+                follower.run_round()
+                while not stop.wait(PAUSE_S):
+                    follower.run_round()
+            log.info("stopped", log_index=appender.end.log_index)
+
+
+@contextlib.contextmanager
+def _stop_signal() -> Iterator[threading.Event]:
+    stop = threading.Event()
+    before = [signal.signal(number, lambda *_: stop.set()) for number in _STOP_SIGNALS]
+    try:
+        yield stop
+    finally:
+        for number, handler in zip(_STOP_SIGNALS, before, strict=True):
+            signal.signal(number, handler)
+
+
+def _check_address(address: str) -> None:
+    try:
+        error: Exception | None = bind_error(*listening.split(address))
+    except ValueError as invalid:
+        error = invalid
+    if error is not None:
+        raise typer.BadParameter(f"cannot listen on {address}: {error}", param_hint="--metrics")

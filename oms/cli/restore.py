@@ -1,0 +1,140 @@
+"""Restores a backup for `oms up --from` and `oms cluster init --from`, and reports the result."""
+
+import contextlib
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+import typer
+
+from oms.backup.checking import Verified, verify
+from oms.backup.destination import held_for_reading
+from oms.backup.kept import READ_RESTORE, SETTINGS
+from oms.backup.node_restore import Restored, RestoreOptions
+from oms.backup.opening import TIMETABLE_FILE, open_backup, venue_files
+from oms.backup.rebuilding import EventsMissing
+from oms.backup.to_hosts import restore_to_hosts
+from oms.cli.backup import OFFLINE_WARNING
+from oms.cli.progress import progress
+from oms.cli.texts import utc_text
+from oms.config import SettingsError
+from oms.lab.past import moment_of
+from oms.local.cluster_file import ClusterFile
+from oms.local.folder import refuse_content
+from oms.local.site import Placed, checked_places
+from oms.messages.enums import CredentialKind, Phase
+from oms.messages.records import RULES_OF_RESTORE
+
+_SYMBOLS_SHOWN: Final = 10
+
+
+def restore_here(
+    backup: Path, data: Path, at: str | None, *, halts: bool, node_count: int | None
+) -> None:
+    """`node_count` is the value of --nodes, if that was given. Raises: SettingsError."""
+    refuse_content(data)
+    with _restoring(backup, at, halts=halts, leftover=data) as (verified, options):
+        if node_count not in {None, len(verified.kept.nodes)}:
+            raise typer.BadParameter(
+                f"the backup has {len(verified.kept.nodes)} nodes; use `oms cluster init --from`"
+                " to change their number",
+                param_hint="--nodes",
+            )
+        with progress("restoring", "entries") as on_progress:
+            restored = open_backup(verified, data, options, on_progress)
+        print(f"made a venue in {data}: {_state_text(verified, options)}")
+        _describe(verified, options, restored)
+
+
+def restore_on_hosts(
+    backup: Path, out: Path, at: str | None, nodes: Sequence[Placed], gateways: Sequence[Placed]
+) -> ClusterFile:
+    """Raises: SettingsError."""
+    checked_places(out, nodes, gateways)  # A mistake must not wait for the verification.
+    with _restoring(backup, at, halts=True, leftover=None) as (verified, options):
+        with progress("restoring", "entries") as on_progress:
+            cluster, restored = restore_to_hosts(
+                verified, out, (nodes, gateways), options, on_progress
+            )
+        print(f"restored {_state_text(verified, options)}")
+        _describe(verified, options, restored)
+        names = {one.name for one in gateways}
+        if left_out := [one.name for one in verified.kept.gateways if one.name not in names]:
+            print(f"warning: no --gateway names {', '.join(left_out)}, which the backup has")
+        _warn_of_default_settings(verified, sorted(names))
+    return cluster
+
+
+@contextlib.contextmanager
+def _restoring(
+    backup: Path, at: str | None, *, halts: bool, leftover: Path | None
+) -> Iterator[tuple[Verified, RestoreOptions]]:
+    """Verify and hold the backup. `leftover` is the directory that a failure leaves behind."""
+    with held_for_reading(backup):
+        with progress("verifying", "entries") as on_progress:
+            verified = verify(backup, on_progress)
+        until_ns = None
+        if at is not None:
+            midnight_ns = verified.engine.directory().midnight_ns
+            until_ns = moment_of(at, midnight_ns, (midnight_ns, verified.end.timestamp_ns))
+        try:
+            yield verified, RestoreOptions(until_ns, halts)
+        except (EventsMissing, OSError) as error:
+            remove = f", remove {leftover}" if leftover is not None and leftover.exists() else ""
+            raise SettingsError(
+                what="the backup was not restored",
+                why=str(error),
+                do=f"check the free space and permissions{remove}, and run the command again",
+                read=READ_RESTORE,
+            ) from error
+
+
+def _state_text(backup: Verified, options: RestoreOptions) -> str:
+    end_ns = backup.end.timestamp_ns if options.until_ns is None else options.until_ns
+    return f"cluster {backup.kept.cluster_id} as it was at {utc_text(end_ns)}"
+
+
+def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> None:
+    if backup.kept.is_offline:
+        print(OFFLINE_WARNING)
+    print(
+        f"the restore is recorded at log index {restored.log_index:,} with history number"
+        f" {restored.history}: clients must log in to new sessions"
+    )
+    if (version := restored.before.rule_version) < RULES_OF_RESTORE:
+        print(
+            f"the restored venue was raised from rule version {version} to {RULES_OF_RESTORE};"
+            " the backup is unchanged"
+        )
+    files, api_keys = venue_files(backup, options)
+    kinds = {one.kind for user in restored.before.users for one in user.credentials}
+    if CredentialKind.API_KEY in kinds and not api_keys:
+        print("warning: the backup has no api-keys file, so all API keys must be created again")
+    if options.halts:
+        _describe_halt(restored, has_schedule=TIMETABLE_FILE in files)
+
+
+def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:
+    symbols = defaultdict(list)
+    for instrument in restored.before.instruments:
+        symbols[Phase(instrument.phase)].append(instrument.symbol.strip(" \0"))
+    if symbols.keys() <= {Phase.CLOSED}:
+        print("the market is closed, as it was in the backup")
+    else:
+        print("the market is halted; `oms admin phase` opens it. The phases in the backup were:")
+        for phase, names in sorted(symbols.items()):
+            more = len(names) - _SYMBOLS_SHOWN
+            shown = ", ".join(names[:_SYMBOLS_SHOWN]) + (f" and {more:,} more" if more > 0 else "")
+            print(f"  {phase.name}: {shown}")
+    if has_schedule:
+        print("the trading schedule is suspended until `oms admin timetable resume`")
+
+
+def _warn_of_default_settings(backup: Verified, gateways: list[str]) -> None:
+    settings = backup.kept.content(backup.path) / SETTINGS
+    if lacking := [name for name in gateways if not (settings / f"{name}.toml").exists()]:
+        print(
+            f"warning: the backup has no settings for {', '.join(lacking)}; the defaults apply,"
+            " including the CompID and no TLS"
+        )

@@ -1,0 +1,123 @@
+"""What `oms cluster init --from` adds to a host's directory, and how the host takes it over.
+
+    restored/node/       the node's journal, archive, snapshots and event log
+    restored/files.toml  the checksum of each of those files, and where the log ends
+    restored/NAME.toml   the settings that the process NAME had, if the backup contains them
+
+`oms node format` checks the files, because they have been copied between hosts. It then renames
+`restored/node` to the node's own directory.
+"""
+
+import hashlib
+import os
+from collections.abc import Sequence
+from contextlib import closing
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.local.folder import JOURNAL, sync_folder, to_toml, write_whole
+from oms.replication.vote_file import VoteFile
+
+RESTORED: Final = "restored"
+# These settings contain addresses and paths, of which a restored venue has its own.
+GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")
+NODE_PLACES: Final = (*GATEWAY_PLACES, "data", "genesis")
+_LIST: Final = "files.toml"
+_READ: Final = "docs/backup.md, Restore onto three hosts"
+
+
+class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    path: str
+    sha256: str
+
+
+class RestoredLog(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The fields of `files.toml`. The count reveals a list that is itself incomplete."""
+
+    log_index: int
+    term: int
+    file_count: int
+    files: list[_File] = []
+
+
+def node_in(host: Path) -> Path:
+    return host / RESTORED / "node"
+
+
+def write_list(host: Path, log_index: int, term: int) -> None:
+    node = node_in(host)
+    paths = sorted(path for path in node.rglob("*") if path.is_file())
+    files = [_File(str(path.relative_to(node)), _sha256_of(path)) for path in paths]
+    write_whole(host / RESTORED / _LIST, to_toml(RestoredLog(log_index, term, len(files), files)))
+
+
+def read_list(host: Path) -> RestoredLog:
+    """Raises: SettingsError."""
+    path = host / RESTORED / _LIST
+    if not path.is_file():
+        raise _incomplete(host, f"{path} is missing")
+    listed = load(path, RestoredLog)
+    if listed.file_count != len(listed.files):
+        raise _incomplete(host, f"{path} is incomplete")
+    return listed
+
+
+def install_node(host: Path, settings: NodeSettings, *, is_joining: bool) -> None:
+    """Turn `restored/node` into the node's directory, in one step. Raises: SettingsError."""
+    node, home, listed = node_in(host), Path(settings.data), read_list(host)
+    if home.exists():  # An interrupted run has already renamed it.
+        return
+    for file in listed.files:
+        path = node / file.path
+        if not path.is_file():
+            raise _incomplete(host, f"{path} is missing")
+        if _sha256_of(path) != file.sha256:
+            raise _incomplete(host, f"{path} does not match its checksum")
+        with path.open("rb") as copied:
+            os.fsync(copied.fileno())
+    vote_path, cluster_id = node / JOURNAL / "vote", int(settings.cluster_id, 16)
+    vote_path.unlink(missing_ok=True)
+    VoteFile.create(vote_path, cluster_id, is_joining=is_joining)
+    with closing(VoteFile(vote_path, cluster_id)) as vote:
+        vote.store(listed.term, None)
+    kept = host / RESTORED / f"{settings.node_id}.toml"
+    write_whole(node / "node.toml", to_toml(_merged(settings, kept, NODE_PLACES)))
+    for directory in (path for path in node.rglob("*") if path.is_dir()):
+        sync_folder(directory)
+    node.rename(home)
+    sync_folder(host)
+
+
+def take_settings(
+    file: Path, kept: Path, kind: type[NodeSettings | GatewaySettings], *, except_for: Sequence[str]
+) -> None:
+    """Give a new settings file the values that the same process has in the directory `kept`."""
+    former = kept / f"{file.parent.name}.toml"
+    if former.exists():
+        write_whole(file, to_toml(_merged(load(file, kind), former, except_for)))
+
+
+def _merged(
+    new: NodeSettings | GatewaySettings, former: Path, except_for: Sequence[str]
+) -> NodeSettings | GatewaySettings:
+    if not former.exists():
+        return new
+    own = {name: getattr(new, name) for name in except_for}
+    return msgspec.structs.replace(load(former, type(new)), **own)
+
+
+def _sha256_of(path: Path) -> str:
+    with path.open("rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
+
+
+def _incomplete(host: Path, why: str) -> SettingsError:
+    return SettingsError(
+        what=f"the restored files in {host} are incomplete or damaged",
+        why=why,
+        do="copy this host's directory again from the output of `oms cluster init --from`",
+        read=_READ,
+    )

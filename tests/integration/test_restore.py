@@ -1,0 +1,186 @@
+"""After a restore, no client can mistake the new history for the one that was lost."""
+
+import contextlib
+import json
+import re
+import socket
+import sqlite3
+import subprocess
+import sys
+import time
+import urllib.request
+
+import pytest
+
+from oms.backup.followed import read_end
+from oms.backup.kept import read_backup
+from oms.client import Client, PriceUnits, VenueRestored
+from oms.history.store import tables_of
+from oms.local import genesis
+from oms.local.requests import NodeRequests, RequestForbidden
+from oms.local.samples import demo_config
+from oms.local.venue import LocalVenue
+from oms.messages import link, views
+from oms.messages.commands import Login
+from oms.transport import keys
+from oms.wire import soupbin
+from oms.wire.fix_values import write_time
+from tests.integration.test_backup import opened, run
+from tests.support.days import roll
+from tests.support.fix_client import FixClient
+from tests.support.oms_command import oms_here
+
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(300)]
+CONFIG = demo_config(1)
+PASSWORDS = {user.name: user.password for user in CONFIG.users}
+OTHER = next(name for name in PASSWORDS if name != "GUEST")
+
+
+def address(venue, protocol):
+    return venue.addresses_of(protocol)[0]
+
+
+def directory(venue):
+    return venue.requests().ask(venue.leader(), link.GetDirectory(), views.Directory, 60)
+
+
+def soup_login(venue, protocol, session=b"", sequence=1):
+    """The session name of the Login Accepted, or None if the login is rejected."""
+    request = soupbin.LoginRequest(b"GUEST", PASSWORDS["GUEST"].encode(), session, sequence)
+    with socket.create_connection(address(venue, protocol), 60) as connection:
+        connection.sendall(soupbin.login_request(request))
+        splitter = soupbin.FrameSplitter()
+        while data := connection.recv(4096):
+            for frame in splitter.feed(data):
+                if frame[0] == soupbin.LOGIN_ACCEPTED:
+                    return soupbin.parse_login_accepted(frame).session
+                if frame[0] == soupbin.LOGIN_REJECTED:
+                    return None
+    raise AssertionError("the gateway has not responded")
+
+
+def fix_trade(venue, fix, name):
+    """Buy by FIX from a resting OUCH order, and return every ID in the two reports."""
+    with Client.connect(venue.gateway_addresses, OTHER, PASSWORDS[OTHER]) as seller:
+        price = directory(venue).instruments[0].reference_price
+        seller.enter("ALDER", "SELL", 1, PriceUnits(price)).outcome(timeout=60)
+        fix.send(
+            b"D", (b"11", name), (b"55", b"ALDER"), (b"54", b"1"), (b"38", b"1"), (b"40", b"2"),
+            (b"44", b"%.2f" % (price / 10_000)), (b"60", write_time(time.time_ns())),
+        )  # fmt: skip
+        accepted, filled = fix.next(), fix.next()
+    assert (accepted[b"150"], filled[b"150"]) == (b"0", b"F")
+    return {"order": accepted[b"37"], "report": accepted[b"17"], "fill": filled[b"17"]}
+
+
+def get(venue, path):
+    host, port = address(venue, "http")
+    with urllib.request.urlopen(f"http://{host}:{port}{path}", timeout=60) as response:
+        return json.load(response)
+
+
+def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path, monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+    backup = tmp_path / "backup"
+    with LocalVenue.temporary(CONFIG, node_count=1, others=["fix", "http", "itch"]) as lost:
+        fix = FixClient(address(lost, "fix"), "GUEST", PASSWORDS["GUEST"])
+        fix.log_on()
+        kept_ids = fix_trade(lost, fix, b"kept")
+        run("backup", str(backup), "--data", str(lost.folder.path))
+        lost_ids = fix_trade(lost, fix, b"lost")
+        sessions = {protocol: soup_login(lost, protocol) for protocol in ("binary", "itch")}
+        client = Client.connect(lost.gateway_addresses, "GUEST", PASSWORDS["GUEST"])
+        assert get(lost, "/v1/cluster")["history"] == 0
+    data = tmp_path / "restored"
+    printed = run("up", "--from", str(backup), "--data", str(data))
+    with LocalVenue.open(data) as venue, client:
+        assert "raised from rule version 8 to 9" in printed
+        history = re.search(r"history number (\d\d)", printed)[1]
+        assert get(venue, "/v1/cluster")["history"] == int(history)
+        with pytest.raises(VenueRestored):
+            client.enter("ALDER", "BUY", 1, "1.00").outcome(timeout=60)
+        for protocol, old in sessions.items():
+            assert soup_login(venue, protocol, old, 2) is None
+            new = soup_login(venue, protocol)
+            assert new == old[:8] + history.encode()
+            assert soup_login(venue, protocol, new, 2) == new
+
+        refusal = fix.log_on()
+        assert refusal[b"35"] == b"5"
+        assert b"expecting 1" in refusal[b"58"]
+        fix.number = 1
+        assert fix.log_on((b"141", b"Y"))[b"35"] == b"A"
+        new_ids = fix_trade(venue, fix, b"new")
+        for kind, new_id in new_ids.items():
+            assert int(new_id.split(b"-")[0]) > 10**14 > int(lost_ids[kind].split(b"-")[0])
+        fix.send(b"2", (b"7", b"2"), (b"16", b"3"))
+        assert [fix.next()[b"17"] for _ in range(2)] == [new_ids["report"], new_ids["fill"]]
+        fix.close()
+        logged = run("fix", "log", "GUEST", "--data", str(data))
+        assert all(f"ExecID={one['report'].decode()}," in logged for one in (kept_ids, new_ids))
+
+        old_match, new_match = (ids["fill"].split(b"-")[0].decode() for ids in (kept_ids, new_ids))
+        assert oms_here("admin", "bust", old_match, "--data", str(data), environment={}).returncode
+        run("admin", "bust", new_match, "--data", str(data))
+        assert f"history {history}" in run("log", "events", "--data", str(data))
+        date = roll(venue)
+        assert soup_login(venue, "binary", date.encode()) is None
+        assert soup_login(venue, "binary") == f"{date}{history}".encode()
+        assert "no  " not in run("report", "check", "--data", str(data))
+        with contextlib.closing(sqlite3.connect(tables_of(data))) as tables:
+            assert ("RESTORE",) in tables.execute("SELECT command FROM admin").fetchall()
+        assert "as written" in run("log", "verify", "--data", str(data))
+
+
+def until(is_so, what):
+    deadline = time.monotonic() + 120
+    while not is_so():
+        assert time.monotonic() < deadline, what
+        time.sleep(0.05)
+
+
+def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
+    backup, key = tmp_path / "backup", tmp_path / "key"
+    with LocalVenue.temporary(CONFIG) as venue:
+        data = str(venue.folder.path)
+        run("backup", str(backup), "--data", data)
+        revoke = run("admin", "backup-key", "--out", str(key), "--data", data).split(": oms ")[-1]
+        with NodeRequests(venue.nodes, key, keys.Role.LOGIN, identity=b"x" * 16) as reader:
+            for request in (
+                link.Submit(Login(1, 1, 0)),
+                link.CreateSnapshot(),
+                link.GetDirectory(),
+            ):
+                with pytest.raises(RequestForbidden):
+                    reader.ask("n1", request, views.Directory, 60)
+        run("admin", "feed-key", "GUEST", "--out", str(tmp_path / "feed"), "--data", data)
+        with (
+            NodeRequests(
+                venue.nodes, tmp_path / "feed", keys.Role.LOGIN, identity=b"y" * 16
+            ) as feed,
+            pytest.raises(RequestForbidden),
+        ):
+            feed.ask(venue.leader(), link.ReplayLog(1), link.Entries, 60)
+        command = [sys.executable, "-m", "oms.cli.main", "backup", backup, "--follow", "--key", key]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as follower:
+            try:
+                leader = venue.leader()
+                venue.kill(leader)
+                venue.restart(leader)
+                until(lambda: read_backup(backup).is_followed, "the follower starts")
+                date = roll(venue)
+                with Client.connect(venue.gateway_addresses, "GUEST", PASSWORDS["GUEST"]) as client:
+                    client.enter("ALDER", "BUY", 11, "1.00").outcome(timeout=60)
+                last = venue.wait_equal()[0].applied_index
+                until(lambda: read_end(backup, read_backup(backup)).log_index >= last, "the order")
+                assert "the backup is intact" in run("backup", "--verify", str(backup))
+                run(*revoke.split(), "--data", data)
+                assert "the key has been revoked" in follower.communicate(timeout=60)[1]
+            finally:
+                follower.kill()
+    with opened(backup, tmp_path / "restored") as restored:
+        data = str(restored.folder.path)
+        assert str(directory(restored).trading_date) == date
+        assert "1.00" in run("admin", "show", "orders", "GUEST", "--data", data)
+        assert run("log", "verify", "--data", data).count("as written") == 3
+        assert len(list((restored.folder.path / "n3/archive").glob("*/events.log"))) == 1

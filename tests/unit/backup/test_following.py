@@ -1,0 +1,230 @@
+"""`oms backup --follow`, with nodes that are played by the test."""
+
+import os
+import shutil
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+
+from oms.backup.checking import verify
+from oms.backup.destination import held_for_following, mark_as_followed
+from oms.backup.followed import Appender, time_of_batch
+from oms.backup.following import Follower
+from oms.backup.node_restore import RestoreOptions
+from oms.backup.opening import open_backup
+from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
+from oms.config import SettingsError
+from oms.lab import Market
+from oms.local.requests import NoAnswer
+from oms.messages import link
+from oms.node.engine import make_engine
+from oms.process_log import Log
+from oms.replication.journal_reader import no_progress
+from tests.support.backups import convert_to_format_1
+from tests.support.seeds import seed_of_this_run
+from tests.unit.backup.test_damage import Killed, each_damage, interrupt
+
+ENTRIES_AT_ONCE = 7
+
+
+class Nodes:
+    """n1 leads. Each node has applied the log up to `applied`, and has it from `first` on."""
+
+    node_ids = ("n1", "n2")
+
+    def __init__(self, stopped):
+        self._entries = stopped.entries
+        self.applied = dict.fromkeys(self.node_ids, stopped.last_index)
+        self.first = dict.fromkeys(self.node_ids, 1)
+        self.down, self.leader, self.served = set(), "n1", []
+        engine, self.digests = make_engine("core"), {}
+        for entry in stopped.entries:
+            if entry.is_ours:
+                engine.apply(entry.log_index, entry.batch)
+            self.digests[entry.log_index] = f"{engine.digest():016x}"
+
+    def ask(self, name, request, _answer, _timeout_s):
+        if name in self.down:
+            raise NoAnswer(name)
+        applied = self.applied[name]
+        if isinstance(request, link.GetStatus):
+            return SimpleNamespace(
+                node_id=name,
+                accepting=name == self.leader,
+                applied_index=applied,
+                digest=self.digests[applied],
+            )
+        start = max(request.from_index, self.first[name])
+        last = min(applied, start + ENTRIES_AT_ONCE - 1)
+        found = [link.Entry(one.log_index, one.batch) for one in self._entries[start - 1 : last]]
+        self.served += [name] * bool(found)
+        return link.Entries([one for one in found if one.batch], self.first[name], last)
+
+    def ask_all(self, request, answer, timeout_s):
+        return {
+            name: None if name in self.down else self.ask(name, request, answer, timeout_s)
+            for name in self.node_ids
+        }
+
+
+@pytest.fixture
+def nodes(stopped):
+    return Nodes(stopped)
+
+
+def follow(out, nodes):
+    """Run one round as a new process would, and return the follower."""
+    with held_for_following(out), open(os.devnull, "w") as sink:  # noqa: PTH123
+        _, kept, end, engine = verify(out, no_progress)
+        with closing(Appender(out, kept, end)) as appender:
+            mark_as_followed(out, kept)
+            follower = Follower(nodes, appender, engine, Log("backup", sink))
+            follower.run_round()
+    return follower
+
+
+@pytest.fixture
+def base(stopped, out):
+    return stopped.back_up(out, stopped.middle_index)
+
+
+@pytest.mark.usefixtures("base")
+def test_a_restart_resumes_and_every_reader_sees_the_followed_entries(
+    stopped, out, nodes, tmp_path
+):
+    nodes.applied = dict.fromkeys(nodes.node_ids, stopped.middle_index + 10)
+    follow(out, nodes)
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.middle_index + 10
+    nodes.applied = dict.fromkeys(nodes.node_ids, stopped.last_index)
+    follow(out, nodes)
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
+    assert set(nodes.served) == {"n2"}
+    assert Market.open(out).book("ALDER") == Market.open(stopped.folder.path).book("ALDER")
+
+
+@pytest.mark.usefixtures("base")
+def test_a_restore_can_stop_within_the_followed_entries(stopped, out, nodes, tmp_path):
+    follow(out, nodes)
+    entry = stopped.entries[stopped.middle_index + 4]
+    wanted = RestoreOptions(time_of_batch(entry.batch))
+    restored = open_backup(verify(out, no_progress), tmp_path / "new", wanted, no_progress)
+    assert restored.log_index == entry.log_index + 1
+
+
+@pytest.mark.usefixtures("base")
+@pytest.mark.parametrize("trouble", ["down", "behind", "archived"])
+def test_the_leader_serves_what_the_other_node_cannot(stopped, out, nodes, trouble):
+    if trouble == "down":
+        nodes.down.add("n2")
+    elif trouble == "behind":
+        nodes.applied["n2"] = 5
+    else:
+        nodes.first["n2"] = stopped.last_index
+    follow(out, nodes)
+    assert verify(out, no_progress).end.log_index == stopped.last_index
+
+
+@pytest.mark.usefixtures("base")
+def test_only_a_leader_resets_the_lag(stopped, out, nodes):
+    """The backup ends half an hour ago."""
+    nodes.leader = None
+    follower = follow(out, nodes)
+    assert verify(out, no_progress).end.log_index == stopped.last_index
+    assert follower.lag_s > 600
+    assert "behind" in follower.why_not_ready()
+    nodes.leader = "n1"
+    assert follow(out, nodes).lag_s < 600
+
+
+@pytest.mark.usefixtures("base")
+def test_a_gap_is_reported(stopped, out, nodes):
+    nodes.first = dict.fromkeys(nodes.node_ids, stopped.middle_index + 2)
+    with pytest.raises(SettingsError, match="the nodes have archived the entries"):
+        follow(out, nodes)
+    assert verify(out, no_progress).end.log_index == stopped.middle_index
+
+
+@pytest.mark.usefixtures("base")
+def test_entries_of_another_history_are_not_stored(stopped, out, nodes):
+    nodes.applied = dict.fromkeys(nodes.node_ids, stopped.middle_index + 3)
+    nodes.digests[stopped.middle_index + 3] = "0" * 16
+    with pytest.raises(SettingsError, match="the venue has another history"):
+        follow(out, nodes)
+    assert verify(out, no_progress).end.log_index == stopped.middle_index
+
+
+@pytest.mark.usefixtures("base")
+def test_an_ordinary_backup_must_include_the_followed_entries(stopped, out, nodes, tmp_path):
+    follow(out, nodes)
+    with pytest.raises(SettingsError, match="is newer than the venue"):
+        stopped.back_up(out, stopped.last_index - 1)
+    assert not stopped.back_up(out).is_followed
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
+
+
+@pytest.mark.usefixtures("base")
+def test_a_followed_backup_has_only_one_writer(stopped, out, nodes):
+    with held_for_following(out):
+        with pytest.raises(SettingsError, match="another `oms backup --follow` is writing"):
+            follow(out, nodes)
+        with pytest.raises(SettingsError, match="stop `oms backup --follow`"):
+            stopped.back_up(out)
+
+
+def test_format_1_is_not_followed(out, nodes, base):
+    convert_to_format_1(out, base)
+    with pytest.raises(SettingsError, match="it has format 1"):
+        follow(out, nodes)
+
+
+def test_damage_to_the_followed_entries_is_named(out, nodes, base):
+    follow(out, nodes)
+    followed = base.content(out) / "followed"
+    for path in each_damage(followed):
+        if path.name == "end.toml" and path.exists() and path.read_bytes().endswith(b'"'):
+            continue  # Only the last line end is missing.
+        with pytest.raises(SettingsError, match=path.name):
+            verify(out, no_progress)
+    shutil.rmtree(followed)
+    with pytest.raises(SettingsError, match=r"end\.toml is missing"):
+        verify(out, no_progress)
+
+
+@pytest.mark.before_merge
+@pytest.mark.timeout(400)
+def test_a_power_cut_at_any_operation_leaves_a_backup_that_resumes(stopped, nodes, tmp_path):
+    if reason := why_not():
+        pytest.skip(reason)
+    seed = int(seed_of_this_run())
+    print(f"seed {seed}")
+    last = stopped.middle_index + 2 * ENTRIES_AT_ONCE
+    nodes.applied = dict.fromkeys(nodes.node_ids, last)
+    (tmp_path / "disk").mkdir()
+    ends = []
+    with closing(ForgetfulDisk.over(tmp_path / "disk")) as disk:
+
+        def cut(*, is_first):
+            if is_first:
+                disk.cut(seed + len(ends))
+            raise Killed
+
+        is_finished = False
+        while not is_finished:
+            out = disk.mountpoint / str(len(ends))
+            stopped.back_up(out, stopped.middle_index)
+            with pytest.MonkeyPatch.context() as patch:
+                interrupt(patch, len(ends), cut)
+                try:
+                    follow(out, nodes)
+                    is_finished = True
+                except Killed:
+                    pass
+            if is_finished:
+                disk.forget()
+            disk.restore()
+            ends.append(verify(out, no_progress).end.log_index)
+            follow(out, nodes)
+            assert verify(out, no_progress).end.log_index == last
+    assert ends[0] == stopped.middle_index
+    assert ends[-1] == last

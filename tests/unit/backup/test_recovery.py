@@ -1,0 +1,153 @@
+"""Offline backups, and the directories that a restore writes for several hosts."""
+
+import os
+import shutil
+
+import pytest
+
+from oms.backup.checking import verify
+from oms.backup.new_history import restore_command
+from oms.backup.source import most_advanced
+from oms.config import SettingsError
+from oms.local.cluster_file import read_cluster
+from oms.local.folder import load_node, open_folder
+from oms.local.ports import free_ports
+from oms.messages.enums import Phase
+from oms.messages.link import Replaced
+from oms.node import snapshot_shelf
+from oms.node.engine import make_engine
+from oms.node.snapshot_shelf import NodeFolder
+from oms.replication import members
+from oms.replication.journal_reader import no_progress
+from tests.support.backups import archive_a_day, entries_of
+from tests.support.journals import flip
+from tests.support.oms_command import oms_here
+
+SECOND_NS = 10**9
+NOW_NS = 1_800_000_000 * SECOND_NS
+
+
+def run(*words, code=0):
+    done = oms_here(*map(str, words), environment={})
+    assert done.returncode == code, done.stderr
+    return done.stderr if code else done.stdout
+
+
+def init_from(out, site, *more, code=0):
+    ports = free_ports(3, in_a_row=5)
+    nodes = [f"--node=m{at}=127.0.0.1:{port}" for at, port in enumerate(ports, 1)]
+    return run("cluster", "init", "--from", out, *nodes, "--out", site, *more, code=code)
+
+
+def test_two_restores_of_one_backup_share_no_ids_and_no_session_name():
+    first, second = (restore_command(NOW_NS + at * SECOND_NS, 0, halts=False) for at in (0, 5))
+    assert second.last_id - first.last_id == 5_000_000
+    assert first.history != second.history
+    assert restore_command(NOW_NS, first.history, halts=False).history != first.history
+
+
+def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopped, out, tmp_path):
+    archive_a_day(stopped, tmp_path / "other")
+    with stopped.node().events.open("ab") as events:  # A power cut has left this.
+        events.write(os.urandom(1_000))
+    shutil.rmtree(stopped.node("n2").path)
+    printed = run("backup", out, "--offline", "--data", stopped.folder.path)
+    assert f"the log of n1 ends in term 1 at index {stopped.last_index:,}" in printed
+    assert "may never have been acknowledged" in printed
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
+    again = run("backup", out, "--offline", "--data", stopped.folder.path, code=1)
+    assert "must not replace another backup" in again
+
+
+def test_a_node_that_is_behind_is_not_chosen(stopped):
+    journal = stopped.journal()
+    journal.truncate_from(stopped.middle_index)
+    journal.sync()
+    journal.close()
+    assert most_advanced([stopped.node("n1"), stopped.node("n2")]) == (stopped.node("n2"), 1)
+
+
+def test_an_offline_backup_refuses_a_running_node_and_a_damaged_journal(stopped, out):
+    words = "backup", out, "--offline", "--data", stopped.folder.path, "--node", "n1"
+    with snapshot_shelf.stopped(stopped.node()):
+        assert "n1 runs" in run(*words, code=1)
+    flip(stopped.node().journal / "segment-00000002", 700)
+    assert "damaged" in run(*words, code=1)
+    with pytest.raises(SettingsError, match="there is no backup"):
+        verify(out, no_progress)
+
+
+def test_each_host_receives_the_log_the_archive_and_its_settings(stopped, out, tmp_path):
+    archive_a_day(stopped, out)
+    settings = stopped.folder.node_settings("n2")
+    settings.write_text(settings.read_text().replace("archive_days = 0", "archive_days = 7"))
+    stopped.back_up(out)
+    site, (port,) = tmp_path / "site", free_ports(1, in_a_row=5)
+    printed = init_from(out, site, f"--node=n2=127.0.0.1:{port}")
+    assert "the market is halted" in printed
+    assert "no --gateway names g1" in printed
+    for name in ("m1", "m3", "n2"):
+        run("node", "format", "--data", site / name)
+        node = NodeFolder(site / name / name, name, stopped.cluster_id, "core")
+        batches = [one.batch for one in entries_of(node)]
+        assert batches[:-1] == [one.batch for one in stopped.entries]
+        engine = make_engine("core")
+        engine.restore(bytes(snapshot_shelf.load_all(node)[1][0].state))
+        assert {one.phase for one in engine.directory().instruments} == {Phase.HALTED}
+        assert load_node(open_folder(site / name), name).archive_days == (7 if name == "n2" else 0)
+        assert "as written" in run("log", "verify", "--data", site / name)
+
+
+@pytest.mark.parametrize("damage", ["a changed file", "no restored directory"])
+def test_an_incomplete_copy_is_not_formatted(stopped, out, tmp_path, damage):
+    stopped.back_up(out)
+    init_from(out, tmp_path / "site")
+    host = tmp_path / "site/m2"
+    if damage == "a changed file":
+        flip(host / "restored/node/events.log", 700)
+    else:
+        shutil.rmtree(host / "restored")
+    assert "incomplete or damaged" in run("node", "format", "--data", host, code=1)
+    assert not (host / "m2").exists()
+
+
+def test_names_in_old_membership_changes_are_retired(stopped, out, tmp_path):
+    change = Replaced("n2", "n7", *["127.0.0.1:1"] * 5, "key")
+    journal = stopped.journal()
+    payload = members.CHANGE + bytes(16) + members._encode(change)
+    journal.add(payload, stopped.last_index + 1, 1)
+    journal.sync()
+    journal.close()
+    run("backup", out, "--offline", "--data", stopped.folder.path)
+    init_from(out, tmp_path / "site")
+    assert read_cluster(tmp_path / "site/operator").retired == ["n2", "n7"]
+
+
+@pytest.mark.parametrize(
+    ("more", "message"),
+    [(["--gateway=h2=127.0.0.1:9"], "has no gateway h2"), (["--at=25:00"], "there is no '25:00'")],
+)
+def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message):
+    stopped.back_up(out)
+    assert message in init_from(out, tmp_path / "hosts/site", *more, code=1)
+    assert not (tmp_path / "hosts").exists()
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ("backup B --follow", "required with --follow"),
+        ("backup B --follow --key K --node n1", "cannot be used with --follow"),
+        ("backup B --follow --key K --metrics 9100", "cannot listen on 9100"),
+        ("backup B --data D --key K", "requires --follow"),
+        ("backup B --verify --offline", "cannot be used with --verify"),
+        ("up --data D --halted", "requires --from"),
+        ("cluster init --node n1=localhost --out S", "unless --from is given"),
+        ("cluster init V --from B --node n1=localhost --out S", "backup has the configuration"),
+        ("cluster init V --at 10:00 --node n1=localhost --out S", "requires --from"),
+    ],
+)
+def test_an_option_that_would_have_no_effect_is_rejected(tmp_path, monkeypatch, words, message):
+    monkeypatch.chdir(tmp_path)
+    assert message in run(*words.split(), code=2)
+    assert not list(tmp_path.iterdir())
