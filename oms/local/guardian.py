@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -26,6 +26,7 @@ from oms import system
 from oms.local.children import child_environment, module_command
 
 _MARK: Final = "QUORATE_VENUE"
+_CREATED: Final = b"quorate guardian created "  # The path follows in hexadecimal digits.
 _LOOK_S: Final = 0.01
 
 
@@ -45,12 +46,25 @@ def guarded_folder() -> Iterator[Path]:
     )
     try:
         assert guardian.stdout is not None
-        path = Path(os.fsdecode(guardian.stdout.readline().rstrip(b"\n")))
+        path = _read_folder(guardian.stdout)
         yield path
     finally:
         guardian.communicate(b"end")
     if path.exists():  # the guardian was killed, or failed: then this raises the error
         shutil.rmtree(path)
+
+
+def _read_folder(output: Iterable[bytes]) -> Path:
+    """The folder that the guardian has created. Raises: OSError if it exits without one.
+
+    The folder is going to be removed, so neither other output nor a lack of output may pass for a
+    path: the empty path is the working directory.
+    """
+    for line in output:
+        _, sign, name = line.partition(_CREATED)
+        if sign and name.endswith(b"\n"):
+            return Path(os.fsdecode(bytes.fromhex(name.decode())))
+    raise OSError("no temporary directory was created: its guardian process exited")
 
 
 # ---- the guardian
@@ -61,7 +75,7 @@ def main() -> None:
         signal.signal(number, signal.SIG_IGN)
     folder = Path(tempfile.mkdtemp(prefix="quorate-")).resolve()
     with contextlib.suppress(BrokenPipeError):
-        os.write(sys.stdout.fileno(), os.fsencode(folder) + b"\n")
+        os.write(sys.stdout.fileno(), _CREATED + os.fsencode(folder).hex().encode() + b"\n")
     os.read(sys.stdin.fileno(), 1)
     while _kill_all(folder):
         time.sleep(_LOOK_S)
