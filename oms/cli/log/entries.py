@@ -1,7 +1,6 @@
 """`oms log inspect`, `verify` and `export`: read a node's log, also while the node runs."""
 
 import contextlib
-import os
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -23,6 +22,7 @@ from oms.node.engine import make_engine
 from oms.node.event_file import AllEvents
 from oms.node.log_replay import Difference, LogReplay
 from oms.node.snapshot_shelf import NodeFolder
+from oms.output_files import new_file
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_reader import JournalEntry, JournalReader
 
@@ -293,11 +293,11 @@ def _open_new_file(out: Path) -> Iterator[BinaryIO]:
         sys.stdout.buffer.flush()
         return
     try:
-        descriptor = os.open(out, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        with new_file(out, mode=0o600) as file:
+            yield file
     except OSError as error:
-        raise _refused(f"{out}: {error.strerror or error}", "name a new file with --out") from error
-    with os.fdopen(descriptor, "wb") as file:
-        yield file
+        why = f"{error.filename or out}: {error.strerror or error}"
+        raise _refused(why, "name a new file with --out, on a disk with free space") from error
 
 
 def _failed(text: str) -> typer.Exit:

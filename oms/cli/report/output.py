@@ -6,6 +6,7 @@ left; texts of users are no formula in a spreadsheet and no command to a termina
 
 import contextlib
 import csv
+import io
 import sys
 from collections.abc import Callable, Iterator
 from datetime import date
@@ -19,6 +20,7 @@ from oms.cli.dates import date_text
 from oms.cli.report.places import wrong
 from oms.cli.texts import inert, plain, utc_text
 from oms.history.reports import Holds, Report, Value
+from oms.output_files import new_file
 
 TABLE_ROWS_MAX: Final = 10_000  # a table is aligned in memory; longer reports: csv or json
 ROWS_AT_ONCE: Final = 65_536  # in a batch of Parquet
@@ -180,14 +182,13 @@ def output(out: Path | None) -> Iterator[TextIO]:
     if out is None:
         yield sys.stdout
         return
-    if out.exists():
-        raise wrong(f"{out} is there already", "name a new file with --out")
-    unfinished = out.with_name(f"{out.name}.unfinished")
     try:
-        with unfinished.open("w", encoding="utf-8", newline="") as file:
-            yield file
-        unfinished.rename(out)
+        with new_file(out) as file:
+            text = io.TextIOWrapper(file, encoding="utf-8", newline="")
+            yield text
+            text.detach()  # This flushes the text, and leaves the file open.
+    except FileExistsError as error:
+        do = "name a new file with --out, or remove the existing one first"
+        raise wrong(f"{out} is there already", do) from error
     except OSError as error:
         raise wrong(f"{out}: {error.strerror or error}", "name another file with --out") from error
-    finally:
-        unfinished.unlink(missing_ok=True)
