@@ -7,6 +7,7 @@ once. Must never hold a transaction open while it waits for anything.
 
 import contextlib
 import fcntl
+import itertools
 import os
 import sqlite3
 import time
@@ -27,6 +28,7 @@ LAYOUT_OLDEST: Final = 2  # that can be converted (older_tables.py)
 _FOLDER: Final = "history"  # in a venue's data folder
 FILE: Final = "history.sqlite"
 _ANEW: Final = ".anew"  # suffix of new tables that are not complete yet
+_JOURNALS: Final = ("-wal", "-shm", "-journal")  # SQLite adds these to the name of a database.
 JOURNAL_BYTES_MAX: Final = 64 << 20  # of SQLite; a reader may keep it from being shortened
 BUSY_S: Final = 30.0
 WAIT_S: Final = 1.0  # for another writer, before `on_wait` is called
@@ -36,7 +38,12 @@ _KEEP_LINES: Final = """
 INSERT OR REPLACE INTO process_log (process, file, ends_at, time_ns, level, event, fields)
 SELECT process, file, ends_at, time_ns, level, event, fields FROM older.process_log
 """
+# Every layout has this table with this column.
+_IS_OURS: Final = """
+SELECT count(*) = 0 OR max(name = 'progress' AND sql LIKE '%entry_hash%') FROM sqlite_master
+"""
 _READ: Final = "docs/reports.md"
+_MOVE_AWAY: Final = "name another directory with --store, or move that file away"
 _KEEP_SUM: Final = """
 CREATE TEMP TRIGGER {0}_{1} AFTER {1} ON main.{0} BEGIN
   UPDATE sums SET sum = sum {2} WHERE name = '{0}'; END
@@ -119,6 +126,7 @@ class Store:
         try:
             self.db = sqlite3.connect(path, timeout=BUSY_S, isolation_level=None)
             on_failure.callback(self.db.close)
+            _refuse_foreign(self.db, path)
             self.db.execute("PRAGMA journal_mode = WAL")
             self.db.execute("PRAGMA synchronous = NORMAL")
             self.db.execute(f"PRAGMA cache_size = -{_CACHE_KIB}")
@@ -127,7 +135,7 @@ class Store:
                 script = files("oms.history").joinpath("schema.sql").read_text("utf-8")
                 self.db.executescript(f"BEGIN; {script}; PRAGMA user_version = {LAYOUT}; COMMIT;")
             (layout,) = self.db.execute("PRAGMA user_version").fetchone()
-            self.progress()  # fails for another program's file
+            self.progress()  # fails if the table is damaged
             if layout == LAYOUT and not is_read_only:
                 keep_sums(self.db)
             self._inodes = self._present_inodes()
@@ -257,23 +265,67 @@ def is_older(path: Path) -> bool:
 
 
 def beside(path: Path) -> Store:
-    """Create new tables beside those at the path; `put_in_place` replaces these with them."""
+    """Create new tables beside those at the path; `put_in_place` replaces these with them.
+
+    Raises: SettingsError if the path has a file that must not be replaced.
+    """
+    if _is_unrecognizable(path) and path.is_symlink():
+        why = "it is a symbolic link to a file that is not a reporting database"
+        raise _unusable(path, why, _MOVE_AWAY)
     drop_unfinished(path)
-    return Store(path.with_name(path.name + _ANEW))
+    return Store(_with_suffix(path, _ANEW))
 
 
 def drop_unfinished(path: Path) -> None:
-    for leftover in path.parent.glob(f"{path.name}{_ANEW}*"):
-        leftover.unlink()
+    for suffix in (*_JOURNALS, ""):
+        _with_suffix(path, _ANEW + suffix).unlink(missing_ok=True)
 
 
-def put_in_place(anew: Store, path: Path) -> None:
-    """Close complete new tables and replace those at the path with them."""
+def put_in_place(anew: Store, path: Path) -> Path | None:
+    """Close complete new tables and replace those at the path with them.
+
+    A file that is too damaged to be recognized is renamed instead. Returns its new path, if any.
+    """
+    aside = _set_aside(path) if _is_unrecognizable(path) else None
     anew.keep_from(path)
     anew.close()  # SQLite then deletes the journal
-    for old in path.parent.glob(f"{path.name}-*"):
-        old.unlink()
-    anew.path.rename(path)
+    for suffix in _JOURNALS:
+        _with_suffix(path, suffix).unlink(missing_ok=True)
+    anew.path.rename(_with_suffix(path, ""))
+    return aside
+
+
+def _with_suffix(path: Path, suffix: str) -> Path:
+    """A name beside the database. As in SQLite, a symbolic link to the database is followed."""
+    return Path(f"{os.path.realpath(path) if path.is_symlink() else path}{suffix}")
+
+
+def _set_aside(path: Path) -> Path:
+    names = (_with_suffix(path, f".damaged.{number}") for number in itertools.count(1))
+    aside = next(name for name in names if not os.path.lexists(name))
+    for suffix in (*_JOURNALS, ""):
+        with contextlib.suppress(FileNotFoundError):
+            _with_suffix(path, suffix).rename(_with_suffix(aside, suffix))
+    return aside
+
+
+def _is_unrecognizable(path: Path) -> bool:
+    """Whether the file has no readable schema. Raises: SettingsError for a foreign database."""
+    if not path.exists():
+        return False
+    with contextlib.closing(sqlite3.connect(path, timeout=BUSY_S)) as db:
+        try:
+            _refuse_foreign(db, path)
+        except sqlite3.OperationalError:  # It is locked or inaccessible, and may be intact.
+            raise
+        except sqlite3.DatabaseError:
+            return True
+    return False
+
+
+def _refuse_foreign(db: sqlite3.Connection, path: Path) -> None:
+    if not db.execute(_IS_OURS).fetchone()[0]:
+        raise _unusable(path, "it is the database of another program", _MOVE_AWAY)
 
 
 def _unusable(path: Path, why: str, do: str) -> SettingsError:

@@ -50,9 +50,11 @@ def rebuild(data: Data = None, store: Where = None, file: File = None) -> None:
         try:
             _follow_log(made, log, places)
             done = made.progress()
-            put_in_place(made, path)
+            aside = put_in_place(made, path)
         finally:
             made.close()
+    if aside is not None:
+        say(f"the previous file is not a readable database; it was kept as {aside}")
     if done is not None:
         print(f"{path}: {done.event_seq:,} events, up to log index {done.log_index:,}")
 
