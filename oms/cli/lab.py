@@ -7,7 +7,7 @@ from typing import Annotated, Final
 
 import typer
 
-from oms.lab.search.day import Day, read_day, write_day
+from oms.lab.search.day import Day, check_day_path, read_day, write_day
 from oms.lab.search.play import Play
 from oms.lab.search.program import Program
 from oms.lab.search.search import Found, Tally, difference, search, shortest
@@ -44,6 +44,8 @@ def lab_search(
     searched = Program(program)
     if replay is not None:
         raise typer.Exit(_print_story(searched, read_day(replay)))
+    day_path = program.with_suffix(".day.json")
+    check_day_path(day_path)
     tally, begun, said_s = Tally(), time.process_time(), [time.monotonic()]
 
     def on_day(tally: Tally) -> None:
@@ -65,7 +67,7 @@ def lab_search(
             )
         return
     print(f"day {tally.days:,} ({found.what.value}): {found.failure}")
-    raise typer.Exit(_hand_back(searched, found, program.with_suffix(".day.json")))
+    raise typer.Exit(_hand_back(searched, found, day_path))
 
 
 def _hand_back(program: Program, found: Found, path: Path) -> int:

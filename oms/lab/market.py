@@ -16,6 +16,7 @@ from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
 from oms.config import SettingsError, VenueConfig, venue_config
 from oms.faults import Wish, Wishes
+from oms.lab import saving
 from oms.lab.administrator import Administrator
 from oms.lab.event_loop import MarketLoop
 from oms.lab.feed import Feed, ItchFeed
@@ -170,13 +171,23 @@ class Market:
         return explain(self._venue.entries, str(order), user)
 
     def chart(self, path: Path | str, symbol: str = "", firm: str = GUEST_FIRM) -> None:
-        """Draw a day as an SVG: the price, and an account's trades and position."""
+        """Draw a day as an SVG: the price, and an account's trades and position.
+
+        Args:
+            path: The file to write. An existing file is replaced.
+            symbol: The instrument. The default is the first instrument.
+            firm: The account.
+
+        Raises:
+            FileExistsError: The path is a file of a venue or a backup. Nothing was written.
+        """
         from oms.lab.chart import draw  # noqa: PLC0415 - few want one
 
         names = self._venue.directory
         instrument_id = number_of(symbol, names.instruments, "instrument") if symbol else 1
         account_id = number_of(firm, names.accounts, "account")
-        Path(path).write_text(draw(self._venue, instrument_id, account_id), encoding="utf-8")
+        drawing = draw(self._venue, instrument_id, account_id)
+        saving.save(Path(path), [drawing.encode()], saving.is_chart)
 
     def sleep(self, seconds: float) -> None:
         self._venue.wait(round(seconds * _NS))
@@ -201,10 +212,16 @@ class Market:
         return fork
 
     def save(self, path: Path | str) -> None:
-        """Write the log to a file, as `oms log export --raw` does; `oms report --file` reads it."""
-        with Path(path).open("wb") as file:
-            file.write(self._venue.before)
-            file.write(self._venue.log)
+        """Write the log to a file, as `oms log export --raw` does; `oms report --file` reads it.
+
+        Args:
+            path: The file to write. An existing file is replaced, even the log that this market
+                was opened from.
+
+        Raises:
+            FileExistsError: The path is a file of a venue or a backup. Nothing was written.
+        """
+        saving.save(Path(path), [self._venue.before, self._venue.log], saving.is_saved_log)
 
     @staticmethod
     def open(log: Path | str, *, at: str | None = None) -> "Market":

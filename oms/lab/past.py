@@ -23,9 +23,10 @@ from oms.lab.events import Events
 from oms.lab.market import Market
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
-from oms.local.folder import load_node, open_folder, write_whole
+from oms.local.folder import load_node, open_folder
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION
 from oms.node.event_file import ARCHIVE
+from oms.output_files import replaced_file
 from oms.replication.journal_reader import JournalReader
 
 MOMENTS_MAX: Final = 16
@@ -174,10 +175,18 @@ def _find_moments(path: Path, data: bytes | mmap.mmap) -> list[Moment]:
             return moments.found
     found = _make_moments(data)
     if len(found) > 1 and path.is_file():
-        with suppress(OSError):  # no right to write there, or no room: it is not kept
-            made = Moments(len(data), changed_ns, found)
-            write_whole(kept, msgspec.msgpack.encode(made))
+        # The snapshots are not kept if they cannot be written, or if another file has their name.
+        with suppress(OSError), replaced_file(kept, _has_moments, mode=0o600) as file:
+            file.write(msgspec.msgpack.encode(Moments(len(data), changed_ns, found)))
     return found
+
+
+def _has_moments(path: Path) -> bool:
+    try:
+        msgspec.msgpack.decode(path.read_bytes(), type=Moments)
+    except ValueError:
+        return False
+    return True
 
 
 def _make_moments(data: bytes | mmap.mmap) -> list[Moment]:

@@ -5,6 +5,7 @@ to the number of the program's request, so that they stay in place when the day 
 """
 
 import math
+import os
 import random
 from enum import Enum, unique
 from pathlib import Path
@@ -13,6 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
+from oms.output_files import check_replaceable, replaced_file
 
 VERSION: Final = 1  # of the entries' meaning; files of another version are refused
 SECONDS: Final = 20
@@ -144,10 +146,41 @@ def _orders_of_others(draw: random.Random, until_ms: int) -> list[Entry]:
     return entries
 
 
+def check_day_path(path: Path) -> None:
+    """Raises: SettingsError if `write_day` would refuse to replace the file."""
+    try:
+        check_replaceable(Path(os.path.realpath(path)), _is_day_file)
+    except OSError as error:
+        raise _unwritable(path, error) from error
+
+
 def write_day(path: Path, day: Day) -> None:
+    """Write a new file, or replace an earlier day. Raises: SettingsError."""
     lines = ",\n".join("  " + msgspec.json.encode(entry).decode() for entry in day.entries)
     head = f'{{"version": {day.version}, "seconds": {day.seconds}, "entries": [\n'
-    path.write_text(f"{head}{lines}\n]}}\n", encoding="utf-8")
+    try:
+        with replaced_file(Path(os.path.realpath(path)), _is_day_file) as file:
+            file.write(f"{head}{lines}\n]}}\n".encode())
+    except OSError as error:
+        raise _unwritable(path, error) from error
+
+
+def _is_day_file(path: Path) -> bool:
+    """Whether the file contains a day of any version."""
+    try:
+        content = msgspec.json.decode(path.read_bytes(), type=dict[str, msgspec.Raw])
+    except ValueError:
+        return False
+    return content.keys() == set(Day.__struct_fields__)
+
+
+def _unwritable(path: Path, error: OSError) -> SettingsError:
+    return SettingsError(
+        what=f"a day cannot be saved as {path}",
+        why=error.strerror or str(error),
+        do="move that file away, or copy the program to another directory",
+        read="docs/lab.md, Search",
+    )
 
 
 def read_day(path: Path) -> Day:
