@@ -5,6 +5,7 @@ clients ask for it. Promises: a helper thread does it, and rests most of the tim
 in the middle is begun again by the next one; what fails costs disk, not the node.
 """
 
+import re
 import threading
 import time
 from collections.abc import Generator, Iterator
@@ -19,6 +20,13 @@ from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
 
 REST: Final = 4  # The thread sleeps this many times as long as the last step took.
+_DAY: Final = re.compile(r"[0-9]{8}")
+_FILE_OF_A_DAY: Final = re.compile(r"(events\.log|segment-[0-9]{8})(\.packed(\.making)?)?")
+
+
+def archived_days(archive: Path) -> list[Path]:
+    """The directories of trading days, oldest first. Other directories are not the node's."""
+    return sorted(path for path in archive.glob("*") if _DAY.fullmatch(path.name) and path.is_dir())
 
 
 class OldDays:
@@ -52,16 +60,34 @@ class OldDays:
 
     def steps(self) -> Generator[None, None, None]:
         """Remove and compress the old days, and yield after each operation on the disk."""
-        days = sorted(path for path in self._archive.glob("????????") if path.is_dir())
+        days = archived_days(self._archive)
         gone = days[: -self._kept] if self._kept else []
         try:
             for day in gone:
-                yield from _remove(day)
-                self._say.info("day_removed", day=day.name, archive_days=self._kept)
+                yield from self._remove(day)
             for day in days[len(gone) : -1]:
                 yield from self._pack(day)
         except OSError as error:
             self._say.warning("archive_not_tidied", reason=str(error))
+
+    def _remove(self, day: Path) -> Iterator[None]:
+        """Remove a day, one file in each step. Files that the node has not written remain."""
+        if day.is_symlink():
+            raise OSError(f"{day} is a symbolic link and is not removed")
+        others: list[str] = []
+        for path in sorted(day.iterdir()):
+            if _FILE_OF_A_DAY.fullmatch(path.name):
+                path.unlink()
+                yield
+            else:
+                others.append(path.name)
+        if others:
+            reason = f"{day} is not removed: it contains {others[0]}, which is not the node's"
+            self._say.warning("archive_not_tidied", reason=reason)
+            return
+        day.rmdir()
+        yield
+        self._say.info("day_removed", day=day.name, archive_days=self._kept)
 
     def _pack(self, day: Path) -> Iterator[None]:
         plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS)]
@@ -70,17 +96,3 @@ class OldDays:
             yield from pack_in_steps(path, width=width)
         if plain:
             self._say.info("day_packed", day=day.name, files=len(plain))
-
-
-def _remove(folder: Path) -> Iterator[None]:
-    """Remove a directory, one file in each step. Symbolic links are never followed."""
-    if folder.is_symlink():
-        raise OSError(f"{folder} is a symbolic link and is not removed")
-    for path in sorted(folder.iterdir()):
-        if path.is_dir() and not path.is_symlink():
-            yield from _remove(path)
-        else:
-            path.unlink()
-            yield
-    folder.rmdir()
-    yield

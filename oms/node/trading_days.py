@@ -17,7 +17,7 @@ from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
-from oms.node.old_days import OldDays
+from oms.node.old_days import OldDays, archived_days
 from oms.node.snapshots import Snapshots, Taken
 from oms.process_log import Log
 
@@ -130,7 +130,7 @@ class TradingDays:
             return
         folder = self._ended
         if folder is None:  # this process has begun since: the newest day is the one that ended
-            folder = max((day for day in self._archive.glob("*") if day.is_dir()), default=None)
+            folder = max(archived_days(self._archive), default=None)
             if folder is None:
                 return
         try:

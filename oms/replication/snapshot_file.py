@@ -24,6 +24,7 @@ __all__ = ["Snapshot", "SnapshotDamaged", "sync_folder"]
 MAGIC: Final = b"QRSNAP\r\n"
 VERSION: Final = 2
 SUFFIX: Final = ".snapshot"
+_STEM: Final = "[0-9a-f]" * 16  # A glob pattern for the log index in a name.
 _HEAD: Final = struct.Struct("<8sII")
 _BODY: Final = struct.Struct("<QQQQQIIQ8x")
 HEADER_BYTES: Final = _HEAD.size + _BODY.size
@@ -136,10 +137,10 @@ def newest_first(folder: Path) -> list[Path]:
 
 def prune(folder: Path, kept: int, spared: int = 0) -> None:
     """Remove all but the newest `kept` snapshots and the one at log index `spared`, and what
-    unfinished writes left.
+    unfinished writes left. A file with any other name is neither counted nor removed.
     """
-    for path in newest_first(folder)[kept:]:
+    for path in sorted(folder.glob(f"{_STEM}{SUFFIX}"), reverse=True)[kept:]:
         if path != path_of(folder, spared):
             path.unlink()
-    for path in folder.glob("*.aside"):
+    for path in folder.glob(f"{_STEM}.aside"):
         path.unlink()

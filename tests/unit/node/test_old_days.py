@@ -3,9 +3,11 @@
 import io
 from pathlib import Path
 
+import pytest
+
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import AllEvents, EventFile, archived, read_archived
-from oms.node.old_days import OldDays
+from oms.node.old_days import OldDays, archived_days
 from oms.process_log import Log
 
 RECORDS = 3_000  # of a day
@@ -87,8 +89,30 @@ def test_removal_does_not_follow_symbolic_links(tmp_path: Path) -> None:
     archive, elsewhere = tmp_path / "archive", tmp_path / "elsewhere"
     (archive / "20261202").rename(elsewhere)
     (archive / "20261202").symlink_to(elsewhere)
-    (archive / "20261201" / "notes").mkdir()
-    (archive / "20261201" / "notes" / "link").symlink_to(elsewhere)
+    (archive / "20261201" / "segment-00000009").symlink_to(elsewhere / "events.log")
     assert "archive_not_tidied" in tidied(tmp_path, kept=2)
     assert not (archive / "20261201").exists()
     assert sorted(path.name for path in elsewhere.iterdir()) == ["events.log", "segment-00000002"]
+
+
+@pytest.mark.parametrize("name", ["2025.bak", "old-logs", "lost+found"])
+def test_another_directory_is_neither_removed_nor_counted(tmp_path: Path, name: str) -> None:
+    a_node(tmp_path, 3)
+    other = tmp_path / "archive" / name
+    other.mkdir()
+    (other / "events.log").write_text("a copy")
+    tidied(tmp_path, kept=2)
+    assert {one.partition("/")[0] for one in names(tmp_path)} == {"20261202", "20261203", name}
+    assert (other / "events.log").read_text() == "a copy"
+    assert archived_days(tmp_path / "archive")[-1].name == "20261203"
+
+
+def test_other_files_in_an_expired_day_remain(tmp_path: Path) -> None:
+    a_node(tmp_path, 4)
+    tidied(tmp_path)
+    day = tmp_path / "archive" / "20261201"
+    (day / "events.log.packed.making").touch()
+    (day / "notes.txt").write_text("for the auditor")
+    assert "notes.txt" in tidied(tmp_path, kept=2)
+    assert [path.name for path in day.iterdir()] == ["notes.txt"]
+    assert not (tmp_path / "archive" / "20261202").exists()

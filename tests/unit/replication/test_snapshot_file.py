@@ -71,12 +71,20 @@ def test_a_renamed_snapshot_is_refused(tmp_path: Path) -> None:
 def test_prune_keeps_the_newest_and_removes_unfinished_writes(tmp_path: Path) -> None:
     for log_index in (1, 20, 300):
         snapshot_file.write(tmp_path, Snapshot(5, log_index, 0, 0, b""))
-    (tmp_path / "x.aside").write_bytes(b"half")
+    (tmp_path / "0000000000000190.aside").write_bytes(b"half")
     snapshot_file.prune(tmp_path, 2)
     assert [
         snapshot_file.read(path).log_index for path in snapshot_file.newest_first(tmp_path)
     ] == [300, 20]
     assert not list(tmp_path.glob("*.aside"))
+
+
+@pytest.mark.parametrize("name", ["before-upgrade.snapshot", "0-copy.snapshot", "copy.aside"])
+def test_prune_neither_counts_nor_removes_other_files(tmp_path: Path, name: str) -> None:
+    written = [snapshot_file.write(tmp_path, Snapshot(5, at, 0, 0, b"")) for at in (1, 20, 300)]
+    (tmp_path / name).write_bytes(written[0].read_bytes())
+    snapshot_file.prune(tmp_path, 2)
+    assert set(tmp_path.iterdir()) == {*written[1:], tmp_path / name}
 
 
 def test_prune_spares_the_one_of_the_days_eve(tmp_path: Path) -> None:
