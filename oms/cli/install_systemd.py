@@ -1,10 +1,11 @@
 """`oms install-systemd`: writes systemd's files, and prints the commands that have it read them."""
 
+import contextlib
 import shlex
 import shutil
 import stat
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -13,9 +14,8 @@ import typer
 import oms
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
-from oms.cli.up_service import is_service, wanted_units
+from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import SettingsError, plain_path
-from oms.local.folder import write_whole
 from oms.local.processes import HISTORY, TIMETABLE
 from oms.local.venue import LocalVenue
 from oms.service.units import TARGET, USER, Place, files, operators_files, unit_of
@@ -55,13 +55,18 @@ def install_systemd(
         for name, text in made.items():
             print(f"# ---- /{name}\n{text}")
         return
+    for name in made:
+        with _explaining_errors(root / name):
+            check_unit_path(root / name)
     # Processes that were started by hand would keep systemd's from using the folder.
     is_in_the_way = venue.is_running and not is_service(data)
     if is_operators:
         venue.settings_of(HISTORY).touch()
         shutil.chown(venue.settings_of(HISTORY), data.owner())
     for name, text in made.items():
-        _write_unit(root / name, text)
+        with _explaining_errors(root / name):
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            write_unit(root / name, text)
         print(f"wrote {root / name}")
     steps = [f"oms down --data {shlex.quote(str(data))}"] if is_in_the_way else []
     if not is_operators:
@@ -74,18 +79,16 @@ def install_systemd(
     print("now give, as root:", *steps, sep="\n  ")
 
 
-def _write_unit(path: Path, text: str) -> None:
+@contextlib.contextmanager
+def _explaining_errors(path: Path) -> Iterator[None]:
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        write_whole(path, text)
-        path.chmod(0o644)
+        yield
     except OSError as error:
-        raise SettingsError(
-            what=f"cannot write {path}",
-            why=error.strerror or str(error),
-            do="run it as root; or see the files with --print, or write them elsewhere with --root",
-            read=_READ,
-        ) from error
+        do = "run it as root; or see the files with --print, or write them elsewhere with --root"
+        if isinstance(error, FileExistsError):
+            do = "move that file away; if the unit is masked, run `systemctl unmask` for it"
+        why = error.strerror or str(error)
+        raise SettingsError(what=f"cannot write {path}", why=why, do=do, read=_READ) from error
 
 
 def check_places(data: Path, *, is_operators: bool = False) -> None:

@@ -17,10 +17,11 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import SettingsError
-from oms.local.folder import is_operators, write_whole
+from oms.local.folder import is_operators, sync_folder
 from oms.local.last_words import Ending, ending
 from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE
 from oms.local.venue import POLL_S, START_TIMEOUT_S, LocalVenue
+from oms.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,
     TARGET,
@@ -28,6 +29,7 @@ from oms.service.units import (
     TIMETABLE_UNIT,
     USER,
     data_of,
+    is_generated,
     target,
     unit_of,
 )
@@ -104,7 +106,24 @@ def endings(venue: LocalVenue) -> Mapping[str, Ending]:
     return {name: one for name, one in found.items() if one is not None}
 
 
+def check_unit_path(path: Path) -> None:
+    """Raises: OSError if the path has a file that Quorate has not written, or a masked unit."""
+    check_replaceable(path, _is_own_unit)
+
+
+def write_unit(path: Path, text: str) -> None:
+    """Write one of systemd's files, or replace its earlier version. Raises: OSError."""
+    with replaced_file(path, _is_own_unit) as file:
+        os.fchmod(file.fileno(), 0o644)
+        file.write(text.encode())
+    sync_folder(path.parent)
+
+
 # ---- systemd
+
+
+def _is_own_unit(path: Path) -> bool:
+    return is_generated(path.read_text("utf-8", "replace"))
 
 
 def _last_lines(unit: str) -> list[str]:
@@ -156,8 +175,7 @@ def _write_target(venue: LocalVenue) -> None:
         return
     path, text = ROOT / TARGET_FILE, target(wanted_units(venue))
     if not path.exists() or path.read_text("utf-8") != text:
-        write_whole(path, text)
-        path.chmod(0o644)
+        write_unit(path, text)
 
 
 def _wait_until_ready(venue: LocalVenue, units: Sequence[str]) -> None:

@@ -17,6 +17,9 @@ def unit_of(name: str, kind: str = "") -> str:
 
 NODE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('', 'node')}"  # of all nodes
 TIMETABLE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('timetable')}"
+_SIGNATURE: Final = re.compile(
+    r'^Description=Quorate\b| -m oms\.service\.main |"Quorate matching venue"', re.MULTILINE
+)
 
 
 class Place(NamedTuple):
@@ -77,6 +80,11 @@ def _service_unit(place: Place, name: str, *, what: str, more: str) -> str:
         command=f"{quoted(place.python)} -P -m oms.service.main --data {quoted(place.data)} {name}",
         data=quoted(place.data),
     )
+
+
+def is_generated(text: str) -> bool:
+    """Whether the text is one of these files, as any release wrote it, with or without edits."""
+    return _SIGNATURE.search(text) is not None
 
 
 def data_of(unit: str) -> str | None:

@@ -25,6 +25,7 @@ from oms.local.samples import demo_config
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.service import main as service
+from tests.support.file_trees import contents
 
 EXPOSURE_MAX = 15  # tenths: of 10.0, where nothing is restricted
 
@@ -83,6 +84,33 @@ def test_a_service_may_do_little_but_its_work(
     path = tmp_path / f"etc/systemd/system/{unit}.service"
     threshold = f"--threshold={EXPOSURE_MAX}"
     assert judge("security", "--offline=yes", "--no-pager", threshold, str(path)) == ""
+
+
+@pytest.mark.parametrize("kind", ["foreign file", "masked unit", "directory"])
+def test_only_its_own_files_are_replaced(folder: DataFolder, tmp_path: Path, kind: str) -> None:
+    root = tmp_path / "root"
+    install(folder, "--root", str(root))
+    written = {path: path.read_text() for path in root.rglob("*") if path.is_file()}
+    for path, text in written.items():
+        path.write_text(f"# Edited.\n{text}")
+    install(folder, "--root", str(root))
+    assert {path: path.read_text() for path in root.rglob("*") if path.is_file()} == written
+    assert {path.stat().st_mode & 0o777 for path in written} == {0o644}
+
+    for path in written:
+        path.unlink()
+    taken = root / "etc/systemd/system/quorate-robots.service"
+    if kind == "foreign file":
+        taken.write_text("[Unit]\nDescription=Our robots\n")
+    elif kind == "masked unit":
+        taken.symlink_to(os.devnull)
+    else:
+        taken.mkdir()
+    before = contents(root)
+    words = ["install-systemd", "--data", str(folder.path), "--root", str(root)]
+    with pytest.raises(SettingsError, match=r"(?s)quorate-robots\.service.*move that file away"):
+        CliRunner().invoke(app, words, catch_exceptions=False)
+    assert contents(root) == before
 
 
 def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(tmp_path: Path) -> None:
