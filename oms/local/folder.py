@@ -49,6 +49,9 @@ HOST: Final = "127.0.0.1"
 VENUE_FILE: Final = "venue.toml"
 UNFINISHED_FILE: Final = "venue.toml.unfinished"
 REPLACING_FILE: Final = "venue.toml.replacing"  # the next venue.toml: oms/local/replacement.py
+# Of a file that is being written. The next attempt removes a leftover, so this must be a name that
+# an operator would not give to a draft, as `node.toml.new` is.
+STAGED_SUFFIX: Final = ".quorate.new"
 JOURNAL: Final = "journal"
 READ: Final = "docs/operating.md, The data folder"
 _CLUSTER_ID: Final = pick(CommandKind.GENESIS, "cluster_id")
@@ -259,7 +262,7 @@ def read_venue(path: Path) -> VenueFile:
 
 def write_whole(path: Path, content: str | bytes) -> None:
     """Write a new file, sync it and rename it: `path` has the old content or all of the new."""
-    made = path.with_name(f"{path.name}.new")
+    made = path.with_name(f"{path.name}{STAGED_SUFFIX}")
     made.unlink(missing_ok=True)
     descriptor = os.open(made, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     with os.fdopen(descriptor, "wb") as file:

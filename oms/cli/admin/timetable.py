@@ -19,7 +19,7 @@ from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
-from oms.local.folder import write_whole
+from oms.local.folder import STAGED_SUFFIX, write_whole
 from oms.local.processes import TIMETABLE
 from oms.local.trading_day import NS, date_of, trading_day, zone
 from oms.local.venue import LocalVenue
@@ -44,7 +44,7 @@ def set_timetable(
     """
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
         read_timetable(file, venue.folder.venue.time_zone)
-        given = venue.timetable.with_suffix(".given")  # renamed when its process may read it
+        given = venue.timetable.with_suffix(STAGED_SUFFIX)  # renamed when its process may read it
         write_whole(given, file.read_bytes())
         up_service.own(venue.folder.path)
         given.rename(venue.timetable)
