@@ -26,7 +26,7 @@ from oms.backup.kept import (
     read_backup,
 )
 from oms.config import SettingsError
-from oms.local.folder import sync_folder, to_toml, write_whole
+from oms.local.folder import STAGED_SUFFIX, sync_folder, to_toml, write_whole
 from oms.replication.journal_archive import make_folder
 
 _FOLLOWER: Final = "follower.lock"
@@ -172,7 +172,7 @@ def _refuse_foreign_files(out: Path) -> None:
     if is_marked and any(path.name not in {LOCK, "1"} for path in generations.iterdir()):
         raise _unusable(out, f"it is a backup that has lost its {FILE}", "give a new directory")
     if is_marked:  # The first backup was interrupted.
-        own |= {GENERATIONS, f"{FILE}.new"}
+        own |= {GENERATIONS, f"{FILE}{STAGED_SUFFIX}"}
     elif _is_missing_or_empty(generations):
         own.add(GENERATIONS)
     if foreign := sorted(path.name for path in out.iterdir() if path.name not in own):

@@ -20,7 +20,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, read_utf8
-from oms.local.folder import GatewayAddress
+from oms.local.folder import STAGED_SUFFIX, GatewayAddress
 from oms.node.snapshot_shelf import NodeFolder
 
 FILE: Final = "backup.toml"
@@ -30,7 +30,7 @@ NODE: Final = "node"
 VENUE: Final = "venue"
 SETTINGS: Final = "settings"
 FOLLOWED: Final = "followed"
-_FOLLOWED_FILES: Final = ("entries", "end.toml", "end.toml.new")
+_FOLLOWED_FILES: Final = ("entries", "end.toml", f"end.toml{STAGED_SUFFIX}")
 FORMAT_VERSION: Final = 2
 READ: Final = "docs/backup.md, Back up the venue"
 READ_FOLLOW: Final = "docs/backup.md, Continuous backup"
