@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
+from oms.gateways.revocation import valid_verifiers
 from oms.messages.enums import CredentialKind
 
 TOKEN_MS: Final = 900_000
@@ -35,6 +36,18 @@ def signed_text(venue_id: str, timestamp: str, method: str, target: str, body: b
 
 def fingerprint(verifier: bytes) -> bytes:
     return blake2b(verifier, digest_size=8).digest()
+
+
+def fingerprint_in(token: str) -> bytes:
+    """The fingerprint of the password or key behind a token that has been accepted."""
+    mark: bytes = _BODY.unpack_from(_split_token(token)[0])[2]
+    return mark
+
+
+def is_valid(user_id: int, mark: bytes, names: Names) -> bool:
+    """Whether the user has a valid password or key with this fingerprint."""
+    asker = names.asker_by_id(user_id)
+    return asker is not None and mark in map(fingerprint, valid_verifiers(asker.user))
 
 
 class Identity:
@@ -84,12 +97,10 @@ class Identity:
             text = "this is no token of this venue: POST /v1/tokens gives one, or says why not"
             raise _unknown(text)
         user_id, expiry_ms, mark = _BODY.unpack_from(body)
-        asker = names.asker_by_id(user_id)
-        verifiers: list[bytes] = []
-        if asker is not None:
-            verifiers = [one.verifier for one in asker.user.credentials] or [asker.user.key_hash]
-        if mark not in map(fingerprint, verifiers):
-            raise _unknown("the password or key that the token was asked for with has changed")
+        if not is_valid(user_id, mark, names):
+            raise _unknown(
+                "the password or key behind this token has changed, or its user was disabled"
+            )
         return user_id, expiry_ms
 
     def of_signature(

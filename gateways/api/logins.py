@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.identity import TOKEN_MS, Identity
-from oms.gateways.api.names import Asker
+from oms.gateways.api.identity import TOKEN_MS, Identity, fingerprint, fingerprint_in, is_valid
+from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
@@ -27,12 +27,32 @@ _MS: Final = 1_000_000
 _NS: Final = 1_000_000_000
 
 
+class Credential(NamedTuple):
+    """Identifies the password or key behind a login, so that its revocation can be noticed."""
+
+    user_id: int
+    mark: bytes  # the fingerprint of a password or public key
+    api_key_id: str  # instead of that, for an API key
+
+    def is_revoked(self, names: Names) -> bool:
+        if not self.api_key_id:
+            return not is_valid(self.user_id, self.mark, names)
+        owner, _ = names.api_keys.get(self.api_key_id, (None, b""))
+        return owner is None or owner.user.user_id != self.user_id
+
+
 class Login(NamedTuple):
-    """A user that is logged in. Shape: the user; the token, password hash or public key used."""
+    """A user that is logged in, and the password hash, public key, token or API key used."""
 
     asker: Asker
     verifier: bytes
     token: str = ""
+    api_key_id: str = ""
+
+    @property
+    def credential(self) -> Credential:
+        mark = fingerprint_in(self.token) if self.token else fingerprint(self.verifier)
+        return Credential(self.asker.user.user_id, mark, self.api_key_id)
 
 
 class _Waiting:

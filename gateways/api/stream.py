@@ -2,7 +2,8 @@
 
 Called by HTTP for each WebSocket and by gRPC for each `Watch`, which carry its messages. Promises:
 no message of a channel is missing, or the stream ends with an error; a client that does not read is
-disconnected with its last numbers, and resumes from them.
+disconnected with its last numbers, and resumes from them; a stream ends when a credential that was
+used on it is revoked.
 """
 
 import asyncio
@@ -20,7 +21,7 @@ from oms.gateways.api import stream_messages as m
 from oms.gateways.api.calls import Shared, fault
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.faults import read_json
-from oms.gateways.api.logins import Login
+from oms.gateways.api.logins import Credential, Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.state_channels import KINDS, StateChannels
 from oms.transport import topics
@@ -39,6 +40,7 @@ class End(Enum):
     GONE = "the client has gone, or the gateway stops"
     TOO_SLOW = "the client does not read"
     FAULT = "the gateway has failed"
+    REVOKED = "a credential that was used on it is no longer valid"
 
 
 class Stream:
@@ -48,6 +50,7 @@ class Stream:
         self._shared = shared
         self._states = states
         self.who, self.most = who, SUBSCRIPTIONS_MAX
+        self._credentials: set[Credential] = set()
         self._channels: dict[str, _Subscription] = {}
         self._watched: dict[str, None] = {}  # channels that send a latest state
         self._out: deque[bytes] = deque()
@@ -56,6 +59,11 @@ class Stream:
         self._has_room = asyncio.Event()
         self.over = asyncio.Event()
         self.why = End.GONE  # once it is over
+
+    def depend_on(self, who: Login) -> None:
+        """End the stream when this login's credential is revoked. Anonymous clients have none."""
+        if who.asker.user.user_id:
+            self._credentials.add(who.credential)
 
     def say(self, text: bytes) -> None:
         self._out.append(text)
@@ -157,9 +165,17 @@ class Stream:
             self._states.leave(name, self.say)
 
     def recheck_rights(self) -> None:
-        """Rights may have changed: end the channels that the user may not read any more."""
+        """The directory has changed: end the stream if a credential was revoked, and otherwise the
+        channels that the user may not read any more.
+        """
         names = self._shared.venue.names
+        if any(credential.is_revoked(names) for credential in self._credentials):
+            self.end(End.REVOKED)
+            self.close()
+            return
         asker = names.asker_by_id(self.who.asker.user.user_id)
+        if asker is not None:  # later subscriptions are checked against the current permissions
+            self.who = self.who._replace(asker=asker)
         for name in (*self._channels, *self._watched):
             kind, _, account = name.partition(":")
             rights = 0 if asker is None else asker.rights.get(names.account_id(account), 0)
@@ -193,6 +209,7 @@ class Streams:
     @contextmanager
     def open(self, who: Login) -> Iterator[Stream]:
         stream = Stream(self._shared, self._states, who)
+        stream.depend_on(who)
         self._streams[stream] = None
         try:
             yield stream

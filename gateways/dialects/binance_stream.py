@@ -102,6 +102,7 @@ class BinanceTalk(Talk):
             if len(self._wanted) >= STREAMS_MAX:
                 raise Refusal("CAPACITY", f"one connection has at most {STREAMS_MAX} streams")
             who, _ = self.endpoint.log_in(self.asked, {}, is_public=True)
+            self.stream.depend_on(who)
             said = {"symbol": symbol.upper(), "interval": kind.partition("_")[2], "limit": "2"}
             ask = self.endpoint.ask(who, said, self.asked.peer)
             (symbol,) = market.symbols_asked_for(ask)

@@ -96,10 +96,15 @@ class DialectEndpoint:
                 return ANYBODY, b""
             raise Refusal("UNKNOWN_CREDENTIALS", f"there is no API key {key_id!r}")
         if is_public:
-            return Login(asker, b""), b""
+            return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)
         signed = self.dialect.check(asked, said, secret, venue.requests.log_ns() // _MS)
-        return Login(asker, b""), signed
+        return Login(asker, b"", api_key_id=key_id), signed
+
+    def secret_of(self, who: Login) -> str:
+        """The current secret of the login's API key; empty if there is none. Raises: Refusal."""
+        asker, number = self._shared.venue.names.api_keys.get(who.api_key_id, (None, b""))
+        return "" if asker is None else self._secret_of(number, asker.user.user_id, who.api_key_id)
 
 
 def _check_parameters(does: Does, takes: str, said: dict[str, str]) -> None:

@@ -12,7 +12,9 @@ from typing import Any, Final
 import msgspec
 
 from oms.gateways.api.calls import Asked
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.logins import Login
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import End, Stream
 from oms.gateways.dialects import desk
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import Ask
@@ -32,6 +34,7 @@ class Talk(abc.ABC):
         self.endpoint, self.stream, self.asked = endpoint, stream, asked
         stream.most = STREAMS_MAX
         self.owner: Ask | None = None  # its login, once that is proved
+        self._secrets: dict[str, tuple[Login, str]] = {}  # that the client has proved, by key ID
 
     @abc.abstractmethod
     async def begin(self) -> None:
@@ -47,8 +50,22 @@ class Talk(abc.ABC):
 
     async def log_in(self, asked: Asked, said: Mapping[str, str]) -> None:
         """Log the connection in with a request's key. Raises: Refusal."""
-        self.stream.who, _ = self.endpoint.log_in(asked, said, is_public=False)
-        self.owner = self.endpoint.ask(self.stream.who, {}, asked.peer)
+        who, _ = self.endpoint.log_in(asked, said, is_public=False)
+        self._secrets.setdefault(who.api_key_id, (who, self.endpoint.secret_of(who)))
+        self.stream.who = who
+        self.stream.depend_on(who)
+        self.owner = self.endpoint.ask(who, {}, asked.peer)
+
+    def recheck_secrets(self) -> None:
+        """End the stream if the file behind a key's secret was replaced or removed.
+
+        That revokes API keys without a change in the log, so it has to be polled.
+        """
+        try:
+            if any(self.endpoint.secret_of(who) != was for who, was in self._secrets.values()):
+                self.stream.end(End.REVOKED)
+        except Refusal:  # the key may still be valid at another gateway
+            self.stream.end(End.GONE)
 
     async def follow(self, channel: str, **of: str) -> None:
         """Subscribe to a channel of the API; once it returns, no message of it is missed."""

@@ -61,7 +61,6 @@ class GrpcServer:
     ) -> None:
         self.port = 0
         self._service = api
-        self.directory_changed = api.directory_changed
         self._log = log
         self._tls = tls
         libraries = logging.getLogger("grpc")
@@ -115,6 +114,10 @@ class GrpcServer:
         if self._ticking is not None:
             self._ticking.cancel()
         self._service.close()
+
+    def directory_changed(self, directory: DirectoryIndex) -> None:
+        self._service.directory_changed(directory)
+        self._trades.end_revoked()
 
     def blocked(self, *, is_blocked: bool) -> None:
         """`Trade` reads requests accordingly; other calls have their own time limit."""

@@ -2,8 +2,9 @@
 
 Called by the server for each such call. Promises: a client gets every event of the session once, in
 order, from the number that it names, at any gateway; a second login ends the first one; the end of
-the call is a logout in the log, which cancels the session's orders if it is set up so. Bounds: at
-most WAITING_MAX events wait for a client that does not read; then the call ends.
+the call is a logout in the log, which cancels the session's orders if it is set up so; a call ends
+when its credential is revoked. Bounds: at most WAITING_MAX events wait for a client that does not
+read; then the call ends.
 """
 
 import asyncio
@@ -15,13 +16,14 @@ from grpc import StatusCode
 from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import JsonObject, Shared, fault
-from oms.gateways.api.names import Asker
+from oms.gateways.api.logins import Login
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal
 from oms.gateways.grpc.calls import caller, refuse, write_until
 from oms.gateways.grpc.messages import read
 from oms.gateways.grpc.methods import part
 from oms.gateways.grpc.trade_messages import Translator, event_of
+from oms.gateways.revocation import REVOKED
 from oms.gateways.session_stream import BrokenStream, SessionStream, is_new_day
 from oms.grpc import quorate_pb2 as pb
 from oms.link.asker import Question
@@ -42,10 +44,12 @@ _POLL_S: Final = 0.01
 class Trade:
     """One call. For the link it is the session's connection."""
 
-    def __init__(self, shared: Shared, link: VenueLink, asker: Asker) -> None:
+    def __init__(self, shared: Shared, link: VenueLink, who: Login) -> None:
         self._shared = shared
         self._link = link
-        self._asker = asker
+        self._asker = who.asker
+        self.credential = who.credential
+        self.is_revoked = False
         self._window: Window | None = None
         self._login: asyncio.Future[LoggedIn] = asyncio.get_running_loop().create_future()
         self._asked = 0  # the number of the first event that the client wants; 0: the next new one
@@ -105,6 +109,15 @@ class Trade:
             self.over.set()
         self._has_news.set()
 
+    def revoke(self) -> None:
+        """End the call at once: it submits no more requests and receives no more events."""
+        self.is_revoked = True
+        self.end(REVOKED)
+        self._out.clear()
+        self.leave()
+        if not self._login.done():
+            self._login.set_exception(Refusal("UNKNOWN_CREDENTIALS", REVOKED))
+
     def fault(self, error: Exception) -> None:
         self.end(fault(self._shared, NAME, error).detail, StatusCode.INTERNAL)
 
@@ -128,8 +141,10 @@ class Trade:
             text = "the venue did not decide the login in time"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
         finally:
-            if not self._login.done() or self._login.cancelled():
+            if self.is_revoked or not self._login.done() or self._login.cancelled():
                 self._link.abandon(nonce)
+        if self.is_revoked:
+            raise Refusal("UNKNOWN_CREDENTIALS", REVOKED)
         date = str(login.trading_date)
         if request.get("trading_date", date) != date:
             raise Refusal("NOT_FOUND", f"today is {date}: the numbers of another day are over")
@@ -165,8 +180,9 @@ class Trade:
 
     async def read(self, requests: AsyncIterator[bytes]) -> None:
         """Read requests until the client has no more, and all are decided."""
-        assert self._window is not None, "it has logged in"
         window = self._window
+        if window is None:  # the login has ended already
+            return
         venue = self._shared.venue
         translator = Translator(window, self._asker, self._find_order, venue.instrument_id)
         async for request in requests:
@@ -184,6 +200,8 @@ class Trade:
                 self._refused.append(pb.Refused(client_order_id=name, code=code, detail=detail))
                 self._has_news.set()
             else:
+                if self.is_revoked:
+                    return
                 self._link.submit(window, [command])
         while window.in_flight or window.waiting:  # noqa: ASYNC110 - there is no signal for it
             await asyncio.sleep(_POLL_S)
@@ -251,12 +269,12 @@ class Trades:
     async def serve(self, requests: AsyncIterator[bytes], context: ServicerContext) -> None:
         request = await _first(requests)
         try:
-            asker = caller(self._shared, NAME, context).asker
+            who = caller(self._shared, NAME, context)
             login = _login_of(request)
         except Refusal as refusal:
             await refuse(context, refusal)
             return
-        trade = Trade(self._shared, self._link, asker)
+        trade = Trade(self._shared, self._link, who)
         self._calls[trade] = None
         reading = None
         try:
@@ -271,12 +289,20 @@ class Trades:
                 reading.cancel()
             trade.leave()
             del self._calls[trade]
+        if trade.is_revoked:
+            await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
         if trade.status != StatusCode.OK:
             await context.abort(trade.status, trade.why_over)
 
     def update_reading(self) -> None:
         for trade in self._calls:
             trade.update_reading()
+
+    def end_revoked(self) -> None:
+        """The directory has changed: end the calls whose credentials are no longer valid."""
+        for trade in self._calls:
+            if trade.credential.is_revoked(self._shared.venue.names):
+                trade.revoke()
 
     def close(self) -> None:
         """The gateway stops: end all calls, so that clients resume at another gateway."""

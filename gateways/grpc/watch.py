@@ -14,8 +14,9 @@ from grpc.aio import ServicerContext
 from oms.gateways.api.calls import Shared
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream, Streams
-from oms.gateways.grpc.calls import caller, refuse_stream, write_until
+from oms.gateways.grpc.calls import caller, refuse, refuse_stream, write_until
 from oms.gateways.grpc.messages import read, write_stream
+from oms.gateways.revocation import REVOKED
 from oms.grpc import quorate_pb2 as pb
 
 NAME: Final = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/Watch"
@@ -38,6 +39,8 @@ async def watch(
         finally:
             reading.cancel()
         last = stream.last_numbers()
+    if stream.why is End.REVOKED:
+        await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
     if is_read and stream.why is End.GONE:
         text = "this gateway stops: go on at another one, behind your last numbers"
         await context.abort(StatusCode.UNAVAILABLE, text)

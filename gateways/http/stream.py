@@ -16,10 +16,12 @@ from oms.gateways.api.stream_messages import StreamError
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
 from oms.gateways.dialects.talk import Talk
 from oms.gateways.http.endpoint import asked_of, login_of
+from oms.gateways.revocation import REVOKED
 
 SUBPROTOCOL: Final = "quorate"  # of browsers, which cannot set headers: the token is the next one
+SECRETS_PERIOD_S: Final = 1.0  # how often the secrets of a stream's API keys are checked
 _UNKNOWN: Final = 4001
-_CODES: Final = {End.GONE: 1001, End.TOO_SLOW: 4008, End.FAULT: 1011}
+_CODES: Final = {End.GONE: 1001, End.TOO_SLOW: 4008, End.FAULT: 1011, End.REVOKED: _UNKNOWN}
 _HOW: Final = "`Authorization: Bearer TOKEN`, a signature, or a page's subprotocols quorate, TOKEN"
 _encode = msgspec.json.Encoder().encode
 
@@ -70,7 +72,17 @@ class DialectStreamRoute:
                 await send({"type": "websocket.close"})  # before it is accepted: 403
                 return
             await send({"type": "websocket.accept"})
-            await _talk(stream, talk, receive, send)
+            checking = asyncio.ensure_future(_recheck_secrets(talk))
+            try:
+                await _talk(stream, talk, receive, send)
+            finally:
+                checking.cancel()
+
+
+async def _recheck_secrets(talk: Talk) -> None:
+    while True:
+        await asyncio.sleep(SECRETS_PERIOD_S)
+        talk.recheck_secrets()
 
 
 async def _talk(stream: Stream, talk: Stream | Talk, receive: Receive, send: Send) -> None:
@@ -82,6 +94,11 @@ async def _talk(stream: Stream, talk: Stream | Talk, receive: Receive, send: Sen
             body = {"bytes": text} if is_packed else {"text": text.decode()}
             await send({"type": "websocket.send"} | body)
         reason = stream.last_numbers() if stream.why is End.TOO_SLOW else ""
+        if stream.why is End.REVOKED:
+            reason = REVOKED
+            if talk is stream:  # the other APIs have no message for it
+                error = _encode(StreamError("UNKNOWN_CREDENTIALS", REVOKED))
+                await send({"type": "websocket.send", "text": error.decode()})
         await send({"type": "websocket.close", "code": _CODES[stream.why], "reason": reason})
     finally:
         reading.cancel()

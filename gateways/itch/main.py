@@ -36,7 +36,7 @@ class Publisher(TcpListener):
         await super().close()
 
     def directory_changed(self, directory: DirectoryIndex) -> None:
-        self.zmq_feed.directory = directory
+        self.zmq_feed.directory_changed(directory)
         super().directory_changed(directory)
 
 

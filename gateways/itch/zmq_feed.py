@@ -1,9 +1,10 @@
 """Market data by ZeroMQ: a ROUTER that answers when there is something new.
 
 Called by the publisher's server, and by its link when events have come. Promises: a client with a
-key of the venue's or of a login may read all market data and nothing else; at most one answer waits
-for each topic of a reader, however slowly it reads, and it continues where it was; a question
-without news is answered after FOLLOW_WAIT_NS, so that the reader knows that the publisher lives.
+key of the venue's or of a login may read all market data and nothing else; a revoked key gets no
+more data; at most one answer waits for each topic of a reader, however slowly it reads, and it
+continues where it was; a question without news is answered after FOLLOW_WAIT_NS, so that the reader
+knows that the publisher lives.
 """
 
 import asyncio
@@ -16,27 +17,28 @@ import zmq
 
 from oms.bounds import SYMBOL_BYTES_MAX
 from oms.gateways.itch.days import Days
+from oms.gateways.itch.requests import Request, Requests
 from oms.gateways.itch.topics import answer
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
-from oms.link.zmq_readable import Readable
 from oms.messages.link import ANSWER, FORBIDDEN, REFUSAL, FollowTopic, Frames, Refusal
 from oms.transport import keys, sockets
 from oms.transport.topics import ITCH, parse_book
 
 QUESTIONS_MAX: Final = 8_192  # that wait; beyond: refused
 FOLLOW_WAIT_NS: Final = 5_000_000_000
-_REQUEST_FRAMES: Final = 3  # identity, request_id, body
+KEY_REVOKED: Final = "this feed key was revoked: ask the operator for a new one"
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(FollowTopic).decode
 
 
 class _Question(NamedTuple):
-    """Shape: its id, the first number that is new to the reader, when it ends without news."""
+    """A request that waits for news."""
 
     request_id: bytes
-    number: int
-    until_ns: int
+    number: int  # the first one that is new to the reader
+    until_ns: int  # when it is answered without news
+    feed_key: bytes | None  # see `Request`
 
 
 class ZmqFeed:
@@ -54,34 +56,45 @@ class ZmqFeed:
         self._zap.newcomers = known.newcomers
         self._waiting: dict[tuple[bytes, str], _Question] = {}  # by reader and topic
         self._answers: dict[tuple[str, int], bytes] = {}  # by topic and number, for all readers
-        self._readable: Readable | None = None
+        self._requests: Requests | None = None
 
     def _login_of(self, key: bytes) -> str | None:
         user_id = self.directory.readers.get(key)
         return None if user_id is None else f"{keys.Role.LOGIN}-{user_id}"
 
+    def directory_changed(self, directory: DirectoryIndex) -> None:
+        """Reject the waiting requests of keys that have been revoked."""
+        self.directory = directory
+        for place, question in list(self._waiting.items()):
+            if self._is_revoked(question.feed_key):
+                del self._waiting[place]
+                self._forbid(place[0], question.request_id, KEY_REVOKED)
+
+    def _is_revoked(self, feed_key: bytes | None) -> bool:
+        return feed_key is not None and feed_key not in self.directory.readers
+
     def open(self, address: str) -> None:
         self._socket = sockets.router(self._context, address, self._pair)
-        loop = asyncio.get_running_loop()
-        self._readable = Readable(loop, self._socket, self._take_question)
-        loop.add_reader(self._zap.socket, self._zap.on_readable)
+        self._requests = Requests(self._socket, self._take_question)
+        asyncio.get_running_loop().add_reader(self._zap.socket, self._zap.on_readable)
 
     def close(self) -> None:
-        if self._readable is not None:
+        if self._requests is not None:
             asyncio.get_running_loop().remove_reader(self._zap.socket)
-            self._readable.close()
+            self._requests.close()
         self._zap.close()
         self._context.term()
 
-    def _take_question(self, message: list[bytes]) -> None:
-        if len(message) != _REQUEST_FRAMES:
+    def _take_question(self, message: Request) -> None:
+        identity, request_id, body, feed_key = message
+        if self._is_revoked(feed_key):
+            self._forbid(identity, request_id, KEY_REVOKED)
             return
-        identity, request_id, body = message
         try:
             request = _decode(body)
             self._check(request.topic)
         except (ValueError, RecursionError) as error:
-            self._send(identity, request_id, FORBIDDEN, _encode(Refusal(str(error))))
+            self._forbid(identity, request_id, str(error))
             return
         place = identity, request.topic
         if len(self._waiting) >= QUESTIONS_MAX and place not in self._waiting:
@@ -89,7 +102,7 @@ class ZmqFeed:
             self._send(identity, request_id, REFUSAL, _encode(refusal))
             return
         until_ns = self._clock.monotonic_ns() + FOLLOW_WAIT_NS
-        self._waiting[place] = _Question(request_id, request.from_topic_seq, until_ns)
+        self._waiting[place] = _Question(request_id, request.from_topic_seq, until_ns, feed_key)
         self._answer_if_due(place)
 
     def _check(self, topic: str) -> None:
@@ -119,8 +132,11 @@ class ZmqFeed:
             del self._waiting[place]
             self._send(identity, question.request_id, ANSWER, body)
 
+    def _forbid(self, identity: bytes, request_id: bytes, reason: str) -> None:
+        self._send(identity, request_id, FORBIDDEN, _encode(Refusal(reason)))
+
     def _send(self, identity: bytes, request_id: bytes, code: bytes, body: bytes) -> None:
         with contextlib.suppress(zmq.Again, zmq.error.ZMQError):
             self._socket.send_multipart([identity, request_id, code, body], sockets.NOW)
-        if self._readable is not None:
-            self._readable.look()
+        if self._requests is not None:
+            self._requests.look()

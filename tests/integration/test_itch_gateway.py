@@ -39,9 +39,9 @@ def market(venue):
 class Reader:
     """Reads packets, blocking."""
 
-    def __init__(self, address, number=1, session=b"", password=PASSWORD):
+    def __init__(self, address, number=1, session=b"", password=PASSWORD, user=GUEST):
         self.socket = socket.create_connection(address, timeout=30)
-        request = soupbin.LoginRequest(GUEST.encode(), password.encode(), session, number)
+        request = soupbin.LoginRequest(user.encode(), password.encode(), session, number)
         self.socket.sendall(soupbin.login_request(request))
         self.frames = self._frames()
         self.answer = next(self.frames)

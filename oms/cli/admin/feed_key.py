@@ -37,7 +37,8 @@ def feed_key(
     """Make a login's key for the feeds.
 
     With it the login reads market data and the executions of accounts that it may read. It takes
-    the place of the one that the login had, unless `--beside` is given.
+    the place of the one that the login had, unless `--beside` is given. Readers that are connected
+    with a replaced key receive no more data.
 
     Example: oms admin feed-key GUEST --out guest-feed
     """

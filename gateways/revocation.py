@@ -1,0 +1,35 @@
+"""Decides whether the credential behind a connection or token is still valid.
+
+Called by the gateways whenever the directory changes, and never for an order. Pure. A credential is
+revoked when it is removed or replaced. A user without a permission on any account is disabled: its
+passwords are revoked, too. Its keys stay valid, because they still give access to market data.
+"""
+
+from typing import Final
+
+from oms.link.directory import Credentials
+from oms.messages.enums import CredentialKind
+from oms.messages.views import Directory, UserView
+
+REVOKED: Final = "the password or key of this connection was revoked, or its user was disabled"
+_PASSWORDS: Final = frozenset({CredentialKind.OUCH_PASSWORD, CredentialKind.PASSWORD})
+
+
+def valid_verifiers(user: UserView) -> list[bytes]:
+    """The password hashes and public keys of the user's valid credentials."""
+    is_enabled = any(bits for account_id, bits in user.entitlements.items() if account_id)
+    if not user.credentials:  # the directory of an older release only has one password
+        return [user.key_hash] if is_enabled else []
+    return [one.verifier for one in user.credentials if is_enabled or one.kind not in _PASSWORDS]
+
+
+class ValidPasswords:
+    """The passwords with which sessions may be logged in, according to one directory."""
+
+    def __init__(self, directory: Directory) -> None:
+        users = {user.user_id: user for user in directory.users}
+        self._owners = {one.session_id: users.get(one.user_id) for one in directory.sessions}
+
+    def __contains__(self, password: Credentials) -> bool:
+        owner = self._owners.get(password.session_id)
+        return owner is not None and password.key_hash in valid_verifiers(owner)

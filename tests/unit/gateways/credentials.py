@@ -1,0 +1,69 @@
+"""Changes users' credentials in a venue of the unit tests; the gateway learns of each at once."""
+
+import itertools
+import os
+
+from oms.messages.admin_commands import Grant, SetCredential
+from oms.messages.commands import Login
+from oms.messages.enums import CredentialKind
+from oms.messages.passwords import hash_password
+from tests.support.link_venue import LinkVenue
+
+U1, U2 = 2, 3  # user IDs
+_NONCES = itertools.count(9_000)
+
+
+def _signature(venue: LinkVenue) -> tuple[int, int, int, int]:
+    venue.apply([Login(1, next(_NONCES), 1)])
+    return 1, venue.engine.directory().sessions[0].conn_epoch, 1, 1 << 62
+
+
+def set_credential(
+    venue: LinkVenue, user_id: int, place: int, kind: CredentialKind, *,
+    salt: bytes = b"", verifier: bytes = b"",
+) -> None:  # fmt: skip
+    venue.apply([SetCredential(*_signature(venue), user_id, place, kind, salt, verifier)])
+    venue.run()
+    kinds = {one.place: one.kind for one in venue.engine.directory().users[user_id - 1].credentials}
+    assert kinds.get(place, CredentialKind.NONE) == kind
+
+
+def set_password(
+    venue: LinkVenue, user_id: int, place: int, kind: CredentialKind, password: bytes
+) -> None:
+    salt = os.urandom(16)
+    verifier = hash_password(password, salt, is_exact=kind is CredentialKind.PASSWORD)
+    set_credential(venue, user_id, place, kind, salt=salt, verifier=verifier)
+
+
+def remove(venue: LinkVenue, user_id: int, place: int) -> None:
+    set_credential(venue, user_id, place, CredentialKind.NONE)
+
+
+def take_account(venue: LinkVenue, user_id: int, account_id: int) -> None:
+    venue.apply([Grant(*_signature(venue), user_id, account_id, 0)])
+    venue.run()
+
+
+def change_password(venue: LinkVenue) -> None:
+    set_password(venue, U1, 0, CredentialKind.OUCH_PASSWORD, b"new")
+
+
+def remove_password(venue: LinkVenue) -> None:
+    remove(venue, U1, 0)
+
+
+def disable_user(venue: LinkVenue) -> None:
+    for account_id in (1, 2):
+        take_account(venue, U1, account_id)
+
+
+def change_other_things(venue: LinkVenue) -> None:
+    """None of these revokes the password of U1."""
+    set_credential(venue, U1, 5, CredentialKind.FEED_KEY, verifier=b"k" * 32)
+    remove(venue, U1, 5)
+    remove(venue, 1, 7)
+    take_account(venue, U1, 2)
+
+
+REVOCATIONS = (change_password, remove_password, disable_user)  # each of the password of U1
