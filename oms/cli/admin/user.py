@@ -121,7 +121,7 @@ def user_add(
 
 @app.command()
 def password(name: User, data: Data, *, password_stdin: PasswordStdin = False) -> None:
-    """Give a login another password; it holds from its next login on.
+    """Change a user's password, and end the sessions that used the old one.
 
     Case counts, but not by OUCH, which has room for ten characters.
 
