@@ -1,91 +1,157 @@
 """Loads a gateway's TLS certificate and key, and reports why it cannot start without them.
 
-Called by `process.py`. Changed files are read again, for connections made from then on. While
-certificate and key do not belong together, the old ones stay in use.
+Called by `process.py`. Changed files are loaded again and apply to new connections. Promises: while
+the files are unreadable or invalid, the previous certificate stays in use and the failure is
+reported; files that become readable are loaded even if their content has not changed.
 """
 
+import os
 import ssl
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.config import GatewaySettings, SettingsError
+from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
 from oms.process_log import Log
 
 _LOOPBACK: Final = ("127.", "localhost:", "[::1]:", "::1:")
 _PLAIN: Final = {"WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNKNOWN_PROTOCOL", "RECORD_LAYER_FAILURE"}
 
 
-class Certificate:
-    """The certificate of new connections; `pair`, key and certificate, is for libraries."""
+class _UnusableKeyError(Exception):
+    """The files are valid, but the gateway cannot use the key."""
 
-    def __init__(self, settings: GatewaySettings, log: Log) -> None:
+    def __init__(self, why: str, do: str) -> None:
+        super().__init__(why)
+        self.do = do
+
+
+class Certificate:
+    """The certificate of new connections. Each renewal replaces the first three attributes."""
+
+    context: ssl.SSLContext
+    pair: tuple[bytes, bytes]  # key and certificate as PEM, for libraries with their own TLS
+    valid_until_s: float | None
+    reload_error = ""  # why the files are not in use; empty: they are
+
+    def __init__(self, settings: GatewaySettings, log: Log, key_types: Sequence[str] = ()) -> None:
+        """`key_types`: those that the gateway can serve; empty: all. Raises: SettingsError."""
+        self._key_types = key_types
         self._files = settings.tls_certificate, settings.tls_key or settings.tls_certificate
         self._log = log
-        self._seen = self._modified_ns()
-        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.context.num_tickets = 0  # QuickFIX/J 2.3.1 reads nothing after one
-
-        class Connection(ssl.SSLObject):
-            """Logs failed handshakes, which asyncio does not report."""
-
-            def do_handshake(self) -> None:
-                try:
-                    super().do_handshake()
-                except (ssl.SSLWantReadError, ssl.SSLWantWriteError):
-                    raise
-                except ssl.SSLError as error:
-                    is_plain = error.reason in _PLAIN
-                    reason = "the client speaks without TLS" if is_plain else str(error)
-                    log.warning("tls_refused", reason=reason)
-                    raise
-
-        self.context.sslobject_class = Connection
-        self._load(self.context)
+        self._connection_type = _logging_failed_handshakes(log)
+        try:
+            self._seen = self._stamps()
+            self._load()
+        except _UnusableKeyError as error:
+            raise _error(str(error), error.do) from error
+        except OSError as error:
+            why = f"{self._files[0]}: {error}"
+            raise _error(why, "name a PEM certificate and its key") from error
 
     def reload_if_changed(self) -> None:
-        stamps = self._modified_ns()
-        if stamps == self._seen:
-            return
-        self._seen = stamps
+        """Load the files if they have changed, or if they could not be read the last time."""
+        before = self.pair
         try:
-            self._load(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER))  # a failure would spoil the other
-            self._load(self.context)
-        except SettingsError as error:
-            self._log.warning("certificate_kept", reason=str(error.__cause__))
+            stamps = self._stamps()
+            if stamps == self._seen:
+                return
+            self._seen = stamps
+            self._load()
+        except (ssl.SSLError, _UnusableKeyError) as error:  # only other content can fix that
+            self._keep(str(error))
+        except OSError as error:
+            self._seen = []
+            self._keep(str(error))
         else:
-            self._log.info("certificate_renewed", file=self._files[0])
+            if self.pair != before:
+                self._log.info("certificate_renewed", file=self._files[0])
+            elif self.reload_error:
+                self._log.info("certificate_reloaded", file=self._files[0])
+            self.reload_error = ""
 
-    def _modified_ns(self) -> list[int]:
-        found = (Path(name) for name in self._files)
-        return [path.stat().st_mtime_ns if path.exists() else 0 for path in found]
+    def _keep(self, reason: str) -> None:
+        """Keep the previous certificate, and report that in the log and to health checks."""
+        if reason != self.reload_error:
+            self._log.warning("certificate_kept", reason=reason)
+            self.context.set_alpn_protocols([TLS_RELOAD_FAILED])
+        self.reload_error = reason
 
-    def _load(self, context: ssl.SSLContext) -> None:
+    def _stamps(self) -> list[tuple[int, ...]]:
+        """Values that change with the files' content, owner or permissions. Raises: OSError."""
+        found = map(os.stat, self._files)
+        return [(one.st_ino, one.st_size, one.st_mtime_ns, one.st_ctime_ns) for one in found]
+
+    def _load(self) -> None:
+        """Use the files, or raise and change nothing. Raises: OSError, _UnusableKeyError."""
         certificate, key = self._files
 
         def refuse_phrase() -> str:  # else the library asks for one at the terminal
-            raise _error(
+            raise _UnusableKeyError(
                 f"{key}: the key has a pass phrase, which nobody can type when the gateway starts",
                 f"take it away (openssl pkey -in {key} -out NEW_KEY), and name the new file",
             )
 
-        try:
-            context.load_cert_chain(certificate, key, refuse_phrase)
-            self.pair = Path(key).read_bytes(), Path(certificate).read_bytes()
-            self.valid_until_s = _valid_until_s(self.pair[1])
-        except (OSError, ssl.SSLError) as error:
-            raise _error(f"{certificate}: {error}", "name a PEM certificate and its key") from error
+        pair = Path(key).read_bytes(), Path(certificate).read_bytes()
+        # A context holds one certificate per key type, so a used one may keep the old one.
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.num_tickets = 0  # QuickFIX/J 2.3.1 reads nothing after one
+        context.sslobject_class = self._connection_type
+        context.load_cert_chain(certificate, key, refuse_phrase)
+        if self._key_types and _key_type(pair[1]) not in self._key_types:
+            raise _UnusableKeyError(
+                f"{key}: this gateway only supports the key types {', '.join(self._key_types)}",
+                "use a certificate with one of these key types",
+            )
+        self.context, self.pair, self.valid_until_s = context, pair, _valid_until_s(pair[1])
 
 
-def certificate_of(settings: GatewaySettings, log: Log, *, is_needed: bool) -> Certificate | None:
+def _logging_failed_handshakes(log: Log) -> type[ssl.SSLObject]:
+    class Connection(ssl.SSLObject):
+        """Logs failed handshakes, which asyncio does not report."""
+
+        def do_handshake(self) -> None:
+            try:
+                super().do_handshake()
+            except (ssl.SSLWantReadError, ssl.SSLWantWriteError):
+                raise
+            except ssl.SSLError as error:
+                is_plain = error.reason in _PLAIN
+                reason = "the client speaks without TLS" if is_plain else str(error)
+                log.warning("tls_refused", reason=reason)
+                raise
+
+    return Connection
+
+
+def certificate_of(
+    settings: GatewaySettings, log: Log, *, is_needed: bool, key_types: Sequence[str] = ()
+) -> Certificate | None:
     """None: no TLS, which `is_needed` allows on loopback only. Raises: SettingsError."""
     if settings.tls_certificate:
-        return Certificate(settings, log)
+        return Certificate(settings, log, key_types)
     if not is_needed or settings.listen.lower().startswith(_LOOPBACK):
         return None
     raise _error(
         f"it listens on {settings.listen} without TLS: passwords would be read on the way",
         "say tls_certificate and tls_key (PEM files), or listen on 127.0.0.1",
     )
+
+
+def _key_type(pem: bytes) -> str:
+    """`RSA`, or the name of an ECDSA key's curve; empty for any other type."""
+    from cryptography import x509  # noqa: PLC0415  most gateways have none
+    from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415
+    from cryptography.hazmat.primitives.asymmetric import ec  # noqa: PLC0415
+
+    try:
+        certificate = x509.load_pem_x509_certificate(pem)
+        key = certificate.public_key()
+    except (ValueError, UnsupportedAlgorithm):
+        return ""
+    if certificate.public_key_algorithm_oid == x509.oid.PublicKeyAlgorithmOID.RSAES_PKCS1_v1_5:
+        return "RSA"
+    return key.curve.name if isinstance(key, ec.EllipticCurvePublicKey) else ""
 
 
 def _valid_until_s(pem: bytes) -> float | None:

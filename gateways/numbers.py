@@ -67,7 +67,8 @@ class GatewayNumbers:
         sheet.histogram("quorate_gateway_order_seconds", means, self._timer.times)
         if isinstance(server, TcpListener):
             connections = server.connections
-            sheet.gauge("quorate_gateway_connections", "Clients connected.", len(connections))
+            connected = len(connections) + server.acceptor.handshake_count
+            sheet.gauge("quorate_gateway_connections", "Clients connected.", connected)
             logged_in = sum(1 for one in connections if one.session.session_id)
             sheet.gauge("quorate_gateway_sessions", "Clients that are logged in.", logged_in)
             if isinstance(log, GatewayLog):
@@ -81,6 +82,12 @@ class GatewayNumbers:
             name = "quorate_gateway_certificate_expiry_timestamp_seconds"
             means = "When its TLS certificate ends, since 1970."
             sheet.gauge(name, means, self._certificate.valid_until_s)
+        if self._certificate is not None:
+            name = "quorate_gateway_certificate_reload_failed"
+            means = (
+                "Whether the certificate files cannot be loaded (1), so that an older one is used."
+            )
+            sheet.gauge(name, means, bool(self._certificate.reload_error))
         if isinstance(log, GatewayLog):
             means = "Times that events were missing and fetched from a node."
             sheet.counter("quorate_gateway_holes_total", means, log.events["events_missing"])

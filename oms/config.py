@@ -22,6 +22,10 @@ Port = Annotated[int, Meta(ge=0, le=65535)]
 # "host:port" of /metrics, /livez and /readyz; port 0: any free one; "": they are not served
 MetricsAddress = Annotated[str, Meta(pattern=r"^([^:]+:\d{1,5}|\[.+\]:\d{1,5})?$")]
 METRICS_ANYWHERE: Final = "127.0.0.1:0"
+# How `oms cluster health` learns, from any host, that a gateway cannot load its certificate files.
+# The gateway then selects this ALPN protocol, which no other client offers. The gRPC gateway cannot
+# choose its ALPN protocols, and reports a health service of this name as SERVING instead.
+TLS_RELOAD_FAILED: Final = "quorate-reload-failed"
 NUMBER_MAX: Final = (1 << 62) - 1  # of any whole number here; fits the log's records
 COUNT_MAX: Final = (1 << 32) - 1  # of numbers with a shorter field in the log
 Natural = Annotated[int, Meta(ge=0, le=NUMBER_MAX)]

@@ -120,4 +120,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The TLS certificate of {{ $labels.process }} ends in {{ $value | humanizeDuration }}.
-          do: put a new one in its place and restart that gateway
+          do: replace the certificate files; the gateway loads them without a restart
+
+      - alert: CertificateNotLoaded
+        expr: quorate_gateway_certificate_reload_failed == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.process }} cannot load its TLS certificate files."
+          do: read the reason in the gateway's log entry `certificate_kept`

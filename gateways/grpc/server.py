@@ -17,9 +17,11 @@ from grpc_health.v1.health import aio as health
 from grpc_health.v1.health_pb2_grpc import add_HealthServicer_to_server
 from grpc_reflection.v1alpha import reflection
 
+from oms.config import TLS_RELOAD_FAILED
 from oms.gateways.api.library_log import LibraryLog
 from oms.gateways.api.process import ApiProcess
 from oms.gateways.api.service import ApiService
+from oms.gateways.certificate import Certificate
 from oms.gateways.grpc import calls
 from oms.gateways.grpc.methods import METHODS
 from oms.gateways.grpc.trade import Trades
@@ -38,6 +40,8 @@ MESSAGE_BYTES_MAX: Final = 64 << 10  # from a client
 METADATA_BYTES_MAX: Final = 16 << 10
 STREAMS_MAX: Final = 1_000  # calls at once on one connection
 CALLS_MAX: Final = 10_000  # on all; beyond: RESOURCE_EXHAUSTED
+CONNECTIONS_MAX: Final = 2_000  # including those in a handshake; beyond, new ones are closed
+HANDSHAKE_WITHIN_MS: Final = 10_000  # for TLS and the HTTP/2 preface
 PINGS_APART_MS: Final = 500  # a client that sends faster ones is disconnected at the third
 _OPTIONS: Final = (
     ("grpc.so_reuseport", 0),  # an address that is taken is refused, not shared
@@ -45,6 +49,8 @@ _OPTIONS: Final = (
     ("grpc.max_metadata_size", METADATA_BYTES_MAX),
     ("grpc.absolute_max_metadata_size", METADATA_BYTES_MAX),
     ("grpc.max_concurrent_streams", STREAMS_MAX),
+    ("grpc.max_allowed_incoming_connections", CONNECTIONS_MAX),
+    ("grpc.server_handshake_timeout_ms", HANDSHAKE_WITHIN_MS),
     ("grpc.max_connection_idle_ms", 300_000),
     ("grpc.keepalive_time_ms", 10_000),  # finds clients that have vanished
     ("grpc.keepalive_timeout_ms", 5_000),
@@ -57,7 +63,7 @@ class GrpcServer:
     """See the module's header. To be made when the directory is known."""
 
     def __init__(
-        self, api: ApiService, log: Log, link: VenueLink, tls: grpc.ServerCredentials | None = None
+        self, api: ApiService, log: Log, link: VenueLink, tls: Certificate | None = None
     ) -> None:
         self.port = 0
         self._service = api
@@ -90,7 +96,7 @@ class GrpcServer:
             if self._tls is None:
                 self.port = self._server.add_insecure_port(address)
             else:
-                self.port = self._server.add_secure_port(address, self._tls)
+                self.port = self._server.add_secure_port(address, _credentials(self._tls))
         except RuntimeError as error:
             raise OSError(str(error)) from error
         await self._server.start()
@@ -103,6 +109,9 @@ class GrpcServer:
             status = health_pb2.HealthCheckResponse
             for name in ("", SERVICE):
                 await self._health.set(name, status.SERVING if is_led else status.NOT_SERVING)
+            if self._tls is not None:
+                failed = status.SERVING if self._tls.reload_error else status.NOT_SERVING
+                await self._health.set(TLS_RELOAD_FAILED, failed)
             await asyncio.sleep(TICK_S)
 
     async def close(self) -> None:
@@ -131,15 +140,19 @@ class GrpcServer:
             sheet.counter("quorate_gateway_logins_refused_total", means, self._log.refused_logins)
 
 
+def _credentials(certificate: Certificate) -> grpc.ServerCredentials:
+    """The library fetches the current certificate for each connection, on its own thread."""
+    return grpc.dynamic_ssl_server_credentials(
+        grpc.ssl_server_certificate_configuration([certificate.pair]),
+        lambda: grpc.ssl_server_certificate_configuration([certificate.pair]),
+    )
+
+
 class Gateway(ApiProcess):
     """Runs a `GrpcServer`."""
 
+    # With any other key, the library either fails each handshake or silently keeps the old key.
+    tls_key_types = ("RSA", "secp256r1", "secp384r1")
+
     def make_server(self, directory: DirectoryIndex) -> GrpcServer:
-        certificate = self.certificate
-        tls = None
-        if certificate is not None:  # the library asks for it at each connection, on its thread
-            tls = grpc.dynamic_ssl_server_credentials(
-                grpc.ssl_server_certificate_configuration([certificate.pair]),
-                lambda: grpc.ssl_server_certificate_configuration([certificate.pair]),
-            )
-        return GrpcServer(self.make_service(directory), self.log, self.link, tls=tls)
+        return GrpcServer(self.make_service(directory), self.log, self.link, tls=self.certificate)

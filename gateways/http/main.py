@@ -19,7 +19,7 @@ class Gateway(ApiProcess):
     def make_server(self, directory: DirectoryIndex) -> HttpServer:
         return HttpServer(
             self.make_service(directory), self.log, hosts=self.settings.hosts,
-            demo=self.data / "run" / "demo.sock", tls=self.tls, provoked=self.provoked,
+            demo=self.data / "run" / "demo.sock", tls=self.certificate, provoked=self.provoked,
             secret_of=self.secret_of,
         )  # fmt: skip
 

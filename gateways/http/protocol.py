@@ -7,7 +7,7 @@ answered here, in one piece: through ASGI and its router an order takes a third 
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sized
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final, cast
 
@@ -23,6 +23,11 @@ CONNECTIONS_MAX: Final = 2_000  # beyond, new ones are closed
 _END: Final = b"\r\n\r\n"  # of a head
 HEADS_KEPT: Final = 1_024  # beyond, the oldest goes
 HEAD_KEPT_BYTES_MAX: Final = 1 << 10
+
+
+def capacity(connections: Sized) -> int:
+    """How many more connections a server that has these may accept."""
+    return CONNECTIONS_MAX - len(connections)
 
 
 class _Joined:
@@ -92,14 +97,15 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         self._answers = answers
         self._outlet = outlet
         self._heads = heads
+        self._accepted_s = self.loop.time()  # before the TLS handshake, if there is one
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         self._wire = self._outlet(transport, lambda: dict(self.headers or ()))
         super().connection_made(cast("asyncio.Transport", _Joined(self._wire, self.loop)))
-        if len(self.connections) > CONNECTIONS_MAX:
+        if capacity(self.connections) < 0:
             transport.abort()
             return
-        self._start_clock()
+        self._deadline = self.loop.call_at(self._accepted_s + HEADERS_WITHIN_S, self._give_up)
 
     def _start_clock(self) -> None:
         if self._deadline is None:

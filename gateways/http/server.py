@@ -6,7 +6,6 @@ loads nothing from other hosts; when it stops, waiting requests are answered for
 
 import asyncio
 import logging
-import ssl
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable
 from email.utils import formatdate
@@ -29,6 +28,7 @@ from oms.gateways.api.limits import Header
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.service import ApiService
+from oms.gateways.certificate import Certificate
 from oms.gateways.dialects.alpaca import ALPACA
 from oms.gateways.dialects.alpaca_stream import AlpacaTalk
 from oms.gateways.dialects.binance import BINANCE
@@ -39,10 +39,11 @@ from oms.gateways.http.demo import answer_of_demo
 from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import PAGES
-from oms.gateways.http.protocol import Answer, BoundedHttp, Heads
+from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
 from oms.gateways.http.provoked import user_of, with_faults
 from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
 from oms.gateways.provoked import Provoked
+from oms.gateways.tcp.acceptor import Acceptor
 from oms.metrics.sheet import Sheet
 from oms.process_log import Log
 
@@ -50,6 +51,7 @@ TICK_S: Final = 0.1
 STOP_WITHIN_S: Final = 2.0
 STREAM_MESSAGE_BYTES_MAX: Final = 64 << 10  # from a client
 KEEP_ALIVE_S: Final = 75
+BACKLOG: Final = 512
 NO_DEMO: Final = Path("/nowhere")
 TEXT: Final = (b"content-type", b"text/plain; charset=utf-8")
 _NS: Final = 1_000_000_000
@@ -69,7 +71,7 @@ class HttpServer:
         *,
         hosts: Iterable[str] = (),
         demo: Path = NO_DEMO,
-        tls: ssl.SSLContext | None = None,
+        tls: Certificate | None = None,
         provoked: Provoked | None = None,
         secret_of: SecretOf,
     ) -> None:
@@ -133,7 +135,7 @@ class HttpServer:
         self._state = ServerState()
         self._answers = Counter(dict.fromkeys(_COUNTED, 0))  # by HTTP's status
         self._heads: Heads = {}
-        self._server: asyncio.Server | None = None
+        self._acceptor: Acceptor | None = None
         self._ticking: asyncio.Task[None] | None = None
 
     async def listen(self, host: str, port: int) -> None:
@@ -150,9 +152,9 @@ class HttpServer:
             BoundedHttp, self._find, self._answers, self._outlet, self._heads, config=config,
             server_state=self._state, app_state={}, _loop=self._loop,
         )  # fmt: skip
-        bare = host.removeprefix("[").removesuffix("]")
-        self._server = await self._loop.create_server(make, bare, port, ssl=self._tls)
-        self.port = self._server.sockets[0].getsockname()[1]
+        free = partial(capacity, self._state.connections)
+        self._acceptor = Acceptor(make, free, self._tls, self._log)
+        self.port = await self._acceptor.listen(host, port, backlog=BACKLOG)
         self._ticking = asyncio.ensure_future(self._tick())
 
     async def _tick(self) -> None:
@@ -165,8 +167,8 @@ class HttpServer:
 
     async def close(self) -> None:
         """Answer the requests that wait, take no new ones."""
-        if self._server is not None:
-            self._server.close()
+        if self._acceptor is not None:
+            self._acceptor.close()
         self._service.streams.close()
         for connection in list(self._state.connections):
             connection.shutdown()
@@ -181,7 +183,8 @@ class HttpServer:
 
     def describe(self, sheet: Sheet) -> None:
         means = "Clients connected."
-        sheet.gauge("quorate_gateway_connections", means, len(self._state.connections))
+        handshakes = 0 if self._acceptor is None else self._acceptor.handshake_count
+        sheet.gauge("quorate_gateway_connections", means, len(self._state.connections) + handshakes)
         answers = {str(status): count for status, count in sorted(self._answers.items())}
         means = "Answers by HTTP's status; 401: an unknown name, or a wrong password, key or token."
         sheet.counters("quorate_gateway_http_responses_total", means, "status", answers)

@@ -8,7 +8,6 @@ import contextlib
 import io
 import itertools
 import json
-import ssl
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -19,6 +18,7 @@ import uvloop
 import websockets.asyncio.client as ws
 
 from oms.gateways.api.service import ApiService
+from oms.gateways.certificate import Certificate
 from oms.gateways.http.server import NO_DEMO, HttpServer
 from oms.local.genesis import ADMIN_USER_ID
 from oms.messages.admin_commands import OpenSession, SetPhase
@@ -179,7 +179,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
 
 async def serve(
     venue: LinkVenue, log: io.StringIO, *, rates: dict[str, int] = RATES,
-    tls: ssl.SSLContext | None = None, demo: Path = NO_DEMO,
+    tls: Certificate | None = None, demo: Path = NO_DEMO,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
     server = HttpServer(
@@ -195,7 +195,7 @@ async def serve(
 
 
 def play(
-    scenario: Scenario, *, rates: dict[str, int] = RATES, tls: ssl.SSLContext | None = None,
+    scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None,
     demo: Path = NO_DEMO,
 ) -> None:  # fmt: skip
     """Run a scenario on uvloop."""

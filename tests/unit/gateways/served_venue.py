@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 
 import uvloop
 
+from oms.gateways.certificate import Certificate
 from oms.gateways.tcp.listener import TcpListener
 from oms.process_log import Log
 from tests.support.link_venue import LinkVenue
@@ -68,7 +69,7 @@ class ServedVenue:
 Scenario = Callable[[ServedVenue], Awaitable[None]]
 
 
-def play(scenario: Scenario, protocol: Spoken) -> None:
+def play(scenario: Scenario, protocol: Spoken, tls: Certificate | None = None) -> None:
     """Run a scenario on uvloop."""
 
     async def run() -> None:
@@ -82,6 +83,7 @@ def play(scenario: Scenario, protocol: Spoken) -> None:
             directory=venue.link.events.directory,
             clock=venue.clock,
             log=Log("g1", log),
+            tls=tls,
         )
         venue.link.open(listener)
         await listener.listen("127.0.0.1", 0)

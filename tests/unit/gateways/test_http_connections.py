@@ -89,7 +89,7 @@ def test_beyond_loopback_there_is_tls(tmp_path: Path) -> None:
     )
     with pytest.raises(SettingsError, match=r"locked\.pem: the key has a pass phrase"):
         tls_of(settings(tls_certificate=str(file), tls_key=str(locked)))
-    tls = tls_of(settings(tls_certificate=str(file))).context
+    tls = tls_of(settings(tls_certificate=str(file)))
     client = ssl.create_default_context(cafile=file)
 
     async def scenario(api: ServedApi) -> None:

@@ -16,6 +16,7 @@ from google.protobuf.message import Message
 from google.rpc.error_details_pb2 import ErrorInfo
 from google.rpc.status_pb2 import Status
 
+from oms.gateways.certificate import Certificate
 from oms.gateways.grpc.refusals import DETAILS
 from oms.gateways.grpc.server import GrpcServer
 from oms.grpc import quorate_pb2 as pb
@@ -144,9 +145,10 @@ def order(name: str, **changes: object) -> pb.OrderEntry:
 Scenario = Callable[[ServedGrpc], Awaitable[None]]
 
 
-def play(scenario: Scenario, *, rates: dict[str, int] = RATES, certificate: bytes = b"") -> None:
-    """Run a scenario on uvloop; with TLS, if there is a certificate (PEM, and its key)."""
-    tls = grpc.ssl_server_credentials([(certificate, certificate)]) if certificate else None
+def play(
+    scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None
+) -> None:
+    """Run a scenario on uvloop."""
 
     async def run() -> None:
         venue = ApiVenue()

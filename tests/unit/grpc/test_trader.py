@@ -14,6 +14,7 @@ from oms.check.verdict import Verdict
 from oms.config import InstrumentConfig, UserConfig
 from oms.robots.market import Market
 from oms.robots.tally import Tally
+from tests.support.certificates import certificate_in
 from tests.unit.grpc.served_grpc import ServedGrpc, play
 
 ORDERS = 20
@@ -39,7 +40,9 @@ def test_what_a_trader_writes_down_is_read_as_by_http(tmp_path: Path) -> None:
         with contextlib.suppress(asyncio.CancelledError):
             await trading
 
-    play(scenario, certificate=certificate)
+    file = tmp_path / "venue.pem"
+    file.write_bytes(certificate)
+    play(scenario, tls=certificate_in(file))
     verdict, history = Verdict(), read_history(path)
     stories = HttpStories(verdict)
     stories.add([history], history.owner.clock)

@@ -69,6 +69,8 @@ tests:
       - {series: 'quorate_sync_seconds_bucket{cluster="c", process="n2", le="0.1"}', values: "0+100x100"}
       - {series: 'quorate_sync_seconds_bucket{cluster="c", process="n2", le="+Inf"}', values: "0+100x100"}
       - {series: 'quorate_gateway_certificate_expiry_timestamp_seconds{process="h1"}', values: "86700+0x100"}
+      - {series: 'quorate_gateway_certificate_reload_failed{process="h1"}', values: "1+0x100"}
+      - {series: 'quorate_gateway_certificate_reload_failed{process="g1"}', values: "0+0x100"}
     alert_rule_test:
       - eval_time: 5m
         alertname: NotReady
@@ -151,7 +153,14 @@ tests:
           - exp_labels: {severity: warning, process: h1}
             exp_annotations:
               summary: The TLS certificate of h1 ends in 1d 0h 0m 0s.
-              do: put a new one in its place and restart that gateway
+              do: replace the certificate files; the gateway loads them without a restart
+      - eval_time: 5m
+        alertname: CertificateNotLoaded
+        exp_alerts:
+          - exp_labels: {severity: warning, process: h1}
+            exp_annotations:
+              summary: h1 cannot load its TLS certificate files.
+              do: read the reason in the gateway's log entry `certificate_kept`
 
   - interval: 10m
     name: a snapshot of yesterday while there is trading

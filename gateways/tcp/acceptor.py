@@ -1,0 +1,127 @@
+"""Accepts a gateway's TCP connections, with or without TLS.
+
+Called by `listener.py` and by the HTTP server. The event loop's own TLS server reports a connection
+only after its handshake and has one context for life, so TLS connections are accepted here.
+Promises: a connection counts against the limit from the moment it is accepted; a handshake has a
+time limit; each handshake uses the certificate that is current when it begins.
+"""
+
+import asyncio
+import contextlib
+import socket
+from collections.abc import Callable
+from typing import Final
+
+from oms.gateways.certificate import Certificate
+from oms.process_log import Log
+
+HANDSHAKE_WITHIN_S: Final = 10.0  # the same as for a login
+_PAUSE_S: Final = 0.1  # after a failed accept, for example for lack of file descriptors
+
+MakeProtocol = Callable[[], asyncio.BaseProtocol]
+
+
+class Acceptor:
+    """The listening sockets of one address, and the TLS handshakes in progress.
+
+    `capacity` returns how many more connections the server may have; it does not know about
+    handshakes. Without TLS the server sees each connection at once and applies its limit itself.
+    """
+
+    def __init__(
+        self,
+        make_protocol: MakeProtocol,
+        capacity: Callable[[], int],
+        certificate: Certificate | None,
+        log: Log,
+    ) -> None:
+        self._make_protocol = make_protocol
+        self._capacity = capacity
+        self._certificate = certificate
+        self._log = log
+        self._loop = asyncio.get_running_loop()
+        self._plain: asyncio.Server | None = None
+        self._sockets: list[socket.socket] = []
+        self._handshakes: set[asyncio.Task[None]] = set()
+
+    @property
+    def handshake_count(self) -> int:
+        return len(self._handshakes)
+
+    async def listen(self, host: str, port: int, *, backlog: int) -> int:
+        """Start to accept connections, and return the port. Raises: OSError."""
+        host = host.removeprefix("[").removesuffix("]")
+        if self._certificate is None:
+            make = self._make_protocol
+            self._plain = await self._loop.create_server(make, host, port, backlog=backlog)
+            return int(self._plain.sockets[0].getsockname()[1])
+        found = await self._loop.getaddrinfo(
+            host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+        )
+        try:
+            for family, address in dict.fromkeys((one[0], one[4]) for one in found):
+                if _is_supported(family):
+                    listening = socket.create_server(address, family=family, backlog=backlog)
+                    listening.setblocking(False)
+                    self._sockets.append(listening)
+                    self._watch(listening)
+        except OSError:
+            self.close()
+            raise
+        if not self._sockets:
+            raise OSError(f"this host does not support the address family of {host}")
+        return int(self._sockets[0].getsockname()[1])
+
+    def close(self) -> None:
+        """Stop listening and abort all handshakes. Established connections stay open."""
+        if self._plain is not None:
+            self._plain.close()
+        while self._sockets:
+            listening = self._sockets.pop()
+            self._loop.remove_reader(listening.fileno())
+            listening.close()
+        for handshake in self._handshakes:
+            handshake.cancel()
+
+    def _watch(self, listening: socket.socket) -> None:
+        if listening in self._sockets:
+            self._loop.add_reader(listening.fileno(), self._accept, listening)
+
+    def _accept(self, listening: socket.socket) -> None:
+        """Accept one connection per turn of the loop, so that a flood does not delay orders."""
+        try:
+            client, peer = listening.accept()
+        except (BlockingIOError, ConnectionAbortedError):
+            return
+        except OSError as error:
+            self._log.warning("accept_failed", reason=str(error))
+            self._loop.remove_reader(listening.fileno())
+            self._loop.call_later(_PAUSE_S, self._watch, listening)
+            return
+        if len(self._handshakes) >= self._capacity():
+            self._log.warning("connection_refused", peer=str(peer), reason="no room")
+            client.close()
+            return
+        handshake = self._loop.create_task(self._shake_hands(client))
+        self._handshakes.add(handshake)
+        handshake.add_done_callback(self._handshakes.discard)
+
+    async def _shake_hands(self, client: socket.socket) -> None:
+        """Hand the socket to the loop, which closes it if the handshake fails or times out."""
+        assert self._certificate is not None, "only TLS connections are accepted here"
+        with contextlib.suppress(OSError):  # the certificate's context logs TLS errors
+            await self._loop.connect_accepted_socket(
+                self._make_protocol,
+                client,
+                ssl=self._certificate.context,
+                ssl_handshake_timeout=HANDSHAKE_WITHIN_S,
+            )
+
+
+def _is_supported(family: socket.AddressFamily) -> bool:
+    """A name such as `localhost` may have an IPv6 address on a host without IPv6."""
+    try:
+        socket.socket(family).close()
+    except OSError:
+        return False
+    return True
