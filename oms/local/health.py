@@ -1,7 +1,7 @@
 """Judges a cluster's health by its nodes' status; no sockets. Digests are of one log index."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from enum import IntEnum
 from typing import Final
 
@@ -54,6 +54,31 @@ class Health(msgspec.Struct, frozen=True):
     ended: list[str] = []  # gateways and other processes that do not run
     remarks: list[str] = []  # worth knowing, although orders are accepted
     market: str = ""  # the trading day, phases, the next change
+    bad_certificates: list[str] = []  # gateways whose TLS certificate is invalid or unreadable
+
+
+class ServedCertificate(msgspec.Struct, frozen=True):
+    """The TLS certificate that a gateway presents to new clients; times are seconds since 1970."""
+
+    valid_from_s: float
+    valid_until_s: float
+    has_reload_failed: bool  # the gateway cannot load its files, and serves what it loaded before
+
+
+def certificate_complaint(served: ServedCertificate, *, now_s: float) -> str:
+    """What is wrong with a gateway's certificate; empty if nothing is."""
+    complaints = []
+    if now_s > served.valid_until_s:
+        complaints.append(f"its TLS certificate expired at {_utc(served.valid_until_s)}")
+    elif now_s < served.valid_from_s:
+        complaints.append(f"its TLS certificate is not valid before {_utc(served.valid_from_s)}")
+    if served.has_reload_failed:
+        complaints.append("it cannot load its TLS certificate files, and would not start again")
+    return "; ".join(complaints)
+
+
+def _utc(time_s: float) -> str:
+    return f"{datetime.fromtimestamp(time_s, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def index_to_compare(statuses: Mapping[str, Status | None]) -> int:
@@ -71,9 +96,11 @@ def judge(
     is_majority_enough: bool = False,
     ended: Mapping[str, str] = NOBODY,
     endings: Mapping[str, Ending] = NOBODY_SAYS,
+    certificates: Mapping[str, str] = NOBODY,
 ) -> Health:
     """`digests`: at log index `compared_at`, of the nodes that had them. `ended`: gateways and
     other processes that do not run, with what this machine sees of each. `endings`: why.
+    `certificates`: complaints about TLS certificates, by gateway.
     """
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
     leader = leader_of(answering.values())
@@ -88,6 +115,7 @@ def judge(
         ending = endings.get(complaint.partition(":")[0])
         if ending is not None:
             complaints[at] = f"{complaint}: {ending.why}"
+    complaints += [f"{name}: {complaint}" for name, complaint in certificates.items()]
     well = sum(1 for node in nodes if not node.complaint)
     is_majority_well = well >= len(nodes) // 2 + 1
     if any(node.digest == "different" for node in nodes) or any(
@@ -102,7 +130,10 @@ def judge(
         verdict = Verdict.HEALTHY
     reasons = complaints if leader is not None else ["no leader accepts orders", *complaints]
     leader_id = None if leader is None else leader.node_id
-    return Health(verdict, reasons, leader_id, compared_at, nodes, list(ended))
+    bad = list(certificates)
+    return Health(
+        verdict, reasons, leader_id, compared_at, nodes, list(ended), bad_certificates=bad
+    )
 
 
 def advice(
@@ -137,6 +168,11 @@ def advice(
         return f"make room on the disk of {full[0]}: move old days out of its archive"
     if wrong:
         return f"set the clock of {wrong[0]}'s machine"
+    if found.bad_certificates:
+        return (
+            f"install a valid certificate and key that {found.bad_certificates[0]} can read; it"
+            " loads them without a restart, or logs `certificate_kept` with the reason"
+        )
     if found.reasons[-1].startswith(MARKET):
         return (
             "`logs/timetable.log` says why it was not given; give it by `oms admin phase` or `day`"

@@ -9,6 +9,7 @@ import msgspec
 import typer
 from rich.table import Table
 
+from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.cluster.market import Market, look_at_market
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
@@ -165,14 +166,16 @@ def look(venue: LocalVenue, requests: NodeRequests, wanted: Criteria) -> Health:
         ]
         asked = requests.ask_all(link.GetDigest(compared_at), link.DigestAt, ANSWER_S, others)
         digests |= {node_id: item.digest for node_id, item in asked.items() if item is not None}
+    ended = _not_running(venue)
     found = judge(
         statuses,
         digests,
         compared_at=compared_at,
         lag_max=wanted.lag_max,
         is_majority_enough=wanted.is_majority_enough,
-        ended=_not_running(venue),
+        ended=ended,
         endings=endings(venue),
+        certificates=certificate_complaints(venue.folder, besides=ended),
     )
     remarks = [] if is_afar else _disks_filling_up(venue)
     leader = statuses.get(found.leader_id or "")

@@ -5,7 +5,18 @@ import re
 import msgspec
 import pytest
 
-from oms.local.health import ENDED, Health, Verdict, advice, clocks_apart, index_to_compare, judge
+from oms.local.health import (
+    ENDED,
+    Health,
+    ServedCertificate,
+    Verdict,
+    advice,
+    advice_from_afar,
+    certificate_complaint,
+    clocks_apart,
+    index_to_compare,
+    judge,
+)
 from oms.local.last_words import Ending
 from oms.messages.link import Status
 
@@ -228,3 +239,25 @@ def test_who_is_not_well_is_told_what_to_do(
     found = advice(look(statuses), running=running.split(), lost=lost.split())
     assert re.search(said, found)
     assert bool(found) == bool(said)
+
+
+@pytest.mark.parametrize(
+    ("now_s", "complaint"),
+    [
+        (59, "its TLS certificate is not valid before 1970-01-01 00:01:00 UTC"),
+        (60, ""),
+        (120, ""),
+        (121, "its TLS certificate expired at 1970-01-01 00:02:00 UTC"),
+    ],
+)
+def test_a_certificate_is_valid_within_its_period(now_s: int, complaint: str) -> None:
+    served = ServedCertificate(valid_from_s=60, valid_until_s=120, has_reload_failed=False)
+    assert certificate_complaint(served, now_s=now_s) == complaint
+
+
+def test_a_bad_certificate_degrades_the_cluster() -> None:
+    statuses = cluster(status("n2"), status("n3"))
+    found = judge(statuses, {}, compared_at=0, certificates={"h1": "it has expired"})
+    assert (found.verdict, found.reasons) == (Verdict.DEGRADED, ["h1: it has expired"])
+    assert "certificate and key that h1 can read" in advice(found, running=(), lost=())
+    assert "certificate and key that h1 can read" in advice_from_afar(found)
