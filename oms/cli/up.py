@@ -13,6 +13,7 @@ from typing import Annotated, Final
 import typer
 
 from oms.cli import one_machine, up_metrics, up_service
+from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
 from oms.local import listening
@@ -214,6 +215,8 @@ def _show(venue: LocalVenue) -> None:
     if plain:
         print(f"passwords and orders are not encrypted on the way to {', '.join(plain)}:")
         print("only in a network that you trust")
+    for name, complaint in certificate_complaints(venue.folder).items():
+        print(f"warning: {name}: {complaint}")
     print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")
 
 

@@ -10,10 +10,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from oms.cli import up
 from oms.client import AsyncClient, Client, ClientError
 from tests.integration.test_fix_engines import STRICT
 from tests.support.certificates import make_certificate
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
+from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]
@@ -86,6 +88,38 @@ def test_ouch_by_tls(venue, encrypted):
     make_certificate(gateway.file, serial=2)
     wait_logged(venue, gateway.name, "certificate_renewed")
     assert serial_at(gateway.at) == "serial=02\n"
+
+
+def wait_for_health(venue, name, complaint):
+    """Wait until `oms cluster health` has this complaint about the gateway, or (None) has none."""
+    until = time.monotonic() + 60
+    while True:
+        done = oms_here(
+            "cluster", "health", "--json", environment={"OMS_DATA": str(venue.folder.path)}
+        )
+        reasons = [one for one in json.loads(done.stdout)["reasons"] if one.startswith(f"{name}:")]
+        if any(complaint in one for one in reasons) if complaint else not reasons:
+            return done.returncode
+        assert time.monotonic() < until, done.stdout
+        time.sleep(0.1)
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize("protocol", ["http", "grpc"])
+def test_health_reports_an_expired_or_missing_certificate(venue, encrypted, protocol, capsys):
+    gateway = encrypted(protocol)
+    pid = venue.pids()[gateway.name]
+    wait_for_health(venue, gateway.name, None)
+    make_certificate(gateway.file, age_days=2)
+    assert wait_for_health(venue, gateway.name, "its TLS certificate expired at") == 4
+    up._show(venue)  # the summary at the end of `oms up`
+    shown = capsys.readouterr().out
+    assert f"warning: {gateway.name}: its TLS certificate expired at" in shown
+    make_certificate(gateway.file)
+    wait_for_health(venue, gateway.name, None)
+    gateway.file.unlink()
+    assert wait_for_health(venue, gateway.name, "cannot load its TLS certificate files") == 4
+    assert venue.pids()[gateway.name] == pid
 
 
 @pytest.mark.before_merge
