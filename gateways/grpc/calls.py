@@ -19,7 +19,7 @@ from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.grpc.messages import read, to_message
 from oms.gateways.grpc.methods import Method
-from oms.gateways.grpc.refusals import DETAILS, TEXT_MAX, details_of, status_of
+from oms.gateways.grpc.refusals import DETAILS, details_of, shortened, status_of
 
 SEQ: Final = "quorate-seq"
 MIN_SEQ: Final = "quorate-min-seq"
@@ -65,7 +65,7 @@ async def refuse(context: ServicerContext, refusal: Refusal, trailer: Trailer = 
     if refusal.is_replayed:
         trailer = (*trailer, ("idempotent-replayed", "true"))
     trailer = (*trailer, (DETAILS, details_of(refusal)))
-    await context.abort(status_of(refusal.code), refusal.detail[:TEXT_MAX], trailer)
+    await context.abort(status_of(refusal.code), shortened(refusal.detail), trailer)
 
 
 async def refuse_stream(

@@ -14,7 +14,7 @@ from oms.gateways.api.problems import CODES, REFUSED, Refusal
 from oms.gateways.grpc.messages import to_message
 
 DOMAIN: Final = "quorate"
-TEXT_MAX: Final = 1_000  # characters: a client takes 8 KiB of metadata, and a detail may quote it
+TEXT_BYTES_MAX: Final = 1_000  # A client accepts 8 KiB of metadata, and encoding triples a text.
 DETAILS: Final = "grpc-status-details-bin"  # where every client library looks for them
 _STATUS: Final = {  # by HTTP's
     400: StatusCode.INVALID_ARGUMENT,
@@ -40,6 +40,10 @@ def status_of(code: str) -> StatusCode:
     return _OTHERS.get(code) or _STATUS[CODES[code].status]
 
 
+def shortened(text: str) -> str:
+    return text.encode(errors="replace")[:TEXT_BYTES_MAX].decode(errors="ignore")
+
+
 def details_of(refusal: Refusal) -> bytes:
     """`google.rpc.Status`: the reason, wrong fields, when to try again, the order concerned."""
     more = {
@@ -54,13 +58,13 @@ def details_of(refusal: Refusal) -> bytes:
         wrong = BadRequest()
         for fault in refusal.errors:
             field = fault.pointer.strip("/").replace("/", ".")
-            wrong.field_violations.add(field=field, description=fault.detail[:TEXT_MAX])
+            wrong.field_violations.add(field=field, description=shortened(fault.detail))
         details.append(wrong)
     if refusal.retry_after_s is not None:
         details.append(RetryInfo(retry_delay=Duration(seconds=refusal.retry_after_s)))
     if refusal.order is not None:
         details.append(to_message(refusal.order))
-    status = Status(code=status_of(refusal.code).value[0], message=refusal.detail[:TEXT_MAX])
+    status = Status(code=status_of(refusal.code).value[0], message=shortened(refusal.detail))
     for detail in details:
         status.details.add().Pack(detail)
     return bytes(status.SerializeToString())
