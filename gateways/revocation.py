@@ -1,26 +1,22 @@
 """Decides whether the credential behind a connection or token is still valid.
 
 Called by the gateways whenever the directory changes, and never for an order. Pure. A credential is
-revoked when it is removed or replaced. A user without a permission on any account is disabled: its
-passwords are revoked, too. Its keys stay valid, because they still give access to market data.
+revoked when it is removed or replaced. Removing a user's permissions revokes no credential: the user
+stays connected, and the engine rejects the orders.
 """
 
 from typing import Final
 
 from oms.link.directory import Credentials
-from oms.messages.enums import CredentialKind
 from oms.messages.views import Directory, UserView
 
-REVOKED: Final = "the password or key of this connection was revoked, or its user was disabled"
-_PASSWORDS: Final = frozenset({CredentialKind.OUCH_PASSWORD, CredentialKind.PASSWORD})
+REVOKED: Final = "the password or key of this connection was revoked"
 
 
 def valid_verifiers(user: UserView) -> list[bytes]:
     """The password hashes and public keys of the user's valid credentials."""
-    is_enabled = any(bits for account_id, bits in user.entitlements.items() if account_id)
-    if not user.credentials:  # the directory of an older release only has one password
-        return [user.key_hash] if is_enabled else []
-    return [one.verifier for one in user.credentials if is_enabled or one.kind not in _PASSWORDS]
+    # The directory of an older release only has one password.
+    return [one.verifier for one in user.credentials] or [user.key_hash]
 
 
 class ValidPasswords:

@@ -98,9 +98,7 @@ class Identity:
             raise _unknown(text)
         user_id, expiry_ms, mark = _BODY.unpack_from(body)
         if not is_valid(user_id, mark, names):
-            raise _unknown(
-                "the password or key behind this token has changed, or its user was disabled"
-            )
+            raise _unknown("the password or key behind this token has been changed or removed")
         return user_id, expiry_ms
 
     def of_signature(

@@ -53,11 +53,6 @@ def remove_password(venue: LinkVenue) -> None:
     remove(venue, U1, 0)
 
 
-def disable_user(venue: LinkVenue) -> None:
-    for account_id in (1, 2):
-        take_account(venue, U1, account_id)
-
-
 def change_other_things(venue: LinkVenue) -> None:
     """None of these revokes the password of U1."""
     set_credential(venue, U1, 5, CredentialKind.FEED_KEY, verifier=b"k" * 32)
@@ -66,4 +61,4 @@ def change_other_things(venue: LinkVenue) -> None:
     take_account(venue, U1, 2)
 
 
-REVOCATIONS = (change_password, remove_password, disable_user)  # each of the password of U1
+REVOCATIONS = (change_password, remove_password)  # each of the password of U1
