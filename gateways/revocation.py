@@ -1,8 +1,8 @@
 """Decides whether the credential behind a connection or token is still valid.
 
 Called by the gateways whenever the directory changes, and never for an order. Pure. A credential is
-revoked when it is removed or replaced. Removing a user's permissions revokes no credential: the user
-stays connected, and the engine rejects the orders.
+revoked when it is removed or replaced. Removing a user's permissions revokes no credential: the
+user stays connected, and the engine rejects the orders.
 """
 
 from typing import Final

@@ -129,3 +129,12 @@ groups:
         annotations:
           summary: "{{ $labels.process }} cannot load its TLS certificate files."
           do: read the reason in the gateway's log entry `certificate_kept`
+
+      # Add the address of `oms backup --follow` to the targets yourself.
+      - alert: BackupBehind
+        expr: quorate_backup_lag_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The continuous backup is {{ $value | humanizeDuration }} behind.
+          do: docs/backup.md, Continuous backup

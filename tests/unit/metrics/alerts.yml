@@ -177,3 +177,19 @@ tests:
             exp_annotations:
               summary: The last snapshot of n1 is 1d 1h 0m 0s old.
               do: oms snapshot create
+
+  - interval: 1m
+    name: a continuous backup that has lost contact
+    input_series:
+      - {series: 'quorate_backup_lag_seconds{process="backup"}', values: "0 0 60 120 180"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BackupBehind
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: BackupBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, process: backup}
+            exp_annotations:
+              summary: The continuous backup is 3m 0s behind.
+              do: docs/backup.md, Continuous backup
