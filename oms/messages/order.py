@@ -409,5 +409,7 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
     if not order.has_terms or is_split:
         order.terms, order.is_hidden = kept
         order.has_terms = True
+        if order.time_in_force == _GTT:  # Repeated terms have the time of expiry, not a duration.
+            order.entered_ns = 0
     elif order.ord_type not in _ELECTED_AS:
         order.terms = keeping(order.terms, kept.terms)
