@@ -30,10 +30,13 @@ class LiveOrders:
         self._known_at: dict[tuple[int, int], int] = {}
 
     async def find_owners(self, states: OrderStates) -> None:
-        """Find the sessions of orders in tables of past days or at the nodes. Raises: Refusal."""
+        """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
         older = [one.order_id for one in states.by_id.values() if not one.first_seq]
         for standing in await self._past_days.recall(older):
             states.recall(standing.order)
+        live = (one for one in states.by_id.values() if not one.is_over)
+        for session_id in {one.session_id for one in live if one.session_id and not one.has_terms}:
+            await self._read_live_orders(states, session_id)
         if not _is_owner_missing(states):
             return
         directory, _ = await self._questions.ask(GetDirectory(), Directory)

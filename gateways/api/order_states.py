@@ -20,6 +20,11 @@ from oms.messages.views import OrderView
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
 REQUESTS_MAX: Final = 10_000
+# A row that was converted from the reporting database of 0.13.0 lacks these fields. A GTT order's
+# expiry in `terms` counts from `entered_ns`, so the two must come from the same source.
+_NOT_CONVERTED: Final = frozenset(
+    ("terms", "has_terms", "entered_ns", "is_hidden", "is_named", "has_others_text")
+)
 
 
 class Fill(msgspec.Struct, gc=False):
@@ -90,7 +95,8 @@ class OrderStates(Orders):
         if order.event_seq != then.event_seq and _compared_state(order) != _compared_state(then):
             return
         for name in OrderState.__struct_fields__:
-            setattr(order, name, getattr(then, name))
+            if then.has_terms or name not in _NOT_CONVERTED:
+                setattr(order, name, getattr(then, name))
         if not order.is_over:
             self._older[order.session_id, order.client_order_id] = order
             self.add(order)

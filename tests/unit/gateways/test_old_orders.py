@@ -7,11 +7,14 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.past_days import PastDays
 from oms.messages import kept_terms
-from oms.messages.admin_commands import SetPhase
-from oms.messages.commands import Named, NewOrder
+from oms.messages.admin_commands import SetPhase, SplitShares
+from oms.messages.commands import Login, Named, NewOrder
 from oms.messages.enums import EventKind, Phase, Protocol, SelfTrade, TimeInForce
 from oms.messages.event_records import unpack_event, unpack_terms
+from oms.messages.order import Orders, OrderState, StoredOrder
+from oms.messages.terms import NO_TERMS
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 BY_NAME = "/v1/orders/by-client-order-id?client_order_id="
@@ -104,6 +107,62 @@ def test_what_a_change_does_not_name_stays_on_any_day(
         assert ends[:4] == (0, 0, GTD_NS, GTD_NS)
         assert ends[4] == ends[5]
         assert 0 <= ends[4] - began_ns - DAY_MS * 1_000_000 <= passed_ns + NS
+
+    play(scenario)
+
+
+def test_a_converted_row_does_not_erase_what_the_log_repeats(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The reporting database of 0.13.0 has no attributes, and does not mark named orders."""
+    attributes = (
+        {"time_in_force": "GTC", "display_qty": "2"},
+        {"time_in_force": "GTC", "ord_type": "STOP", "price": None, "stop_price": "101"},
+        {"time_in_force": "GTT", "expire_after_ms": DAY_MS, "is_hidden": True},
+    )
+    rows: list[StoredOrder] = []
+
+    async def recall(_self: PastDays, order_ids: list[int]) -> list[StoredOrder]:
+        return [row for row in rows if row.order.order_id in order_ids]
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        entered = [
+            (await api.call("POST", "/v1/orders", order(f"{number}", **more))).body
+            for number, more in enumerate(attributes)
+        ]
+        states, events = Orders({}), api.venue.events
+        rows.extend(
+            as_converted(states.apply(events, at).order)
+            for at in range(0, len(events), EVENT_BYTES)
+            if events[at] == EventKind.ORDER_ACCEPTED
+        )
+        await pass_days(api, 2, is_forgotten=True)
+        for before in entered:
+            path = f"/v1/orders/{before['order_id']}"
+            assert (await api.call("GET", path)).body == before
+            assert (await api.call("PATCH", path, {"order_qty": "9"})).status == 200
+
+    monkeypatch.setattr(PastDays, "recall", recall)
+    play(scenario)
+
+
+def as_converted(state: OrderState) -> StoredOrder:
+    lacking = {"terms": NO_TERMS, "has_terms": False, "is_named": False, "is_hidden": False}
+    return StoredOrder(4, 0, msgspec.structs.replace(state, **lacking))
+
+
+def test_a_split_leaves_the_expiry_of_a_gtt_order() -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        entry = order("t", time_in_force="GTT", expire_after_ms=DAY_MS)
+        before = (await api.call("POST", "/v1/orders", entry)).body
+        api.venue.apply([Login(1, 4713, 1)])
+        epoch = api.venue.engine.directory().sessions[0].conn_epoch
+        halt = SetPhase(1, epoch, 1, 1 << 62, 0, Phase.HALTED)
+        api.venue.apply([halt, SplitShares(1, epoch, 2, 1 << 62, 1, 2, 1)])
+        after = (await api.call("GET", f"{BY_NAME}t")).body
+        assert (after["order_qty"], after["expire_at"]) == ("20", before["expire_at"])
 
     play(scenario)
 
