@@ -4,7 +4,7 @@ Called by nodes, gateways, the client's feed reader and the command line. Plain 
 array-like, fields only appended.
 """
 
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 
@@ -221,6 +221,19 @@ class ReplaceNode(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=16
     by: Replaced
 
 
+class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=20):
+    """-> Announced. Only for gateways, which send it to every node once a second."""
+
+    gateway_id: U64
+    name: Annotated[str, msgspec.Meta(max_length=255)]
+    release: Annotated[str, msgspec.Meta(max_length=255)]
+    rules_known: int  # the highest rule version that its release supports
+
+
+class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21):
+    """-> Gateways. Admin only."""
+
+
 Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
 
 Request = (
@@ -240,6 +253,8 @@ Request = (
     | FollowTopic
     | ReplayLog
     | ReplaceNode
+    | AnnounceGateway
+    | GetGateways
 )
 
 
@@ -314,6 +329,17 @@ class LeadershipTransferred(msgspec.Struct, frozen=True, array_like=True):
 
     leader_id: str
     term: int
+
+
+class Announced(msgspec.Struct, frozen=True, array_like=True):
+    """The node has recorded a gateway's announcement."""
+
+
+class Gateways(msgspec.Struct, frozen=True, array_like=True):
+    """The gateways from which a node has received something in the last few seconds."""
+
+    announced: list[AnnounceGateway]  # the latest announcement last
+    unannounced: int  # gateways with a lease but no announcement; only the leader counts them
 
 
 class Refusal(msgspec.Struct, frozen=True, array_like=True):

@@ -161,7 +161,12 @@ class Node:
         )
         self._sockets.zap.login_of = queries.logins.name_of
         requests = Requests(
-            router, queries=queries, sequencer=sequencer, not_leader=status.not_leader, say=say
+            router,
+            queries=queries,
+            sequencer=sequencer,
+            leases=leases,
+            not_leader=status.not_leader,
+            say=say,
         )
         replica = Replica(
             engine=engine,

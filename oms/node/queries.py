@@ -128,6 +128,8 @@ class Queries:
                 | link.CreateSnapshot()
                 | link.TransferLeadership()
                 | link.ReplaceNode()
+                | link.AnnounceGateway()
+                | link.GetGateways()
             ):
                 raise CannotAnswer(f"{type(request).__name__} is not a query")
 

@@ -19,6 +19,8 @@ from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event
+from oms.node.gateway_list import GatewayList
+from oms.node.leases import Leases
 from oms.node.login_requests import LoginRequests
 from oms.node.queries import Queries
 from oms.node.reads import Reads
@@ -61,12 +63,14 @@ class Requests:
         *,
         queries: Queries,
         sequencer: Sequencer,
+        leases: Leases,
         not_leader: Callable[[], link.NotLeader],
         say: Log,
     ) -> None:
         self.socket = socket
         self._replies = Replies(socket, queries)
         self._sequencer = sequencer
+        self._gateways = GatewayList(leases)
         self._not_leader = not_leader
         self._say = say
         self._submitted: dict[int, _Submitted] = {}
@@ -118,11 +122,26 @@ class Requests:
         elif isinstance(request, link.TransferLeadership | link.ReplaceNode):
             if self._is_admin(asker, "say who leads, or belongs") and self._has_place(asker):
                 self.transfers.take(asker, request)
+        elif isinstance(request, link.AnnounceGateway | link.GetGateways):
+            self._serve_gateway_list(asker, request, now_ns)
         elif isinstance(request, link.Read) and self._reads.must_wait(request):
             if self._has_place(asker):
                 self._reads.take(asker, request, now_ns, is_accepting=self.is_accepting)
         else:
             self._replies.query(asker, request)
+
+    def _serve_gateway_list(
+        self, asker: Asker, request: link.AnnounceGateway | link.GetGateways, now_ns: int
+    ) -> None:
+        if isinstance(request, link.GetGateways):
+            if self._is_admin(asker, "list the gateways"):
+                found = self._gateways.current(now_ns, is_leader=self.is_accepting)
+                self._replies.answer(asker, found)
+        elif asker.role is Role.GATEWAY:
+            self._gateways.add(request, now_ns)
+            self._replies.answer(asker, link.Announced())
+        else:
+            self._replies.refuse(asker, f"role {asker.role} may not announce a gateway")
 
     def _is_admin(self, asker: Asker, wish: str) -> bool:
         """Whether the asker is an administrator; anybody else is refused."""

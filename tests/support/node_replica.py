@@ -17,6 +17,7 @@ from oms.node.egress import Egress
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.feed import Feed
+from oms.node.leases import Leases
 from oms.node.queries import Queries
 from oms.node.replica import Replica
 from oms.node.requests import Requests
@@ -90,10 +91,12 @@ class OneReplica:
             digest_at=self.digests.at,
             is_left_out=lambda *_: False,
         )
+        self.leases = Leases()
         self.requests = Requests(
             self.router.as_socket,
             queries=self.queries,
             sequencer=self.sequencer,
+            leases=self.leases,
             not_leader=self.status.not_leader,
             say=silent_log(),
         )

@@ -1,0 +1,60 @@
+"""A node lists the gateways that announce themselves, and the leader counts those that do not."""
+
+import msgspec
+import pytest
+
+from oms.bounds import GATEWAYS_MAX
+from oms.messages import link
+from oms.node.gateway_list import VALID_NS, GatewayList
+from oms.node.leases import Leases
+from tests.support.node_replica import OneReplica
+from tests.unit.node.test_requests import answer, ask, refusal
+
+
+def announcement(gateway_id: int) -> link.AnnounceGateway:
+    return link.AnnounceGateway(gateway_id, f"g{gateway_id}", "1.2.3", 12)
+
+
+def test_the_leader_counts_a_gateway_without_an_announcement(leader: OneReplica) -> None:
+    leader.leases.restart([1, 2], 0)
+    ask(leader, announcement(1))
+    assert answer(leader)[0] == link.ANSWER
+    ask(leader, link.GetGateways(), role="admin")
+    found = msgspec.msgpack.decode(answer(leader)[1], type=link.Gateways)
+    assert found == link.Gateways([announcement(1)], unannounced=1)
+
+
+@pytest.mark.parametrize(
+    ("request_", "role"),
+    [
+        (announcement(1), "feed"),
+        (announcement(1), "admin"),
+        (link.GetGateways(), "feed"),
+        (link.GetGateways(), "gateway"),
+    ],
+)
+def test_other_roles_are_rejected(leader: OneReplica, request_: link.Request, role: str) -> None:
+    ask(leader, request_, role=role)
+    assert f"role {role} may not" in refusal(leader)
+
+
+def test_an_announcement_expires_unless_it_is_repeated() -> None:
+    gateways = GatewayList(Leases())
+    for gateway_id, now_ns in ((1, 0), (2, 0), (1, 5)):
+        gateways.add(announcement(gateway_id), now_ns)
+    assert gateways.current(5, is_leader=True).announced == [announcement(2), announcement(1)]
+    assert gateways.current(VALID_NS + 1, is_leader=True).announced == [announcement(1)]
+
+
+def test_a_former_leader_ignores_its_stale_leases() -> None:
+    leases = Leases()
+    leases.restart([1], 0)
+    assert GatewayList(leases).current(0, is_leader=False).unannounced == 0
+
+
+def test_a_full_list_drops_the_oldest_announcement() -> None:
+    gateways = GatewayList(Leases())
+    for gateway_id in range(GATEWAYS_MAX + 1):
+        gateways.add(announcement(gateway_id), 0)
+    kept = [one.gateway_id for one in gateways.current(0, is_leader=True).announced]
+    assert kept == list(range(1, GATEWAYS_MAX + 1))
