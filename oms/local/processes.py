@@ -3,6 +3,9 @@
 Called by `venue.py`. A pid file has the pid, the process's start time and the machine's boot id, so
 that no other process with the same number is ever signaled: the process is opened, compared, and
 signaled only through that handle. Logs are appended to `<data>/logs/<name>.log`.
+
+Beside the pid file, `<name>.release` records the release with which that process was started. It is
+a separate file because older releases reject a pid file with further fields.
 """
 
 import contextlib
@@ -21,6 +24,8 @@ from oms import system
 from oms.local.children import module_command
 from oms.local.guardian import marked
 from oms.local.last_words import Ending, ending, readable
+from oms.messages.records import RULES_KNOWN
+from oms.release import installed_version
 
 TIMETABLE: Final = "timetable"
 HISTORY: Final = "history"
@@ -42,6 +47,20 @@ class PidRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     pid: int
     start_ticks: int
     boot_id: str
+
+
+class Release(msgspec.Struct, frozen=True):
+    """A release of Quorate, and the highest rule version that it supports (0: unknown)."""
+
+    version: str
+    rules_known: int
+
+
+class _ReleaseRecord(msgspec.Struct, frozen=True):
+    """The content of a release file."""
+
+    process: PidRecord
+    release: Release
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +100,14 @@ class Processes:
         """The process' pid if it is alive; a dead child is reaped."""
         with self._open_if_alive(name) as found:
             return found and found[1].pid
+
+    def recorded_release(self, name: str) -> Release | None:
+        """Return the release that started the process, or None if an older release started it."""
+        try:
+            found = msgspec.json.decode(self._release_file(name).read_bytes(), type=_ReleaseRecord)
+        except (FileNotFoundError, msgspec.DecodeError, UnicodeDecodeError):
+            return None
+        return found.release if found.process == self._read_pid_file(name) else None
 
     def signal(self, name: str, number: signal.Signals) -> bool:
         with self._open_if_alive(name) as found, contextlib.suppress(ProcessLookupError):
@@ -130,6 +157,7 @@ class Processes:
                 raise TimeoutError(msg)
         for name in names:
             self._pid_file(name).unlink(missing_ok=True)
+            self._release_file(name).unlink(missing_ok=True)
         return stubborn
 
     @contextlib.contextmanager
@@ -138,6 +166,20 @@ class Processes:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX)
             yield
+        finally:
+            os.close(descriptor)
+
+    @contextlib.contextmanager
+    def restart_lock(self) -> Iterator[bool]:
+        """Try to take the lock of rolling restarts without waiting; yield whether that worked."""
+        descriptor = os.open(self._run_dir.parent, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            try:
+                fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                is_ours = True
+            except BlockingIOError:
+                is_ours = False
+            yield is_ours
         finally:
             os.close(descriptor)
 
@@ -167,16 +209,18 @@ class Processes:
     def _pid_file(self, name: str) -> Path:
         return self._run_dir / f"{name}.pid"
 
+    def _release_file(self, name: str) -> Path:
+        return self._run_dir / f"{name}.release"
+
     def note(self, name: str, pid: int) -> None:
-        """Write the pid file of the process `name`."""
+        """Write the pid file and the release file of a process that this release has started."""
         ticks = system.start_ticks(pid)
         record = PidRecord(
             pid=pid, start_ticks=-1 if ticks is None else ticks, boot_id=system.boot_id()
         )
-        path = self._pid_file(name)
-        fresh = path.with_suffix(".new")
-        fresh.write_bytes(msgspec.json.encode(record))
-        fresh.replace(path)
+        _write_record(self._pid_file(name), record)
+        release = Release(installed_version(), RULES_KNOWN)
+        _write_record(self._release_file(name), _ReleaseRecord(record, release))
 
     def _read_pid_file(self, name: str) -> PidRecord | None:
         try:
@@ -185,6 +229,12 @@ class Processes:
             return None
         except (msgspec.DecodeError, UnicodeDecodeError):
             return None  # a damaged file: no process is signaled rather than a wrong one
+
+
+def _write_record(path: Path, record: msgspec.Struct) -> None:
+    fresh = path.with_suffix(".new")
+    fresh.write_bytes(msgspec.json.encode(record))
+    fresh.replace(path)
 
 
 @contextlib.contextmanager

@@ -21,7 +21,7 @@ from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
 from oms.local.last_words import Ending
-from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE, Processes, Program
+from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE, Processes, Program, Release
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
@@ -140,6 +140,10 @@ class LocalVenue:
         """The pid of each process, None where it does not run."""
         return {name: self._processes.pid(name) for name in self.names}
 
+    def recorded_release(self, name: str) -> Release | None:
+        """The release that started a process of this host; None if it predates such records."""
+        return self._processes.recorded_release(name)
+
     def asked(self) -> list[str]:
         """The nodes that can answer: those that run here, or all if they run elsewhere."""
         names, pids = [node.node_id for node in self.nodes], self.pids()
@@ -188,7 +192,7 @@ class LocalVenue:
             for gateway in self.folder.venue.gateways:
                 if gateway.name in self.folder.unusable:
                     continue
-                while not self._takes_part(gateway.name):
+                while not self.takes_part(gateway.name):
                     _raise_if_canceled(is_canceled)
                     complaint = f"gateway {gateway.name} does not listen"
                     self._check_alive(deadline, complaint, spared=spared)
@@ -283,11 +287,11 @@ class LocalVenue:
         known = [status.applied_index for status in self.statuses().values() if status is not None]
         self.start_node(name)
         deadline = time.monotonic() + timeout_s
-        while not self._takes_part(name, max(known, default=0)):
+        while not self.takes_part(name, max(known, default=0)):
             if self._processes.pid(name) is None or time.monotonic() > deadline:
                 raise VenueError(
                     what=f"{name} does not come back",
-                    why=self._last_lines(name).lstrip(),
+                    why=self.last_lines(name).lstrip(),
                     do="read the lines above; a node also needs a majority that runs",
                     read=_READ,
                 )
@@ -373,7 +377,7 @@ class LocalVenue:
             return False
         return True
 
-    def _takes_part(self, name: str, log_index: int = 0) -> bool:
+    def takes_part(self, name: str, log_index: int = 0) -> bool:
         """Whether a gateway listens, or a node has applied the log up to `log_index`."""
         pid = self._processes.pid(name)
         for gateway in self.folder.venue.gateways:
@@ -402,7 +406,7 @@ class LocalVenue:
             do = "read the lines above; `oms up` tries again, `oms status` shows the others"
         raise VenueError(
             what=f"{name} {state}; the venue accepts orders without it",
-            why="".join(map(self._last_lines, dead or silent)),
+            why="".join(map(self.last_lines, dead or silent)),
             do=ending.do if ending and ending.do else do,
             read=_READ,
         )
@@ -419,12 +423,12 @@ class LocalVenue:
             return
         raise VenueError(
             what=f"the venue in {self.folder.path} does not run as it should",
-            why=complaint + "".join(map(self._last_lines, dead or self.names)),
+            why=complaint + "".join(map(self.last_lines, dead or self.names)),
             do="read the lines above; `oms down` ends what still runs, `oms up` tries again",
             read=_READ,
         )
 
-    def _last_lines(self, name: str) -> str:
+    def last_lines(self, name: str) -> str:
         if name in self.folder.kept_out:
             return f"\n{self.folder.kept_out[name]}"
         ending = self._processes.ending(name)
@@ -434,6 +438,19 @@ class LocalVenue:
     def locked(self) -> AbstractContextManager[None]:
         """A lock for `up` and `down`: one at a time for a folder."""
         return self._processes.locked()
+
+    @contextlib.contextmanager
+    def restarting(self) -> Iterator[None]:
+        """Exclude a second rolling restart, which could stop another node. Raises: VenueError."""
+        with self._processes.restart_lock() as is_ours:
+            if not is_ours:
+                raise VenueError(
+                    what="nothing was changed or restarted",
+                    why="another `oms cluster restart` or `oms cluster keys` is running",
+                    do="wait until that command has finished",
+                    read="docs/operating.md, Restart or upgrade",
+                )
+            yield
 
 
 def _raise_if_canceled(is_canceled: Callable[[], bool]) -> None:

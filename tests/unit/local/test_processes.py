@@ -12,7 +12,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from oms.local.processes import PidRecord, Processes, Program
+from oms.local.processes import PidRecord, Processes, Program, Release
+from oms.messages.records import RULES_KNOWN
 from tests.portability.pretending import SYSTEMS, pretend
 
 
@@ -183,3 +184,20 @@ def test_log_tail_gives_the_last_lines_only(processes: Processes, tmp_path: Path
     assert processes.log_tail("n1").splitlines()[-1] == "line 9999"
     assert len(processes.log_tail("n1").splitlines()) == 12
     assert "no" in processes.log_tail("n2")
+
+
+def test_the_recorded_release_is_that_of_the_running_process(
+    processes: Processes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Neither a later installation nor the record of an earlier process changes it."""
+    monkeypatch.setattr("oms.local.processes.installed_version", lambda: "1.0.0")
+    processes.start(script("g1", SLEEPER))
+    monkeypatch.setattr("oms.local.processes.installed_version", lambda: "2.0.0")
+    assert processes.recorded_release("g1") == Release("1.0.0", RULES_KNOWN)
+    file = tmp_path / "run/g1.release"
+    earlier = file.read_bytes()
+    processes.stop(["g1"], 5)
+    processes.start(script("g1", SLEEPER))
+    assert processes.recorded_release("g1") == Release("2.0.0", RULES_KNOWN)
+    file.write_bytes(earlier)  # An older release starts a process without touching this file.
+    assert processes.recorded_release("g1") is None
