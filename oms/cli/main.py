@@ -33,7 +33,7 @@ add_later(
     "oms.cli",
     (
         ("up", "up", "Start the venue in a data folder; make it at the first start."),
-        ("status", "status", "Show every process: role, log index, digest."),
+        ("status", "status", "Show every process: role, release, log index, digest."),
         ("down", "up", "Stop the venue, or some of its processes; all state stays."),
         ("demo", "demo", "Run a venue with robot traders; press k to kill its leader."),
         ("provoke", "provoke", "Have a fault happen to one login of a venue for tests."),

@@ -2,7 +2,8 @@
 
 import contextlib
 import json
-from collections.abc import Collection
+import textwrap
+from collections.abc import Collection, Mapping
 from typing import Final
 
 import typer
@@ -11,14 +12,15 @@ from oms.cli import up_metrics
 from oms.cli.cluster.health import ANSWER_S, silent_gateways
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
-from oms.local import listening
+from oms.local import listening, releases
 from oms.local.folder import GatewayAddress
 from oms.local.gateway_kinds import KINDS
-from oms.local.processes import HISTORY, ROBOTS, TIMETABLE
+from oms.local.processes import HISTORY, ROBOTS, TIMETABLE, Release
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 
 EXIT_NOT_ACCEPTING: Final = 3
+_COLUMNS: Final = 80
 _OTHERS: Final = {TIMETABLE: "opens the days", HISTORY: "keeps tables", ROBOTS: "trade"}
 
 app = typer.Typer()
@@ -26,18 +28,22 @@ app = typer.Typer()
 
 @app.command()
 def status(data: Data, *, as_json: Json = False) -> None:
-    """Show every process: role, log index, digest.
+    """Show every process: role, release, log index, digest.
+
+    The releases are those of the running processes. An "older release" is too old to report its
+    version. The release of a gateway on another host is "unknown" while no node can report it.
 
     Exit code 3 if no node accepts orders.
     """
     with contextlib.closing(LocalVenue.open(data)) as venue:
         is_afar = venue.folder.is_operators
         statuses = venue.statuses(ANSWER_S)
-    silent = silent_gateways(venue) if is_afar else []
+        silent = silent_gateways(venue) if is_afar else []
+        running = releases.of_all_hosts(venue, statuses, silent).by_name
     if as_json:
-        print(json.dumps(_as_json(venue, statuses, silent), indent=2))
+        print(json.dumps(_as_json(venue, statuses, running, silent), indent=2))
     else:
-        print_status(venue, statuses, silent)
+        print_status(venue, statuses, running, silent)
         if not is_afar:
             print(up_metrics.line(venue.folder))
         for name, error in venue.folder.unusable.items():
@@ -49,7 +55,10 @@ def status(data: Data, *, as_json: Json = False) -> None:
 
 
 def print_status(
-    venue: LocalVenue, statuses: dict[str, Status | None], silent: Collection[str] = ()
+    venue: LocalVenue,
+    statuses: dict[str, Status | None],
+    running: Mapping[str, Release | None],
+    silent: Collection[str] = (),
 ) -> None:
     """Print the table. `silent`: gateways on other machines that accept no connection."""
     is_afar, pids = venue.folder.is_operators, venue.pids()
@@ -88,8 +97,21 @@ def print_status(
         if name in pids:
             made.add_row(name, does if pids[name] else "not running", str(pids[name] or "-"))
     print_tables(made)
+    _print_releases(running)
     for gateway in [] if is_afar else gateways:
         print(address_line(gateway))
+
+
+def _print_releases(running: Mapping[str, Release | None]) -> None:
+    """Print one line for each release, with the processes that run it."""
+    names_by_title: dict[str, list[str]] = {}
+    for name, release in running.items():
+        if release is not None:
+            version = release.version
+            title = f"release {version}" if version[:1].isdigit() else f"{version} release"
+            names_by_title.setdefault(title, []).append(name)
+    for title, names in names_by_title.items():
+        print(textwrap.fill(f"{title}: {', '.join(names)}", _COLUMNS, subsequent_indent="  "))
 
 
 def address_line(gateway: GatewayAddress) -> str:
@@ -106,14 +128,18 @@ def _is_accepting(statuses: dict[str, Status | None]) -> bool:
 
 
 def _as_json(
-    venue: LocalVenue, statuses: dict[str, Status | None], silent: Collection[str]
+    venue: LocalVenue,
+    statuses: dict[str, Status | None],
+    running: Mapping[str, Release | None],
+    silent: Collection[str],
 ) -> dict[str, object]:
     is_afar = venue.folder.is_operators
     pids, metrics = venue.pids(), {} if is_afar else up_metrics.addresses(venue.folder)
 
     def process(name: str) -> dict[str, object]:
         here = {} if is_afar else {"pid": pids[name], "metrics": metrics.get(name)}
-        return {"id": name, **here}
+        release = running[name]
+        return {"id": name, **here, "release": release and release.version}
 
     nodes = [
         process(node_id) | (by_name(found) if found else {}) for node_id, found in statuses.items()
@@ -123,11 +149,10 @@ def _as_json(
         seen = {"answers": gateway.name not in silent} if is_afar else {}
         place = {"protocol": gateway.protocol, "listen": _address_text(gateway)}
         gateways.append(process(gateway.name) | place | seen)
-    others = [process(name) for name in _OTHERS if name in pids]
-    made: dict[str, object] = {
+    return {
         "cluster_id": venue.folder.venue.cluster_id,
         "accepting": _is_accepting(statuses),
         "nodes": nodes,
         "gateways": gateways,
+        "others": [process(name) for name in _OTHERS if name in pids],
     }
-    return made if is_afar else made | {"others": others}

@@ -16,7 +16,7 @@ from oms.cli import one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
-from oms.local import listening
+from oms.local import listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, load_gateway
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.limits_and_fees import lowest_limit
@@ -203,7 +203,8 @@ def _shows_running(venue: LocalVenue) -> bool:
 
 
 def _show(venue: LocalVenue) -> None:
-    print_status(venue, venue.statuses())
+    statuses = venue.statuses()
+    print_status(venue, statuses, releases.of_this_host(venue, statuses).by_name)
     print(up_metrics.line(venue.folder))
     gateways = [one for one in venue.folder.venue.gateways if one.name not in venue.folder.unusable]
     for gateway in gateways:

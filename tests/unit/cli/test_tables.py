@@ -13,6 +13,8 @@ from oms.cli.tables import print_tables, table
 from oms.config import NodeAddress
 from oms.local.folder import DataFolder, GatewayAddress, VenueFile
 from oms.local.last_words import Ending
+from oms.local.processes import Release
+from oms.local.releases import OLDER
 from oms.local.requests import NoAnswer, NodeRequests
 from oms.local.venue import LocalVenue
 from oms.messages import link
@@ -100,8 +102,12 @@ def check(text: str, *words: str) -> None:
 def test_status_fits_a_terminal(capsys: pytest.CaptureFixture[str]) -> None:
     """With the largest numbers of an ordinary year."""
     venue = Venue()
-    status_verb.print_status(cast("LocalVenue", venue), venue.known)
-    check(capsys.readouterr().out, "0123456789abcdef", "candidate", "123456789", "not running")
+    release = Release("10.30.0", 1)
+    running = {"n1": release, "n2": release, "n3": None, "g1": OLDER}
+    status_verb.print_status(cast("LocalVenue", venue), venue.known, running)
+    printed = capsys.readouterr().out
+    check(printed, "release 10.30.0: n1, n2\n", "older release: g1\n")
+    check(printed, "0123456789abcdef", "candidate", "123456789", "not running")
 
 
 def test_cluster_status_fits_a_terminal(capsys: pytest.CaptureFixture[str]) -> None:
