@@ -22,7 +22,7 @@ add_later(
         ("bands", "trading", "Set how far an instrument trades before it pauses."),
         ("cancel", "trading", "Cancel the live orders that match all options."),
         ("capacity", "venue", "Make room for more client order ids while the venue trades."),
-        ("rules", "venue", "Raise the venue to the next version of its rules."),
+        ("rules", "rules", "Show the venue's rule version, or raise it to the next one."),
         ("kill", "risk", "Stop new orders and replaces."),
         ("unkill", "risk", "Let new orders in again."),
         ("restrict", "risk", "Set what may not be entered in an instrument."),

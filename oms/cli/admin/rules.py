@@ -1,0 +1,119 @@
+"""`oms admin rules`: shows or raises the venue's rule version."""
+
+import contextlib
+import time
+from collections.abc import Collection
+from typing import Annotated, Final
+
+import typer
+
+from oms.bounds import GATEWAY_LEASE_NS
+from oms.cli.admin.administrator import UNSIGNED, applied
+from oms.cli.cluster.health import silent_gateways
+from oms.cli.one_machine import check_majority
+from oms.cli.options import Data
+from oms.config import SettingsError
+from oms.local import releases
+from oms.local.admin import AdminSession
+from oms.local.processes import Release
+from oms.local.releases import ANSWER_S, Releases
+from oms.local.venue import LocalVenue
+from oms.messages import admin_commands as ac
+from oms.messages import link, views
+from oms.messages.records import RULES_KNOWN
+
+LEASE_WAIT_S: Final = 2 * GATEWAY_LEASE_NS / 1e9
+POLL_S: Final = 0.2
+
+app = typer.Typer()
+
+
+@app.command()
+def rules(
+    data: Data,
+    version: Annotated[
+        int | None,
+        typer.Argument(min=1, help="The next rule version (default: show the current version)."),
+    ] = None,
+) -> None:
+    """Show the venue's rule version, or raise it to the next one.
+
+    This cannot be undone. The command is rejected unless every process runs a release that supports
+    the version. All nodes must be running, and so must all gateways on other hosts.
+    """
+    with contextlib.closing(LocalVenue.open(data)) as venue:
+        check_majority(venue)
+        session = AdminSession(venue.requests())
+        current = session.read(link.GetDirectory(), views.Directory).rule_version
+        if version is None:
+            print(f"the venue follows version {current} of the rules")
+            for name, release in _releases(venue).by_name.items():
+                print(f"    {name}: {_support(release, current)}")
+            return
+        _check_support(venue, version)
+        event = session.execute(ac.SetRules(*UNSIGNED, version))
+    applied(event, f"the venue follows version {version} of the rules")
+
+
+def _releases(venue: LocalVenue) -> Releases:
+    silent = silent_gateways(venue) if venue.folder.is_operators else []
+    return releases.of_all_hosts(venue, venue.statuses(ANSWER_S), silent)
+
+
+def _support(release: Release | None, current: int) -> str:
+    if release is None:
+        return "does not answer"
+    if not release.rules_known:
+        return "does not report its release"
+    # Each node knows the version in force, even an old one that does not report it.
+    return f"knows versions up to {max(release.rules_known, current)}"
+
+
+def _check_support(venue: LocalVenue, version: int) -> None:
+    """Raises: SettingsError unless every process supports the rule version."""
+    required = [node.node_id for node in venue.nodes]
+    if venue.folder.is_operators:
+        required += [gateway.name for gateway in venue.folder.venue.gateways]
+    deadline = time.monotonic() + LEASE_WAIT_S
+    while True:
+        found = _releases(venue)
+        if reasons := obstacles(found, version, required):
+            raise _rejected("; ".join(reasons))
+        if not found.unannounced:
+            return
+        # An older gateway that has just been stopped keeps its lease for a few seconds.
+        if time.monotonic() > deadline:
+            raise _rejected(
+                f"the leader is connected to gateways of an older release ({found.unannounced})"
+                f" that {venue.folder.path} does not list"
+            )
+        time.sleep(POLL_S)
+
+
+def obstacles(found: Releases, version: int, required: Collection[str]) -> list[str]:
+    """Return why the rule version cannot be enabled. `required`: the processes that must respond.
+
+    Any other process that is stopped belongs to this host, and will start with this release.
+    """
+    reasons: list[str] = []
+    for name, release in found.by_name.items():
+        if release is None and name in required:
+            reasons.append(f"{name} does not answer, so its release is unknown")
+        elif release is None:
+            if version > RULES_KNOWN:
+                reasons.append(f"{name} would start with a release that lacks version {version}")
+        elif not release.rules_known:
+            reasons.append(f"{name} does not report its release, and is treated as too old")
+        elif release.rules_known < version:
+            reasons.append(f"{name} knows {release.rules_known} at most")
+    return reasons
+
+
+def _rejected(why: str) -> SettingsError:
+    return SettingsError(
+        what="the rules were not raised",
+        why=why,
+        do="install a release that supports the version on every host, start the stopped"
+        " processes, and restart the others with `oms cluster restart`",
+        read="docs/operating.md, Restart or upgrade",
+    )
