@@ -6,14 +6,15 @@ accept the new ones, and a restarted process uses its new key and reaches the ot
 next `change` finishes an interrupted one, and no key is lost in between.
 
 Of several machines the operator's folder gets the new `cluster.toml`. Beside it, `new-keys` has a
-folder with each other machine's secrets, until they are copied.
+folder with each other machine's secrets, until they are copied. A directory of that name is read or
+removed only if it has been shown to contain this venue's staged keys and nothing else.
 """
 
 import os
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, mkdtemp
 from typing import Final
 
 import msgspec
@@ -21,7 +22,7 @@ import zmq
 
 from oms.config import SettingsError
 from oms.local.cluster_file import ClusterFile, read_cluster
-from oms.local.folder import DataFolder, to_toml, write_whole
+from oms.local.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.local.new_venue import write_folder
 from oms.local.requests import NodeRequests
 from oms.local.site import OPERATOR, secrets_by_folder
@@ -30,6 +31,8 @@ from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, Z85_KEY_BYTES, PublicKey
 
 STAGED: Final = "new-keys"
+READ: Final = "docs/operating.md, Change every key"
+_OWNER_FILE: Final = "cluster-id"  # in the staging directory
 _ANSWER_S: Final = 2.0
 _SECRET: Final = keys.secret_file("")
 
@@ -37,7 +40,14 @@ _SECRET: Final = keys.secret_file("")
 def change(folder: DataFolder) -> Path:
     """Make new keys; returns the folder with other machines' secrets. Raises: SettingsError."""
     staged, known = _staging_folder(folder), list(keys.KeyFolder(folder.keys).allowed().values())
-    if not staged.exists():
+    if not is_staged(folder):
+        if os.path.lexists(staged):
+            raise SettingsError(
+                what="no key was changed",
+                why=f"{staged} exists, and its content is not a set of new keys for this venue",
+                do="move it elsewhere, and repeat the command",
+                read=READ,
+            )
         if not any(name.endswith(FORMER) for name in known):
             _make_secrets(folder, staged, known)
         elif folder.is_operators:
@@ -47,7 +57,7 @@ def change(folder: DataFolder) -> Path:
     new = {file.name: file.read_bytes() for file in staged.glob("*/*")}
     public = {name: zmq.curve_public(key) for name, key in new.items() if name.endswith(_SECRET)}
     _publish(folder, {name.removesuffix(_SECRET): key for name, key in public.items()})
-    for file in (staged / OPERATOR).iterdir():
+    for file in staged.glob(f"{OPERATOR}/*"):
         present = folder.keys / file.name
         if file.name == keys.CLUSTER_KEY and new[file.name] != present.read_bytes():
             write_whole(folder.keys / keys.FORMER_CLUSTER_KEY, present.read_bytes())
@@ -61,6 +71,36 @@ def _staging_folder(folder: DataFolder) -> Path:
     return (folder.path.parent if folder.is_operators else folder.path) / STAGED
 
 
+def is_staged(folder: DataFolder) -> bool:
+    """Whether the staging directory exists, and contains nothing but new keys of this venue."""
+    staged = _staging_folder(folder)
+    if staged.is_symlink() or not staged.is_dir():
+        return False
+    owner = staged / _OWNER_FILE
+    if not all(path == owner or _has_only_secrets(path) for path in staged.iterdir()):
+        return False
+    if owner.is_file():
+        return owner.read_bytes() == folder.venue.cluster_id.encode()
+    # An older release wrote no owner. Beside an operator's directory, it may be another venue's.
+    admin = keys.secret_file(keys.Role.ADMIN)
+    return not folder.is_operators or _is_same_file(staged / OPERATOR / admin, folder.keys / admin)
+
+
+def _has_only_secrets(path: Path) -> bool:
+    return (
+        path.is_dir()
+        and not path.is_symlink()
+        and all(
+            file.is_file() and (file.name.endswith(_SECRET) or file.name == keys.CLUSTER_KEY)
+            for file in path.iterdir()
+        )
+    )
+
+
+def _is_same_file(copy: Path, original: Path) -> bool:
+    return copy.is_file() and copy.read_bytes() == original.read_bytes()
+
+
 def _make_secrets(folder: DataFolder, staged: Path, names: list[str]) -> None:
     """Write a folder of secrets for each machine, all or none; on one machine there is only one."""
     if folder.is_operators:
@@ -72,13 +112,19 @@ def _make_secrets(folder: DataFolder, staged: Path, names: list[str]) -> None:
         keys.secret_file(name): pair.secret for name, pair in keys.generate_apart(names).items()
     }
     made[keys.CLUSTER_KEY] = os.urandom(keys.CLUSTER_KEY_BYTES)
-    making = staged.with_name(f"{STAGED}.making")
-    shutil.rmtree(making, ignore_errors=True)
-    for name, files in owned.items():
-        (making / name).mkdir(mode=0o700, parents=True)
-        for file in files:
-            write_whole(making / name / file, made[file])
-    making.rename(staged)
+    making = Path(mkdtemp(prefix=f"{STAGED}.", dir=staged.parent))
+    try:
+        write_whole(making / _OWNER_FILE, folder.venue.cluster_id)
+        for name, files in owned.items():
+            (making / name).mkdir(mode=0o700)
+            for file in files:
+                write_whole(making / name / file, made[file])
+        sync_folder(making)
+        making.rename(staged)
+    except BaseException:
+        shutil.rmtree(making, ignore_errors=True)
+        raise
+    sync_folder(staged.parent)
 
 
 def _publish(folder: DataFolder, new: Mapping[str, bytes]) -> None:
@@ -113,7 +159,8 @@ def drop_former(folder: DataFolder) -> None:
         _write_cluster(folder, after)
     for file in (*folder.keys.glob(f"*{FORMER}.public"), folder.keys / keys.FORMER_CLUSTER_KEY):
         file.unlink(missing_ok=True)
-    shutil.rmtree(_staging_folder(folder), ignore_errors=True)
+    if is_staged(folder):
+        shutil.rmtree(_staging_folder(folder))
 
 
 def _check_nodes(folder: DataFolder, after: ClusterFile) -> None:
@@ -129,5 +176,4 @@ def _check_nodes(folder: DataFolder, after: ClusterFile) -> None:
 
 def _refused(why: str, do: str) -> SettingsError:
     do += ": `oms cluster keys --end` when every process was started anew"
-    read = "docs/operating.md, Change every key"
-    return SettingsError(what="no key was changed or dropped", why=why, do=do, read=read)
+    return SettingsError(what="no key was changed or dropped", why=why, do=do, read=READ)

@@ -7,11 +7,13 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.config import SettingsError
 from oms.local import new_keys
-from oms.local.folder import DataFolder, write_whole
-from oms.local.new_keys import change, drop_former
+from oms.local.folder import DataFolder, open_folder, write_whole
+from oms.local.new_keys import change, drop_former, is_staged
 from oms.local.new_venue import format_folder
 from oms.local.samples import demo_config
+from oms.local.site import make_site, parse
 from oms.replication import journal_folder
 from oms.transport import keys
 
@@ -68,3 +70,36 @@ def test_an_interrupted_change_is_finished_by_the_next_call(
     assert {after.pair(name) for name in OWNERS} == {now.pair(name) for name in OWNERS}
     assert sorted(after.allowed().values()) == sorted(OWNERS)
     assert after.cluster_key() + cluster == both
+
+
+def files_in(path: Path) -> dict[Path, bytes]:
+    return {file: file.read_bytes() for file in path.rglob("*") if file.is_file()}
+
+
+@pytest.mark.parametrize("file", ["notes.txt", "operator/notes.txt", "cluster-id"])
+def test_a_foreign_staging_directory_is_neither_used_nor_removed(
+    folder: DataFolder, file: str
+) -> None:
+    path = folder.path / "new-keys" / file
+    path.parent.mkdir(parents=True)
+    path.write_text("somebody else's")
+    before = files_in(folder.path)
+    with pytest.raises(SettingsError, match="not a set of new keys for this venue"):
+        change(folder)
+    drop_former(folder)
+    assert files_in(folder.path) == before
+
+
+def test_two_venues_with_one_parent_directory_do_not_share_new_keys(tmp_path: Path) -> None:
+    """Keys that an older release staged have no owner, and are recognized by their content."""
+    nodes = [parse("n1=127.0.0.1:7001")]
+    for name in ("first", "second"):
+        make_site(tmp_path / name, CONFIG, nodes, [parse("g1=127.0.0.1:9000")])
+    (tmp_path / "second/operator").rename(tmp_path / "first/other")
+    first, second = (open_folder(tmp_path / "first" / name) for name in ("operator", "other"))
+    staged = change(first)
+    for _ in ("with an owner", "without"):
+        assert is_staged(first)
+        with pytest.raises(SettingsError, match="not a set of new keys for this venue"):
+            change(second)
+        (staged / "cluster-id").unlink(missing_ok=True)
