@@ -3,6 +3,7 @@
 import pytest
 
 from oms.local.gateway_kinds import named, new_venues_others
+from oms.release import installed_version
 from tests.support.booted_machine import PYTHON, booted_machine
 from tests.support.procedures import PAGES, in_text
 from tests.support.timetables import EXCHANGE as TIMETABLE
@@ -51,6 +52,7 @@ def test_systemd_runs_a_venue(tmp_path):
         assert sum("follower of n" in state for state in states) == 2
         type_the_page(machine)
         kill_and_freeze(machine)
+        restart(machine)
         change_keys(machine)
         grow(machine)
         stop_and_start(machine)
@@ -93,6 +95,16 @@ def kill_and_freeze(machine):
     )
     machine.until(lambda: active(machine) == UNITS, "every service")
     machine.until(lambda: is_well(machine), "a venue that is well again")
+
+
+def restart(machine):
+    """Every service has a new process afterwards, whose release is known."""
+    before = {unit: show(machine, unit, "MainPID") for unit in UNITS - {"quorate-timetable"}}
+    said = machine.call(f"oms cluster restart --data '{DATA}'")
+    assert said.endswith("every process was restarted, and the venue is healthy\n"), said
+    assert said.count(f"release {installed_version()}\n") == len(before), said
+    assert [unit for unit, pid in before.items() if show(machine, unit, "MainPID") == pid] == []
+    assert active(machine) == UNITS, machine.words()
 
 
 def change_keys(machine):

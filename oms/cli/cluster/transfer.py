@@ -58,7 +58,7 @@ def transfer(
         raise _refused(f"the venue has no node {node!r}", f"name one of {', '.join(known)}")
     check_majority(venue)
     with NodeRequests(venue.nodes, venue.keys) as requests:
-        done = _transfer(requests, node, time.monotonic() + timeout)
+        done = transfer_leadership(requests, node, time.monotonic() + timeout)
     if as_json:
         print(msgspec.json.encode(done).decode())
     elif done.leader_id == done.former_id:
@@ -67,7 +67,8 @@ def transfer(
         print(f"{done.leader_id} leads, since term {done.term}; before, {done.former_id} did")
 
 
-def _transfer(requests: NodeRequests, to: str | None, deadline: float) -> Transferred:
+def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float) -> Transferred:
+    """Make node `to` the leader, or any other node for None. Raises: SettingsError."""
     while True:
         leader = _wait_for_leader(requests, deadline)
         if leader.node_id == to:

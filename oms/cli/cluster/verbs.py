@@ -5,7 +5,8 @@ import typer
 from oms.cli.later import add_later
 
 app = typer.Typer(
-    help="Several machines; how the nodes stand; another leader or node.", no_args_is_help=True
+    help="Inspect or restart the cluster, transfer leadership, replace a node or rotate keys.",
+    no_args_is_help=True,
 )
 add_later(
     app,
@@ -16,6 +17,7 @@ add_later(
         ("health", "health", "Print whether the cluster is well: a word, reasons, an exit code."),
         ("transfer", "transfer", "Let another node lead, without a gap."),
         ("replace", "replace", "Put a new, empty node in the place of a lost one."),
+        ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
         ("keys", "keys", "Change every key while the venue trades."),
     ),
 )

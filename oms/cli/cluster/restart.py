@@ -1,0 +1,116 @@
+"""`oms cluster restart`: restarts a venue's processes one at a time, while the venue trades."""
+
+import contextlib
+import shlex
+from collections.abc import Iterator, Sequence
+from typing import Annotated, Final
+
+import typer
+
+from oms.cli.cluster import rolling
+from oms.cli.options import Data
+from oms.cli.texts import there_are
+from oms.config import SettingsError
+from oms.local import releases
+from oms.local.cluster_file import read_cluster
+from oms.local.folder import is_of_several, is_operators
+from oms.local.venue import LocalVenue
+from oms.service.units import unit_of
+
+_NOTHING: Final = "nothing was restarted"
+
+app = typer.Typer()
+
+
+@app.command()
+def restart(
+    data: Data,
+    names: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="NAME...", help="The processes to restart (default: all)."),
+    ] = None,
+    *,
+    steps: Annotated[
+        bool,
+        typer.Option(
+            "--steps",
+            help="Restart nothing, and print the shell commands for the restart in their order."
+            " A venue on several hosts requires this.",
+        ),
+    ] = False,
+    timeout: Annotated[
+        float, typer.Option(min=1, help="Seconds to wait for the venue after each restart.")
+    ] = rolling.TIMEOUT_S,
+) -> None:
+    """Restart every process of a healthy venue, one at a time, while it trades.
+
+    Use this command after installing a new release or changing settings. The leader hands over
+    leadership before it is stopped. If a process does not come back, the command exits with code 1
+    and leaves the remaining processes running.
+
+    Example: oms cluster restart
+    """
+    if is_of_several(data) and not is_operators(data):
+        raise _rejected(
+            f"{data} belongs to one of several hosts, and lacks the key to transfer leadership",
+            "run `oms cluster restart --steps` with the operator's directory",
+        )
+    with contextlib.closing(LocalVenue.open(data)) as venue:
+        wanted = names or venue.names
+        for name in wanted:
+            if name not in venue.names:
+                raise _rejected(f"the venue has no process {name!r}", there_are(venue.names, name))
+        hosts = _remote_hosts(venue)
+        if steps:
+            leader = rolling.require_healthy(venue, "no steps were printed").leader_id
+            ordered = rolling.in_order(venue, wanted, leader)
+            print(*_steps(venue, ordered, leader, timeout), sep="\n")
+        elif remote := [name for name in wanted if name in hosts]:
+            raise _rejected(
+                f"this command cannot reach the processes on other hosts: {', '.join(remote)}",
+                "add --steps, and run the commands that are printed",
+            )
+        else:
+            _restart(venue, wanted, timeout)
+
+
+def _restart(venue: LocalVenue, names: Sequence[str], timeout_s: float) -> None:
+    with venue.restarting():
+        rolling.require_healthy(venue, _NOTHING)
+        for name in rolling.restart_each(venue, names, timeout_s):
+            statuses = venue.statuses(releases.ANSWER_S)
+            release = releases.of_this_host(venue, statuses).by_name[name] or releases.UNKNOWN
+            print(f"restarted {name}, release {release.version}", flush=True)
+    which = "every process" if set(names) == set(venue.names) else "every named process"
+    print(f"{which} was restarted, and the venue is healthy")
+
+
+def _remote_hosts(venue: LocalVenue) -> dict[str, str]:
+    """Return the host of each process that this directory does not run."""
+    if not venue.folder.is_operators:
+        return {}
+    cluster = read_cluster(venue.folder.path)
+    hosts = {node.node_id: node.host for node in cluster.nodes}
+    return hosts | {gateway.name: gateway.host for gateway in cluster.gateways}
+
+
+def _steps(
+    venue: LocalVenue, names: Sequence[str], leader: str | None, timeout_s: float
+) -> Iterator[str]:
+    """Yield the shell commands that restart the processes in the given order."""
+    hosts, node_ids = _remote_hosts(venue), [node.node_id for node in venue.nodes]
+    data = f"--data {shlex.quote(str(venue.folder.path))}"
+    for name in names:
+        if name not in hosts:
+            yield f"oms cluster restart {name} --timeout {timeout_s:g} {data}"
+            continue
+        if name == leader and len(node_ids) > 1:
+            successor = next(other for other in node_ids if other != leader)
+            yield f"oms cluster transfer {successor} {data}"
+        unit = unit_of(name, "node" if name in node_ids else "gateway")
+        yield f"ssh -n {shlex.quote(f'root@{hosts[name]}')} systemctl restart {unit}"
+        yield f"oms cluster health --exit-when-healthy --timeout {timeout_s:g} {data}"
+
+
+def _rejected(why: str, do: str) -> SettingsError:
+    return SettingsError(what=_NOTHING, why=why, do=do, read=rolling.READ)

@@ -1,0 +1,166 @@
+"""Restarts the processes of this host one at a time, while the venue trades.
+
+Called by `oms cluster restart` and `oms cluster keys`. A process is stopped only while the venue is
+healthy, and a node only after it has handed over leadership. Every wait prints its reason.
+"""
+
+import contextlib
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final
+
+from oms.cli import up_metrics, up_service
+from oms.cli.cluster.health import Criteria, look
+from oms.cli.cluster.transfer import transfer_leadership
+from oms.cli.texts import say
+from oms.config import SettingsError
+from oms.local import listening
+from oms.local.health import LAG_MAX, Health, Verdict
+from oms.local.processes import COMPANIONS
+from oms.local.venue import LocalVenue
+from oms.system import is_listening
+
+TIMEOUT_S: Final = 120.0  # for each step
+SETTLE_S: Final = 5.0  # for the first health check, because a busy node may miss one request
+TRANSFER_S: Final = 10.0  # for one attempt
+SURVIVAL_S: Final = 5.0  # A companion without a metrics address has started if it runs this long.
+QUIET_S: Final = 3.0  # A shorter wait is not reported.
+REPEAT_S: Final = 10.0
+POLL_S: Final = 0.1
+READ: Final = "docs/operating.md, Restart or upgrade"
+_ADVICE: Final = "follow the advice of `oms cluster health`, and repeat the command"
+
+
+def require_healthy(venue: LocalVenue, what: str) -> Health:
+    """Check that a process can be stopped and started safely.
+
+    Raises: SettingsError, with `what` as its first line.
+    """
+    for name, error in venue.folder.unusable.items():
+        why = f"{name} could not start again with its current settings:\n{error}"
+        raise SettingsError(what=what, why=why, do="correct the settings first", read=READ)
+    deadline = time.monotonic() + SETTLE_S
+    while (found := _health(venue)).verdict is not Verdict.HEALTHY:
+        if time.monotonic() >= deadline:
+            why = f"the venue is not healthy: {'; '.join(found.reasons)}"
+            raise SettingsError(what=what, why=why, do=_ADVICE, read=READ)
+        time.sleep(POLL_S)
+    return found
+
+
+def in_order(venue: LocalVenue, names: Sequence[str], leader: str | None) -> list[str]:
+    """Sort processes for a restart: companions, gateways, followers, and then the leader.
+
+    A change of keys depends on this order, because a gateway reads the nodes' keys at its start.
+    """
+    return sorted((name for name in venue.names if name in names), key=lambda name: name == leader)
+
+
+def restart_each(
+    venue: LocalVenue, names: Sequence[str], timeout_s: float = TIMEOUT_S
+) -> Iterator[str]:
+    """Restart the processes, and yield each name once the venue is healthy again.
+
+    Raises: SettingsError. The remaining processes then keep running.
+    """
+    ordered = in_order(venue, names, venue.leader())
+    node_ids = [node.node_id for node in venue.nodes]
+    for position, name in enumerate(ordered):
+        print(f"restarting {name} ({position + 1} of {len(ordered)})", flush=True)
+        step = _Step(venue, name, ordered[position + 1 :], timeout_s)
+        if name in node_ids:
+            if len(node_ids) - 1 <= len(node_ids) // 2:
+                say(f"trading pauses, because the venue has no majority without {name}")
+            if len(node_ids) > 1:
+                step.wait(step.hand_over)
+        step.restart()
+        yield name
+
+
+class _Step:
+    """The restart of one process. Each condition returns why it is not met, or an empty string."""
+
+    def __init__(
+        self, venue: LocalVenue, name: str, remaining: Sequence[str], timeout_s: float
+    ) -> None:
+        self._venue = venue
+        self._name = name
+        self._remaining = remaining
+        self._timeout_s = timeout_s
+        self._is_service = up_service.is_service(venue.folder.path)
+
+    def hand_over(self) -> str:
+        """Make another node the leader, preferably one that has been restarted."""
+        venue = self._venue
+        leader = venue.leader()
+        if leader != self._name:
+            return "" if leader else "no leader accepts orders"
+        others = [node.node_id for node in venue.nodes if node.node_id != self._name]
+        successor = next((name for name in others if name not in self._remaining), None)
+        try:
+            done = transfer_leadership(venue.requests(), successor, time.monotonic() + TRANSFER_S)
+        except SettingsError as error:
+            return f"{self._name} is still the leader ({' '.join(str(error).split())})"
+        if done.leader_id == self._name:
+            return f"{self._name} was elected again"
+        print(f"{self._name} handed leadership over to {done.leader_id}", flush=True)
+        return ""
+
+    def restart(self) -> None:
+        venue, name = self._venue, self._name
+        applied = [one.applied_index for one in venue.statuses().values() if one is not None]
+        up_service.stop(venue, [name])
+        up_service.start(venue, [name])
+        started_s = time.monotonic()
+        self.wait(lambda: self._why_not_started(max(applied, default=0), started_s))
+        self.wait(self._why_not_healthy)
+
+    def wait(self, condition: Callable[[], str]) -> None:
+        """Wait until the condition is met. Raises: SettingsError."""
+        report_s = time.monotonic() + QUIET_S
+        deadline = time.monotonic() + self._timeout_s
+        while reason := condition():
+            self._check_running()
+            if time.monotonic() >= deadline:
+                raise self._stopped(f"after {self._timeout_s:g} seconds: {reason}")
+            if time.monotonic() >= report_s:
+                report_s = time.monotonic() + REPEAT_S
+                say(f"waiting: {reason}")
+            time.sleep(POLL_S)
+
+    def _why_not_started(self, log_index: int, started_s: float) -> str:
+        venue, name = self._venue, self._name
+        if name not in COMPANIONS:
+            return "" if venue.takes_part(name, log_index) else f"{name} is not ready"
+        pid, address = venue.pids()[name], up_metrics.addresses(venue.folder).get(name)
+        if pid is not None:
+            has_survived = time.monotonic() - started_s > SURVIVAL_S
+            if has_survived or (address and is_listening(pid, listening.split(address)[1])):
+                return ""
+        return f"{name} is not ready"
+
+    def _why_not_healthy(self) -> str:
+        found = _health(self._venue)
+        if found.verdict is Verdict.HEALTHY:
+            return ""
+        return "; ".join(found.reasons) or "the venue is not healthy"
+
+    def _check_running(self) -> None:
+        """Raises: SettingsError if a process has exited, and systemd will not start it again."""
+        venue = self._venue
+        if self._is_service:
+            return
+        for name, pid in venue.pids().items():
+            if pid is None and (name in COMPANIONS or not venue.folder.is_operators):
+                raise self._stopped(f"{name} has exited{venue.last_lines(name)}")
+
+    def _stopped(self, why: str) -> SettingsError:
+        remaining = f"; not restarted: {', '.join(self._remaining)}" if self._remaining else ""
+        return SettingsError(
+            what=f"the restart stopped at {self._name}{remaining}", why=why, do=_ADVICE, read=READ
+        )
+
+
+def _health(venue: LocalVenue) -> Health:
+    with contextlib.closing(venue):  # New connections reach a restarted node without a delay.
+        return look(venue, venue.requests(), Criteria(lag_max=LAG_MAX))
