@@ -2,27 +2,34 @@
 opens anything any more.
 """
 
+import json
 import re
+import shlex
 import shutil
 import socket
 import subprocess
 import sys
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
 
+from oms.cli.admin.user import api_key
 from oms.client import Client, FeedReader
 from oms.local.cluster_file import PORTS_OF_NODE
 from oms.local.listening import split
 from oms.local.ports import free_ports
 from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
+from oms.messages.records import RULES_KNOWN
 from oms.plane.log import LinkError
 from oms.plane.log_constants import FRAME_HEAD
+from oms.release import installed_version
 from oms.replication.raft_session import RaftSession
 from oms.transport import keys, sockets
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here
+from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 REFUSED_MS = 1_000  # so long a key is tried that must not open
@@ -112,6 +119,42 @@ def test_every_key_is_changed_while_clients_trade(tmp_path):
     trader.judge(tmp_path / "venue")
 
 
+def api_key_status(venue, key_id, secret):
+    """Return the HTTP status of a request to the Alpaca-compatible API with this key."""
+    connection = HTTPConnection(*venue.addresses_of("http")[0], timeout=60)
+    try:
+        headers = {"APCA-API-KEY-ID": key_id, "APCA-API-SECRET-KEY": secret}
+        connection.request("GET", "/alpaca/v2/account", headers=headers)
+        return connection.getresponse().status
+    finally:
+        connection.close()
+
+
+def test_a_stolen_secret_of_api_keys_is_useless_after_its_replacement(tmp_path):
+    with LocalVenue.format(
+        tmp_path / "venue", demo_config(1), node_count=1, others=["http"]
+    ) as venue:
+        venue.start()
+        here = ["--data", venue.folder.path]
+        former = api_key(venue.folder.path, GUEST)
+        wait_for(lambda: api_key_status(venue, *former) == 200)
+        stolen = (venue.keys / "api-keys.1").read_bytes()
+        (venue.keys / "api-keys.txt").write_text("The operator's notes.")
+        printed = oms("cluster", "keys", *here)
+        assert "every key is new" not in printed
+        assert "also run `oms cluster keys --api-keys`" in printed
+        assert api_key_status(venue, *former) == 200
+        printed = oms("cluster", "keys", "--api-keys", *here)
+        assert f"revoked the API key {former[0]} of {GUEST}\n" in printed
+        names = sorted(path.name for path in venue.keys.glob("api-keys.*"))
+        assert names == ["api-keys.2", "api-keys.txt"]
+        assert (venue.keys / "api-keys.2").read_bytes() != stolen
+        (venue.keys / "api-keys.1").write_bytes(stolen)  # Another host may still have the file.
+        new = api_key(venue.folder.path, GUEST)
+        wait_for(lambda: api_key_status(venue, *new) == 200)
+        assert api_key_status(venue, *former) in {401, 403}
+
+
 def oms(*words, code=0):
     done = oms_here(*map(str, words), environment={}, is_merged=True)
     assert done.returncode == code, done.stdout
@@ -157,14 +200,46 @@ class Machines:
         wait = ["--exit-when-healthy", "--timeout", "150"]
         assert oms("cluster", "health", *self.operator, *wait) == "healthy\n"
 
+    def pids(self):
+        return {name: process.pid for name, process in self._runs.items()}
+
     def type(self, line):
         """Type a line; `ssh` and `scp` to a machine use its folder here instead."""
+        if line.startswith("oms "):
+            oms(*shlex.split(line)[1:])
+            return
+        if unit := re.fullmatch(
+            r"ssh -n root@\S+ systemctl restart quorate-\w+@(\w+).service", line
+        ):
+            self.start(unit[1])
+            return
         homes = {host: str(self.site / name) for name, host in HOSTS.items()}
         there = re.fullmatch(r"ssh root@(\S+) (.+)", line)
         if there:
             line = there[2].replace("/var/lib/quorate", homes[there[1]])
         line = re.sub(r"root@([^:]+):/var/lib/quorate", lambda found: homes[found[1]], line)
         subprocess.run(["sh", "-ec", re.sub("^scp ", "cp ", line)], check=True)
+
+
+def check_restart_and_rules(machines):
+    """The printed steps restart every process, and the gateways' releases are known from afar."""
+    before, operator = machines.pids(), machines.operator
+    assert "add --steps" in oms("cluster", "restart", *operator, code=1)
+    assert "operator's" in oms("cluster", "restart", "--data", machines.site / "n1", code=1)
+    steps = oms("cluster", "restart", "--steps", *operator).splitlines()
+    assert steps[-3].startswith("oms cluster transfer ")
+    for line in steps:
+        machines.type(line)
+    assert set(machines.pids().values()).isdisjoint(before.values())
+    status = json.loads(oms("status", "--json", *operator))
+    releases = {one["id"]: one["release"] for one in status["nodes"] + status["gateways"]}
+    assert releases == dict.fromkeys(before, installed_version())
+    assert f"g2: knows versions up to {RULES_KNOWN}" in oms("admin", "rules", *operator)
+    machines.stop("g2")
+    assert "why:  g2 does not answer" in oms("admin", "rules", RULES_KNOWN, *operator, code=1)
+    assert "not healthy: g2" in oms("cluster", "keys", *operator, code=1)
+    machines.start("g2")
+    machines.wait_healthy()
 
 
 def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
@@ -181,6 +256,7 @@ def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
                 shutil.copy(file, tmp_path / "before/keys")
         trader = Trader(machines.doors, "NORTHWIND", tmp_path / "trader.history", "NORA")
         trader.start()
+        check_restart_and_rules(machines)
         for words in ([], ["--end"]):
             said = oms("cluster", "keys", *words, *machines.operator)
             for line in re.findall("^  (.+)$", said, re.MULTILINE):

@@ -43,6 +43,19 @@ def copies_of_keys(operators: Path, cluster: ClusterFile, staged: Path | None) -
     return lines
 
 
+def copies_of_api_secret(
+    operators: Path, cluster: ClusterFile, new: str, former: Sequence[str]
+) -> list[str]:
+    """The commands that replace the secret of API keys on the hosts of the HTTP gateways."""
+    file, there = shlex.quote(str(operators / "keys" / new)), f"{FOLDER}/keys"
+    lines: list[str] = []
+    for host in dict.fromkeys(one.host for one in cluster.gateways if one.protocol == "http"):
+        lines.append(f"scp {file} {_there(host, '/keys/')}")
+        lines.append(f"ssh root@{host} chown --reference={there} {there}/{new}")
+        lines += [f"ssh root@{host} rm -f {there}/{name}" for name in former]
+    return lines
+
+
 def copies_for_gateway(operators: Path, gateway: HostedGateway, others: Sequence[str]) -> list[str]:
     """In their order. `others`: the machines that have gateways, and with them the key."""
     secret, host = f"/keys/{keys.secret_file(keys.Role.GATEWAY)}", gateway.host

@@ -6,15 +6,18 @@ from typing import Annotated, Final
 import typer
 
 from oms.cli import up_service
-from oms.cli.cluster.copies import FOLDER, copies_of_keys
-from oms.cli.cluster.health import health
+from oms.cli.admin.administrator import administrator
+from oms.cli.cluster import rolling
+from oms.cli.cluster.copies import FOLDER, copies_of_api_secret, copies_of_keys
 from oms.cli.options import Data
+from oms.config import SettingsError
+from oms.local import api_secrets
 from oms.local.cluster_file import read_cluster
 from oms.local.folder import DataFolder, open_folder
-from oms.local.new_keys import change, drop_former
+from oms.local.new_keys import READ, change, drop_former, is_staged
 from oms.local.venue import LocalVenue
 
-HEALTHY_S: Final = 120.0
+_UNCHANGED: Final = "no key was changed"
 
 app = typer.Typer()
 
@@ -24,60 +27,105 @@ def keys(
     data: Data,
     *,
     make: Annotated[
-        bool, typer.Option("--make", help="Make them, and start no process anew yet.")
+        bool, typer.Option("--make", help="Create the new keys, but restart no process yet.")
     ] = False,
     end: Annotated[
-        bool, typer.Option("--end", help="Of several machines: drop the former keys.")
+        bool, typer.Option("--end", help="On several hosts: remove the former keys.")
+    ] = False,
+    api_keys: Annotated[
+        bool,
+        typer.Option(
+            "--api-keys",
+            help="Only revoke all API keys, and replace the secret from which they are derived.",
+        ),
     ] = False,
 ) -> None:
-    """Change every key while the venue trades: nodes, gateways, administrators, feeds.
+    """Change the keys of nodes, gateways, administrators and feeds while the venue trades.
 
-    Each process is started anew twice, one after the other: first it takes either key, then the new
-    one alone. Interrupted, the same command goes on.
+    A running venue must be healthy. Each process is restarted twice: first it accepts both the new
+    and the former keys, and then only the new ones. If the command is interrupted, repeat it.
+
+    After a theft, run the command again with --api-keys.
 
     Example: oms cluster keys
     """
+    if make + end + api_keys > 1:
+        raise typer.BadParameter("--make, --end and --api-keys cannot be combined")
     folder = open_folder(data)
-    if folder.is_operators:
+    if not folder.may_ask:
+        raise SettingsError(
+            what=_UNCHANGED,
+            why=f"{folder.path} belongs to one of several hosts",
+            do="name the operator's directory with --cluster DIR",
+            read=READ,
+        )
+    if api_keys:
+        _replace_api_secret(folder)
+    elif folder.is_operators:
         _print_copies(folder, is_end=end)
-        return
-    if end:
+    elif end:
         raise typer.BadParameter("on one machine all of it is one command", param_hint="--end")
-    if make:
-        with up_service.services_files(data):
-            change(folder)
-        print(f"new keys are made; the public ones for subscribers are in {folder.keys}")
-        return
-    for step, state in ((change, "takes either key"), (drop_former, "takes its new key alone")):
-        with up_service.services_files(data):
-            step(folder)
-        with contextlib.closing(LocalVenue(folder)) as venue:
-            for name in [name for name, pid in venue.pids().items() if pid is not None]:
-                _restart_until_healthy(venue, name)
-                print(f"{name} {state}")
-    print("every key is new, and the former ones are refused")
-
-
-def _restart_until_healthy(venue: LocalVenue, name: str) -> None:
-    data = venue.folder.path
-    if up_service.is_service(data):
-        up_service.stop(venue, [name])
-        up_service.start(venue, [name])
     else:
-        venue.restart(name, HEALTHY_S)
-    try:
-        health(data, exit_when_healthy=True, timeout=HEALTHY_S)
-    except typer.Exit as verdict:
-        if verdict.exit_code:
-            raise
+        _change_on_this_host(folder, is_make=make)
+
+
+def _change_on_this_host(folder: DataFolder, *, is_make: bool) -> None:
+    with contextlib.closing(LocalVenue(folder)) as venue, venue.restarting():
+        running = venue.names if venue.is_running else []
+        if running:
+            rolling.require_healthy(venue, _UNCHANGED)
+        for step, state in ((change, "takes either key"), (drop_former, "takes its new key alone")):
+            with up_service.services_files(folder.path):
+                step(folder)
+            if is_make:
+                print(f"new keys are made; the public ones for subscribers are in {folder.keys}")
+                return
+            venue.close()  # The next request uses the keys that are now in the directory.
+            for name in rolling.restart_each(venue, running):
+                print(f"{name} {state}", flush=True)
+    if api_secrets.numbers_in(folder.keys):
+        print("the processes' keys are new, and the former ones are refused")
+        _remind_of_api_keys()
+    else:
+        print("every key is new, and the former ones are refused")
+
+
+def _remind_of_api_keys() -> None:
+    print("API keys are unchanged; after a theft, also run `oms cluster keys --api-keys`")
 
 
 def _print_copies(folder: DataFolder, *, is_end: bool) -> None:
+    with contextlib.closing(LocalVenue(folder)) as venue:
+        # During a change, the nodes may not know the administrator's new key yet.
+        if not is_end and not is_staged(folder):
+            rolling.require_healthy(venue, _UNCHANGED)
     if is_end:
         drop_former(folder)
     staged = None if is_end else change(folder)
-    print(f"now give these, if the folder of each machine is {FOLDER}:")
-    for line in copies_of_keys(folder.path, read_cluster(folder.path), staged):
-        print(f"  {line}")
-    print(f"then start each anew, one after the other: {', '.join(LocalVenue(folder).names)}")
+    _print_commands(copies_of_keys(folder.path, read_cluster(folder.path), staged))
+    print(f"then start each anew, one after the other: {', '.join(venue.names)}")
     print("then the former keys are refused" if is_end else "then: oms cluster keys --end")
+    if is_end and api_secrets.numbers_in(folder.keys):
+        _remind_of_api_keys()
+
+
+def _print_commands(lines: list[str]) -> None:
+    print(f"now give these, if the folder of each machine is {FOLDER}:")
+    for line in lines:
+        print(f"  {line}")
+
+
+def _replace_api_secret(folder: DataFolder) -> None:
+    with administrator(folder.path) as session:
+        with up_service.services_files(folder.path):
+            number, former_numbers = api_secrets.add_secret(folder.keys, session)
+        for user, key_id in api_secrets.revoke_former_keys(session, number):
+            print(f"revoked the API key {key_id} of {user}", flush=True)
+    new, *former = map(api_secrets.file_name, (number, *former_numbers))
+    for name in former:
+        (folder.keys / name).unlink(missing_ok=True)
+    print(f"every former API key is revoked, and new API keys are derived from keys/{new}")
+    if folder.is_operators:
+        lines = copies_of_api_secret(folder.path, read_cluster(folder.path), new, former)
+        if lines:
+            _print_commands(lines)

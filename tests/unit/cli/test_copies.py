@@ -2,9 +2,11 @@
 
 import re
 from pathlib import Path
+from types import SimpleNamespace
+from typing import cast
 
-from oms.cli.cluster.copies import copies, copies_for_gateway
-from oms.local.cluster_file import HostedGateway
+from oms.cli.cluster.copies import copies, copies_for_gateway, copies_of_api_secret
+from oms.local.cluster_file import ClusterFile, HostedGateway
 from oms.local.replacement import NewFolder
 from tests.support.procedures import ROOT
 
@@ -27,6 +29,18 @@ def test_a_folder_and_an_address_of_any_kind_are_one_word() -> None:
     assert said[1:3] == [
         "scp -r site/n4 'root@[fd00::3]:/var/lib/quorate'",
         "scp 'my site/operator/cluster.toml' 'root@[fd00::1]:/var/lib/quorate/cluster.toml'",
+    ]
+
+
+def test_the_secret_of_api_keys_is_replaced_on_the_hosts_of_http_gateways() -> None:
+    places = (("g1", "binary", "host3"), ("h1", "http", "host4"), ("h2", "http", "host4"))
+    gateways = [HostedGateway(*place, 9000) for place in places]
+    cluster = cast("ClusterFile", SimpleNamespace(gateways=gateways))
+    there = "/var/lib/quorate/keys"
+    assert copies_of_api_secret(Path("operator"), cluster, "api-keys.2", ["api-keys.1"]) == [
+        f"scp operator/keys/api-keys.2 root@host4:{there}/",
+        f"ssh root@host4 chown --reference={there} {there}/api-keys.2",
+        f"ssh root@host4 rm -f {there}/api-keys.1",
     ]
 
 
