@@ -53,6 +53,7 @@ def test_everything_is_restarted_without_a_gap(venue, title):
                 outcomes.append(order.outcome(timeout=ANSWER_S))
                 over.wait(0.01)
 
+    before = venue.open().pids()
     if venue.leader() != "n1":
         venue.terminal.follow("Fail over on purpose", {"n2": "n1"})
     with venue.unchanged():
@@ -65,6 +66,23 @@ def test_everything_is_restarted_without_a_gap(venue, title):
             sender.join(2 * ANSWER_S)
     assert not sender.is_alive()
     assert outcomes
+    assert all(isinstance(outcome, Accepted) for outcome in outcomes)
+    after = venue.open().pids()
+    assert [name for name, pid in before.items() if after[name] in {pid, None}] == []
+
+
+def test_a_degraded_venue_is_neither_restarted_nor_given_new_keys(venue):
+    """Stopping a second node would stop trading."""
+    with venue.unchanged():
+        venue.strike(next(name for name in ("n1", "n2") if name != venue.leader()))
+        pids, published = venue.open().pids(), (venue.data / "cluster.toml").read_text()
+        for command in ("oms cluster restart", "oms cluster keys"):
+            done = venue.terminal.run(command)
+            assert done.returncode == 1, done.stdout
+            assert re.search(r"not healthy: .*n[12]: does not answer", done.stdout)
+        assert venue.open().pids() == pids
+        assert (venue.data / "cluster.toml").read_text() == published
+        venue.terminal.follow("Start a venue")
 
 
 def test_a_member_and_the_market_are_stopped(venue):
