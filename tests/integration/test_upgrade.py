@@ -1,55 +1,206 @@
-"""From the released program to this one, machine by machine while clients trade, and back."""
+"""A rolling upgrade from each earlier release, and a rollback, while a client trades.
 
+The old release enters orders by HTTP, FIX and OUCH, and changes the day twice. The nodes replay
+only two days of events to a gateway, so the new gateways must recover these orders in other ways.
+"""
+
+import json
+import re
 import subprocess
 import sys
+from contextlib import closing
+from datetime import datetime, timedelta
+from http.client import HTTPConnection
 
 import pytest
 
 from oms.client import Client
+from oms.client.terms import Terms
+from oms.local.processes import Release
+from oms.local.releases import ANSWER_S, OLDER, of_all_hosts
 from oms.local.venue import LocalVenue
+from oms.messages.records import RULES_KNOWN
 from oms.release import installed_version
 from tests.support import released
+from tests.support.fix_client import FixClient
 from tests.support.numbering_trader import Trader
+from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(1_800)]
-MACHINES = (("n1", "g1"), ("n2", "g2"), ("n3",))
+NEW = released.ROOT
 MAKE = (
     "from pathlib import Path; from oms.local.samples import demo_config;"
-    "from oms.local.venue import LocalVenue;"
-    "config = demo_config(1); LocalVenue.format(Path('venue'), config, gateway_count=2);"
-    "print(*(one.password for one in config.users if one.name == 'GUEST'))"
+    "from oms.local.venue import LocalVenue; config = demo_config(1);"
+    "LocalVenue.format(Path('venue'), config, gateway_count=2, others=['fix', 'http']);"
+    "print(*(one.password for one in config.users if one.name in ('MAKE1', 'GUEST')))"
 )
+OWNER = "MAKE1"  # of the long-lived orders. GUEST trades during the restarts.
+WEEK_S = 7 * 86_400
+BY_HTTP = {  # The reference price of ALDER is 108.05.
+    "limit": {"price": "100", "time_in_force": "GTC", "is_hidden": True},
+    "iceberg": {"price": "100", "time_in_force": "GTC", "display_qty": "10"},
+    "stop": {"ord_type": "STOP", "time_in_force": "GTC", "stop_price": "120"},
+    "timed": {"price": "100", "time_in_force": "GTT", "expire_after_ms": WEEK_S * 1_000},
+}
+ATTRIBUTES = ("order_id", "ord_type", "time_in_force", "price", "stop_price", "display_qty")
+
+
+class Upgrade:
+    """A venue that an old release has created, and the commands and clients of the test."""
+
+    def __init__(self, old, folder):
+        self.old, self._folder = old, folder
+        make, environment = [sys.executable, "-c", MAKE], {"PYTHONPATH": str(old)}
+        printed = subprocess.check_output(make, cwd=folder, env=environment, text=True)
+        self.password, self.guest_password = printed.split()
+        self.venue = LocalVenue.open(folder / "venue")
+
+    def oms(self, program, *words, code=0):
+        return released.oms(program, self._folder, *map(str, words), code=code)
+
+    def releases(self):
+        status = json.loads(self.oms(NEW, "status", "--json"))
+        listed = [*status["nodes"], *status["gateways"], *status["others"]]
+        return {one["id"]: one["release"] for one in listed}
+
+    def change_day(self, program):
+        for words in (["day", "end"], ["day", "start"], ["phase", "all", "CONTINUOUS"]):
+            self.oms(program, "admin", *words)
+
+    def http(self, method, path, body=None):
+        """Send a request as OWNER, and return the body of its successful response."""
+        token = self._request("POST", "/v1/tokens", {"user": OWNER, "password": self.password}, {})
+        return self._request(method, path, body, {"Authorization": f"Bearer {token['token']}"})
+
+    def _request(self, method, path, body, headers):
+        connection = HTTPConnection(*self.venue.addresses_of("http")[0], timeout=60)
+        try:
+            connection.request(method, path, body and json.dumps(body), headers)
+            response = connection.getresponse()
+            found = json.loads(response.read())
+        finally:
+            connection.close()
+        assert response.status in {200, 201}, found
+        return found
+
+    def fix(self, msg_type, fields):
+        """Log on as OWNER, send a message about a GTC order, and return its execution report."""
+        order = {11: "fix", 55: "ALDER", 54: 1, 38: 100, 40: 2, 44: 100, 59: 1} | fields
+        order[60] = "20260101-00:00:00"
+        client = FixClient(self.venue.addresses_of("fix")[0], OWNER, self.password)
+        try:
+            assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
+            client.send(msg_type, *((b"%d" % tag, str(it).encode()) for tag, it in order.items()))
+            report = client.next()
+        finally:
+            client.close()
+        assert report[b"35"] == b"8", report
+        return report
+
+    def open_orders(self):
+        """Return the attributes of OWNER's open orders, as the HTTP gateway shows them."""
+        orders = self.http("GET", "/v1/orders?open=true")["orders"]
+        return [{name: order.get(name) for name in ATTRIBUTES} for order in orders]
 
 
 @pytest.mark.parametrize("release", released.RELEASES)
-def test_each_machine_is_upgraded_while_the_others_trade(release, tmp_path):
-    old, new = tmp_path / "old", released.ROOT
-    released.build(old, released.RELEASES[release])
-    make = [sys.executable, "-c", MAKE]
-    environment = {"PYTHONPATH": str(old)}
-    password = subprocess.check_output(make, cwd=tmp_path, env=environment, text=True).strip()
-    released.oms(old, tmp_path, "up")
-    venue = LocalVenue.open(tmp_path / "venue")
-    trader = Trader(venue.gateway_addresses, password, tmp_path / "trader.history")
-    trader.start()
+def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
+    upgrade = Upgrade(released.tree_of(release), tmp_path)
+    venue = upgrade.venue
+    assert release in upgrade.oms(upgrade.old, "version")
     try:
-        for program in (new, old, new):
-            for names in MACHINES:
-                for name in names:
-                    released.oms(program, tmp_path, "down", name)
-                released.oms(program, tmp_path, "up")
-                released.oms(program, tmp_path, "cluster", "health", "--exit-when-healthy")
-            assert trader.is_alive(), trader.failed
+        upgrade.oms(upgrade.old, "up")
+        before = enter_long_lived_orders(upgrade)
+        trader = Trader(venue.gateway_addresses, upgrade.guest_password, tmp_path / "history")
+        trader.start()
+        upgrade_some_and_roll_back(upgrade)
+        upgrade_all(upgrade)
         trader.stop()
-        released.oms(new, tmp_path, "down", "history")  # its tables have no way back
-        released.oms(new, tmp_path, "up")
-        with Client.connect(venue.gateway_addresses, "GUEST", password) as client:
+        print(f"{trader.acknowledged} orders, the longest wait {trader.longest_s:.2f} s")
+        with Client.connect(venue.gateway_addresses, "GUEST", upgrade.guest_password) as client:
             found = [order.leaves_qty for order in client.open_orders()]
         assert found == list(range(1, trader.acknowledged + 1))
-        print(f"{len(found)} orders, the longest wait {trader.longest_s:.2f} s")
-        said = released.oms(new, tmp_path, "log", "verify")
-        assert said.count("as written") == len(MACHINES)
-        assert released.oms(new, tmp_path, "cluster", "status").count(installed_version()) == 3
+        change_long_lived_orders(upgrade, before)
+        assert upgrade.oms(NEW, "log", "verify").count("as written") == len(venue.nodes)
     finally:
-        released.oms(new, tmp_path, "down")
+        upgrade.oms(NEW, "down")
     trader.judge(venue.folder.path)
+
+
+def enter_long_lived_orders(upgrade):
+    """Enter orders with the old release, and let two days pass. Return their attributes."""
+    for name, attributes in BY_HTTP.items():
+        order = {"client_order_id": name, "symbol": "ALDER", "side": "BUY", "order_qty": "100"}
+        upgrade.http("POST", "/v1/orders", order | attributes)
+    assert upgrade.fix(b"D", {})[b"150"] == b"0"
+    with Client.connect(upgrade.venue.gateway_addresses, OWNER, upgrade.password) as client:
+        terms = Terms(display_qty=20, lives_s=3_600)
+        client.enter("ALDER", "BUY", 100, "100", terms=terms).outcome(timeout=60)
+    orders = upgrade.open_orders()
+    assert [order["display_qty"] for order in orders] == [None, "10", None, None, None, "20"]
+    for _ in range(2):
+        upgrade.change_day(upgrade.old)
+    upgrade.oms(upgrade.old, "report", "orders")  # The old reporting database now has the orders.
+    return orders
+
+
+def upgrade_some_and_roll_back(upgrade):
+    """Upgrade the nodes and one gateway. The reporting database could not be converted back."""
+    names = ["g1", "n1", "n2", "n3"]
+    assert installed_version() not in upgrade.releases().values()
+    upgrade.oms(NEW, "cluster", "restart", *names)
+    others = dict.fromkeys(["history", "g2", "f1", "h1"], "older")
+    assert upgrade.releases() == dict.fromkeys(names, installed_version()) | others
+    error = upgrade.oms(NEW, "admin", "rules", RULES_KNOWN, code=1)
+    assert re.findall(r"(\w+) does not report its release", error) == list(others)
+    check_from_another_host(upgrade)
+    for name in names:
+        upgrade.oms(upgrade.old, "down", name)
+        upgrade.oms(upgrade.old, "up")
+        upgrade.oms(upgrade.old, "cluster", "health", "--exit-when-healthy")
+    assert installed_version() not in upgrade.releases().values()
+
+
+def check_from_another_host(upgrade):
+    """The nodes distinguish old gateways from new ones, without access to the gateways' files."""
+    venue = LocalVenue.open(upgrade.venue.folder.path)
+    venue.folder.is_operators = True
+    with closing(venue):
+        wait_for(lambda: of_all_hosts(venue, venue.statuses(ANSWER_S), []).unannounced == 3)
+        found = of_all_hosts(venue, venue.statuses(ANSWER_S), []).by_name
+    assert found["g1"] == Release(installed_version(), RULES_KNOWN)
+    assert [found[name] for name in ("g2", "f1", "h1")] == [OLDER] * 3
+
+
+def upgrade_all(upgrade):
+    before = upgrade.venue.pids()
+    upgrade.oms(NEW, "cluster", "restart")
+    after = upgrade.venue.pids()
+    assert [name for name, pid in before.items() if after[name] in {pid, None}] == []
+    assert upgrade.releases() == dict.fromkeys(before, installed_version())
+
+
+def change_long_lived_orders(upgrade, before):
+    """Change the orders under the old rules, and again on a later day under the newest rules."""
+    upgrade.oms(NEW, "report", "orders")  # The reporting database has now been converted.
+    assert upgrade.open_orders() == before
+    limit, iceberg, stop, timed, by_fix, _ = (f"/v1/orders/{one['order_id']}" for one in before)
+    for path in (limit, stop, timed):
+        assert upgrade.http("PATCH", path, {"order_qty": "90"})["order_qty"] == "90"
+    before[3]["time_in_force"] = "GTD"  # A change keeps the time of expiry, not the duration.
+    assert upgrade.open_orders() == before
+    current = int(re.search(r"follows version (\d+)", upgrade.oms(NEW, "admin", "rules"))[1])
+    for version in range(current + 1, RULES_KNOWN + 1):
+        upgrade.oms(NEW, "admin", "rules", version)
+    upgrade.change_day(NEW)
+    upgrade.oms(NEW, "cluster", "restart", "h1")
+    for path in (limit, iceberg, stop, timed):
+        assert upgrade.http("PATCH", path, {"order_qty": "80"})["order_qty"] == "80"
+    assert upgrade.open_orders() == before
+    assert upgrade.http("GET", limit)["is_hidden"]
+    order = upgrade.http("GET", timed)
+    entered, expires = (datetime.fromisoformat(order[name]) for name in ("created_at", "expire_at"))
+    assert round((expires - entered) / timedelta(hours=1)) == WEEK_S // 3_600
+    report = upgrade.fix(b"G", {41: "fix", 11: "fix2", 38: 70})
+    assert (report[b"150"], report[b"151"]) == (b"5", b"70")
+    assert upgrade.http("GET", by_fix)["order_qty"] == "70"
