@@ -92,7 +92,7 @@ add_later(
         (
             "cluster",
             "cluster.verbs",
-            "Several machines; how the nodes stand; another leader or node.",
+            "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
         ("fix", "fix.verbs", "Messages of FIX sessions."),
         ("gateway", "gateway_add", "More gateways for a venue."),

@@ -40,12 +40,12 @@ def keys(
         ),
     ] = False,
 ) -> None:
-    """Change the keys of nodes, gateways, administrators and feeds while the venue trades.
+    """Change every key while the venue trades: nodes, gateways, administrators, feeds.
 
     A running venue must be healthy. Each process is restarted twice: first it accepts both the new
     and the former keys, and then only the new ones. If the command is interrupted, repeat it.
 
-    After a theft, run the command again with --api-keys.
+    API keys stay valid. After a theft, run the command again with --api-keys.
 
     Example: oms cluster keys
     """

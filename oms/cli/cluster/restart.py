@@ -42,11 +42,11 @@ def restart(
         float, typer.Option(min=1, help="Seconds to wait for the venue after each restart.")
     ] = rolling.TIMEOUT_S,
 ) -> None:
-    """Restart every process of a healthy venue, one at a time, while it trades.
+    """Restart every process, one at a time, while the venue trades.
 
-    Use this command after installing a new release or changing settings. The leader hands over
-    leadership before it is stopped. If a process does not come back, the command exits with code 1
-    and leaves the remaining processes running.
+    Use this command after installing a new release or changing settings. The venue must be healthy.
+    The leader hands over leadership before it is stopped. If a process does not come back, the
+    command exits with code 1 and leaves the remaining processes running.
 
     Example: oms cluster restart
     """

@@ -5,8 +5,7 @@ import typer
 from oms.cli.later import add_later
 
 app = typer.Typer(
-    help="Inspect or restart the cluster, transfer leadership, replace a node or rotate keys.",
-    no_args_is_help=True,
+    help="Inspect or restart the cluster; change leader, nodes or keys.", no_args_is_help=True
 )
 add_later(
     app,
