@@ -79,7 +79,7 @@ def backup(
         ),
     ] = None,
 ) -> None:
-    """Back up a venue while it runs, verify a backup, or keep one up to date.
+    """Back up a venue, verify a backup, or keep one up to date.
 
     An earlier backup in DIR stays valid until the new one is complete.
 

@@ -83,11 +83,7 @@ add_later(
     (
         ("admin", "admin.verbs", "Change and show accounts, instruments, limits, phases, the day."),
         ("at", "past", "Show the venue as it was at a time of its last day."),
-        (
-            "backup",
-            "backup",
-            "Back up a venue while it runs, verify a backup, or keep one up to date.",
-        ),
+        ("backup", "backup", "Back up a venue, verify a backup, or keep one up to date."),
         ("book", "book", "Show an instrument's book and last trades as they change."),
         (
             "cluster",

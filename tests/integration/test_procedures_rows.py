@@ -12,8 +12,6 @@ from tests.support.procedures import PAGES, ROOT, in_text
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
 ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
-    "oms up --from BACKUP --data ELSEWHERE --at 10:15": ("integration/test_backup.py", '"--at"'),
-    "oms backup --verify BACKUP": ("integration/test_backup.py", '"--verify"'),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
 }
 BEHIND = {  # what brings the venue back

@@ -13,7 +13,7 @@ import urllib.request
 import pytest
 
 from oms.backup.followed import read_end
-from oms.backup.kept import read_backup
+from oms.backup.kept import files_below, read_backup
 from oms.client import Client, PriceUnits, VenueRestored
 from oms.history.store import tables_of
 from oms.local import genesis
@@ -26,6 +26,7 @@ from oms.transport import keys
 from oms.wire import soupbin
 from oms.wire.fix_values import write_time
 from tests.integration.test_backup import opened, run
+from tests.support import released
 from tests.support.days import roll
 from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here
@@ -184,3 +185,26 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
         assert "1.00" in run("admin", "show", "orders", "GUEST", "--data", data)
         assert run("log", "verify", "--data", data).count("as written") == 3
         assert len(list((restored.folder.path / "n3/archive").glob("*/events.log"))) == 1
+
+
+@pytest.mark.timeout(released.BUILD_S + 300)
+def test_a_backup_of_0_28_0_is_restored_and_left_unchanged(tmp_path):
+    old, backup = released.tree_of("0.28.0"), tmp_path / "backup"
+    try:
+        released.oms(old, tmp_path, "up", "--nodes", "1", "--no-projector")
+        for words in ("deposit GST 1234.56", "day end", "day start", "phase all CONTINUOUS"):
+            released.oms(old, tmp_path, "admin", *words.split())
+        account = json.loads(
+            released.oms(old, tmp_path, "admin", "show", "account", "GST", "--json")
+        )
+        released.oms(old, tmp_path, "backup", str(backup))
+    finally:
+        released.oms(old, tmp_path, "down")
+    before = {path: path.read_bytes() for path in files_below(backup)}
+    with opened(backup, tmp_path / "restored", "--halted") as venue:
+        data = str(venue.folder.path)
+        assert (directory(venue).rule_version, directory(venue).history > 0) == (9, True)
+        restored = json.loads(run("admin", "show", "account", "GST", "--json", "--data", data))
+        assert restored["cash"] == account["cash"]
+        assert "no  " not in run("report", "check", "--data", data)
+    assert {path: path.read_bytes() for path in files_below(backup)} == before

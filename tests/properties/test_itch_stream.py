@@ -138,7 +138,9 @@ def heard(entries, rng):
     )  # fmt: skip
     link.open(None)
     link.directory_changed = lambda _: None
-    link.events.directory = SimpleNamespace(symbols={n: SYMBOL(n) for n in range(1, 9)})
+    link.events.directory = SimpleNamespace(
+        symbols={n: SYMBOL(n) for n in range(1, 9)}, views=SimpleNamespace(history=0)
+    )
     events = b"".join(entries)
     ends = set(accumulate(map(len, entries)))
     at, found = 0, {}

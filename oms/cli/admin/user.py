@@ -121,7 +121,7 @@ def user_add(
 
 @app.command()
 def password(name: User, data: Data, *, password_stdin: PasswordStdin = False) -> None:
-    """Change a user's password, and end the sessions that used the old one.
+    """Change a user's password, and end its sessions.
 
     Case counts, but not by OUCH, which has room for ten characters.
 

@@ -171,6 +171,7 @@ def test_amounts_and_ids_are_text_everywhere() -> None:
         await api.call("POST", "/v1/orders", order("x-1"))
         counts = {
             "live_orders", "price_digits", "qty_digits", "orders", "sessions", "silent_ms", "term",
+            "history",
         }  # fmt: skip
         for path in (
             "/v1/orders?account=A1", "/v1/accounts/A1", "/v1/instruments", "/v1/instruments/OAK",

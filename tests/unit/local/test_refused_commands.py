@@ -63,7 +63,7 @@ CASES = [
     (change(RISK, duplicate_window_ns=3_600_001_000_000), "duplicate window ns"),
     (change(RISK, max_exposure=-1), "max exposure"),
     (change(RISK, short_limit=-1), "short limit"),
-    (ac.SetRules(*U, 99), "and only . can follow"),
+    (ac.SetRules(*U, 99), "and only 10 can follow"),
     (ac.DepositCash(*U, 1, 0), "amount"),
     (ac.DepositCash(*U, 1, MONEY_MAX), "amount"),
     (ac.DepositShares(*U, 1, 1, 0), "amount"),
