@@ -2,31 +2,36 @@
 
 Called by raft_log.py at the start and by raft_rules.py. An entry names a node that is lost and the
 new one in its place. From the moment it is in a node's log until it is known to be committed
-neither of them counts there: no vote, and nothing that they confirm. So all that stay have the
-entry before the new one counts (oms/replication/README.md, Why it is so).
+neither of them counts there: no vote, and nothing that they confirm. A majority of the cluster,
+made up of nodes that stay, therefore has the entry before the new node counts. A node that missed
+the entry receives the change from a peer (oms/replication/README.md, Replacing a node).
 
 The entry: 0x21, the hash of all ids before the change (`members_hash`), then MessagePack. A node
 with another list, as one that came later, does not follow it.
 
-`members`, beside the segments: 0 u32 crc32 of the rest   4 MessagePack, a list of `_Change`. A
+`members`, beside the segments: 0 u32 crc32 of the rest   4 MessagePack, a list of `Change`. A
 change is there before its entry is in the journal; one whose entry is not there came to nothing.
 """
 
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final, NoReturn
 
 import msgspec
 
 from oms.messages.link import Replaced
+from oms.plane.log_constants import ROOM
 from oms.replication.errors import PASSING, JournalDamagedError
+from oms.replication.handover import Successor
 from oms.replication.journal import DiskJournal
+from oms.replication.raft_messages import Change
 from oms.replication.raft_session import Lists, members_hash
 from oms.replication.segment_maker import sync_folder, write_aside
 
 FILE: Final = "members"
 CHANGE: Final = b"\x21"  # first byte of such an entry
+_UNANIMOUS_MAX: Final = 3  # In a cluster up to this size, a change needs every node that stays.
 _HEAD_BYTES: Final = 17
 _CRC_BYTES: Final = 4
 
@@ -39,18 +44,26 @@ def change_in(payload: bytes) -> Replaced | None:
     return _decode(payload[_HEAD_BYTES:]) if payload[:1] == CHANGE else None
 
 
-class _Change(msgspec.Struct, frozen=True, array_like=True):
-    """An entry that this node took into its log. `is_done`: it was known to be committed."""
+def obstacle_among(followers: Sequence[Successor], old: str) -> str:
+    """Why a leader with these followers cannot replace `old` now, or "" if it can.
 
-    log_index: int
-    term: int
-    is_done: bool
-    before: bytes  # hash of the list that it is for
-    by: Replaced
-
-    def follow(self, members: frozenset[str]) -> frozenset[str]:
-        """The list of members after the change."""
-        return members - {self.by.old} | {self.by.node_id}
+    The nodes that stay must be able to commit the entry, because nothing else is committed first.
+    """
+    node_count = len(followers) + 1
+    majority = node_count // 2 + 1
+    if node_count - 1 < majority:
+        return f"a cluster of {node_count} has no majority without {old}"
+    unable = [
+        one.obstacle() or f"the disk of {one.node_id} is full"
+        for one in followers
+        if one.node_id != old and (one.obstacle() or one.room != ROOM)
+    ]
+    if node_count - 1 - len(unable) < majority:
+        needed = "it is needed" if len(unable) == 1 else f"{majority} nodes must remain available"
+        return f"{', '.join(unable)}: {needed}"
+    if not any(one.node_id == old and not one.is_connected for one in followers):
+        return f"{old} is not lost, it runs: stop it first"
+    return ""
 
 
 class Members:
@@ -71,10 +84,10 @@ class Members:
         self._path = folder / FILE
         self._on_fatal = on_fatal
         self.addresses = dict(addresses)
-        self._done: list[_Change] = []
+        self._done: list[Change] = []
         self.done: tuple[Replaced, ...] = ()  # the oldest first
         self.uncounted: frozenset[str] = frozenset()  # nodes that may have left, or come
-        self._pending: list[_Change] = []
+        self._pending: list[Change] = []
         self._is_saved = True
         changes = self._read()
         in_settings = self._in_settings(changes)
@@ -103,7 +116,18 @@ class Members:
         coming = known[len(known) - len(self._pending) :]
         names = [change.by.node_id for change in self._pending]
         members = frozenset(self.addresses)
-        return Lists(members, frozenset(known), dict(zip(names, coming, strict=True)))
+        former = tuple(reversed(known[: len(self.done)])) if self.can_be_missed else ()
+        return Lists(members, frozenset(known), dict(zip(names, coming, strict=True)), former)
+
+    @property
+    def can_be_missed(self) -> bool:
+        """Whether a change can be committed without one of the nodes that stay."""
+        return len(self.addresses) > _UNANIMOUS_MAX
+
+    @property
+    def announced(self) -> list[Change]:
+        """The committed changes that a peer may have missed, the oldest first."""
+        return list(self._done) if self.can_be_missed else []
 
     @property
     def reached(self) -> dict[str, str]:
@@ -130,10 +154,10 @@ class Members:
         for log_index, term, command in new:
             if command[:_HEAD_BYTES] == CHANGE + members_hash(members):
                 by = _decode(command[_HEAD_BYTES:])
-                change = _Change(log_index, term, False, command[1:_HEAD_BYTES], by)
+                change = Change(log_index, term, False, command[1:_HEAD_BYTES], by)
                 members = change.follow(members)
                 self._pending = [*self._pending, change]
-        if self._pending is known or self.save(is_new=True):
+        if self.save(is_new=self._pending is not known):
             return True
         self._pending = known
         return False
@@ -144,16 +168,35 @@ class Members:
         changes = [change.by for change in self._pending]
         self.uncounted = frozenset(name for by in changes for name in (by.old, by.node_id))
 
-    def commit(self, log_index: int) -> Replaced | None:
-        """Carry out the change whose entry is committed there. Returns it; None: there is none."""
-        found = next((one for one in self._pending if one.log_index == log_index), None)
-        if found is None:
-            return None  # it was followed before, or is older than this node
-        self._pending.remove(found)
-        self._carry_out(found)
+    def pending_at(self, log_index: int) -> Change | None:
+        """The change at this index, unless it has been applied or is older than this node."""
+        return next((one for one in self._pending if one.log_index == log_index), None)
+
+    def next_towards(self, node_id: str) -> Change | None:
+        """The oldest pending change, if it or a later pending change adds this node."""
+        return self._pending[0] if self.index_by(node_id) else None
+
+    def next_missed(self, committed: Sequence[Change]) -> Change | None:
+        """The next change to apply, given a peer's committed changes."""
+        own, coming = members_hash(frozenset(self.addresses)), self.lists.coming.values()
+        for change in committed:
+            if change.before == own:
+                return change
+            if change.before in coming:  # The changes that lead to that list are committed too.
+                return self._pending[0]
+        return None
+
+    def commit(self, change: Change) -> None:
+        """Apply a committed change, and drop the pending changes that do not continue from it."""
+        self._carry_out(change)
+        members, pending = frozenset(self.addresses), self._pending
+        self._pending = []
+        for one in pending:
+            if one.before == members_hash(members):
+                self._pending.append(one)
+                members = one.follow(members)
         self.look()
         self.save(is_new=True)
-        return found.by
 
     def save(self, *, is_new: bool = False) -> bool:
         """Put on disk what was carried out, before its entry leaves the journal: after that nobody
@@ -169,8 +212,12 @@ class Members:
 
     @property
     def last_done(self) -> tuple[int, int]:
-        """Index and term of the last entry that was carried out here; zeros: none."""
-        return (self._done[-1].log_index, self._done[-1].term) if self._done else (0, 0)
+        """Index and term of the last applied change, if every node that stayed has its entry.
+        Otherwise zeros.
+        """
+        if self.can_be_missed or not self._done:
+            return 0, 0
+        return self._done[-1].log_index, self._done[-1].term
 
     def obstacle(self, by: Replaced) -> str:
         """Why this change is not possible with the present list; empty: it is."""
@@ -185,7 +232,7 @@ class Members:
 
     # ---- inside
 
-    def _in_settings(self, changes: list[_Change]) -> list[_Change]:
+    def _in_settings(self, changes: list[Change]) -> list[Change]:
         """The changes that the settings have already: they were carried out, heard of or not."""
         found, members = [], frozenset(self.addresses)
         for change in reversed(changes):
@@ -195,13 +242,13 @@ class Members:
                 members = before
         return found
 
-    def _is_held(self, change: _Change) -> bool:
+    def _is_held(self, change: Change) -> bool:
         journal = self._journal
         if not journal.base_index <= change.log_index <= journal.last_index:
             return False
         return journal.term_at(change.log_index) == change.term
 
-    def _carry_out(self, change: _Change) -> None:
+    def _carry_out(self, change: Change) -> None:
         by = change.by
         if change.before == members_hash(frozenset(self.addresses)):  # else settings say it already
             del self.addresses[by.old]
@@ -209,7 +256,7 @@ class Members:
         self._done.append(msgspec.structs.replace(change, is_done=True))
         self.done += (by,)
 
-    def _read(self) -> list[_Change]:
+    def _read(self) -> list[Change]:
         try:
             data = self._path.read_bytes()
         except FileNotFoundError:
@@ -217,7 +264,7 @@ class Members:
         body = data[_CRC_BYTES:]
         if data[:_CRC_BYTES] != zlib.crc32(body).to_bytes(_CRC_BYTES, "little"):
             raise JournalDamagedError(0, f"{self._path} is damaged: who the members are is lost")
-        return msgspec.msgpack.decode(body, type=list[_Change])
+        return msgspec.msgpack.decode(body, type=list[Change])
 
     def _write(self) -> bool:
         """False: there is no room."""

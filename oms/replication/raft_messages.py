@@ -11,6 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from oms import bounds
+from oms.messages.link import Replaced
 from oms.plane.log import LinkError
 from oms.plane.log_constants import APPEND_ENTRIES_TAG, APPEND_REPLY_TAG, ROOM
 
@@ -112,6 +113,30 @@ class Current(_Message, frozen=True, tag=10):
     term: _Index
 
 
+class Change(msgspec.Struct, frozen=True, array_like=True):
+    """A membership entry, as it is sent in `Replacements` and stored in the file `members`."""
+
+    log_index: int
+    term: int
+    is_done: bool  # The entry is known to be committed.
+    before: bytes  # The hash of the member list that the entry changes.
+    by: Replaced
+
+    def follow(self, members: frozenset[str]) -> frozenset[str]:
+        """The list of members after the change."""
+        return members - {self.by.old} | {self.by.node_id}
+
+
+class Replacements(_Message, frozen=True, tag=11):
+    """The membership entries that the sender knows to be committed, the oldest first.
+
+    Releases before 0.30.0 reject this message. It is sent only in a cluster of more than three
+    nodes, in which those releases cannot commit a membership entry.
+    """
+
+    changes: list[Change]
+
+
 Message = (
     RequestVote
     | Vote
@@ -123,6 +148,7 @@ Message = (
     | InstallReply
     | TimeoutNow
     | Current
+    | Replacements
 )
 
 _ENCODER: Final = msgspec.msgpack.Encoder()

@@ -169,6 +169,14 @@ class RaftVoter(RaftCore):
         if m.term > self.term:
             self._adopt_term(m.term)
 
+    def _step_down(self) -> None:
+        """Stop leading or campaigning, and remain in the current term."""
+        self._leave_office()
+        self._may_campaign = False
+        self._follow()
+        self.leader = None
+        self._restart_timeout()
+
     def _adopt_term(self, term: int) -> None:
         """Follow in a higher term, whatever this node was."""
         self._leave_office()

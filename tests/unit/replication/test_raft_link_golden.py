@@ -6,16 +6,19 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.messages.link import Replaced
 from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.raft_messages import (
     AppendEntries,
     AppendReply,
+    Change,
     Current,
     InstallReply,
     InstallSnapshot,
     Message,
     PreVote,
     PreVoteReply,
+    Replacements,
     RequestVote,
     TimeoutNow,
     Vote,
@@ -25,6 +28,7 @@ from oms.replication.raft_messages import (
 from oms.replication.raft_session import RaftSession
 
 GOLDEN = json.loads((Path(__file__).parents[2] / "golden" / "raft_link.json").read_text())
+N6_FOR_N5 = Replaced("n5", "n6", "h:1", "h:2", "h:3", "h:4", "h:5", "key")
 MESSAGES: dict[str, Message] = {
     "request vote": RequestVote(7, 1000, 6),
     "vote": Vote(7),
@@ -38,6 +42,7 @@ MESSAGES: dict[str, Message] = {
     "where the copy ends": InstallReply(7, 900, 262_149, False),
     "snapshot is installed": InstallReply(7, 900, 600_000, True),
     "lead now": TimeoutNow(7),
+    "replacements": Replacements([Change(900, 5, True, bytes(range(16)), N6_FOR_N5)]),
     "what is current": Current(9),
 }
 MEMBERS = frozenset({"n1", "n2", "n3"})
