@@ -1,4 +1,4 @@
-"""`python -m tests.simulation --seeds N [--start S] [--json]`, or `--seed S [--trace]`.
+"""`python -m tests.simulation --seeds N [--start S] [--nodes 5]`, or `--seed S [--trace]`.
 
 Runs seeds, one after the other; each decides everything of its run. Of a seed that fails the list
 of faults is made smaller, as far as the failure stays, and printed as the command that repeats it.
@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 
 from tests.simulation import faults
-from tests.simulation.faults import Fault
+from tests.simulation.faults import NODE_COUNT, Fault
 from tests.simulation.many import Runner, played
 from tests.simulation.simulation import DURATION_NS, Result, play
 from tests.simulation.world import SECOND
@@ -70,18 +70,18 @@ def text(fault: Fault) -> str:
     return f"{fault.number}: {fault.kind} at {fault.at_ns / SECOND:.3f} s"
 
 
-def run(seeds: Sequence[int], *, is_json: bool) -> Report:
+def run(seeds: Sequence[int], node_count: int, *, is_json: bool) -> Report:
     """All of them."""
     report = Report(len(seeds), [], 0.0, {}, 0.0, 0)
     kinds: Counter[str] = Counter()
     cpu_s = 0.0
-    for result in played(seeds):
+    for result in played(seeds, node_count):
         report.sim_seconds += result.sim_ns / SECOND
         report.acknowledged += result.acknowledged
         cpu_s += result.cpu_s
         kinds += result.done
         if result.faults:
-            report.failed.append(explain(result))
+            report.failed.append(explain(result, node_count))
         if not is_json:
             show(result)
     report.faults = dict(sorted(kinds.items()))
@@ -90,22 +90,24 @@ def run(seeds: Sequence[int], *, is_json: bool) -> Report:
     return report
 
 
-def explain(result: Result) -> Failed:
+def explain(result: Result, node_count: int) -> Failed:
     """Why a seed failed, with as few faults as still break something."""
 
     def is_broken(seed: int, planned: list[Fault]) -> bool:
-        return bool(runner.play(seed, planned).faults)
+        return bool(runner.play(seed, planned, node_count=node_count).faults)
 
     with Runner() as runner:
-        needed = minimized(result.seed, is_broken, faults.plan(result.seed, DURATION_NS))
+        needed = minimized(result.seed, is_broken, chosen(result.seed, None, node_count))
     numbers = ",".join(str(fault.number) for fault in needed) or "none"
     command = f"python -m tests.simulation --seed {result.seed} --faults {numbers}"
+    if node_count != NODE_COUNT:
+        command += f" --nodes {node_count}"
     return Failed(result.seed, result.faults, [text(fault) for fault in needed], command)
 
 
-def chosen(seed: int, numbers: str | None) -> list[Fault]:
+def chosen(seed: int, numbers: str | None, node_count: int) -> list[Fault]:
     """The seed's faults, or those of these numbers."""
-    planned = faults.plan(seed, DURATION_NS)
+    planned = faults.plan(seed, DURATION_NS, node_count=node_count)
     if numbers is None:
         return planned
     wanted = set() if numbers == "none" else set(map(int, numbers.split(",")))
@@ -130,19 +132,22 @@ def main() -> int:
     parser.add_argument("--start", type=int, default=1, metavar="S", help="the first one")
     parser.add_argument("--seed", type=int, metavar="S", help="this one alone")
     parser.add_argument("--faults", metavar="N,N", help="of its faults only these; none: no fault")
+    parser.add_argument(
+        "--nodes", type=int, choices=(3, 5), default=NODE_COUNT, help="cluster size"
+    )
     parser.add_argument("--trace", action="store_true", help="print everything that happens")
     parser.add_argument("--json", action="store_true", help="print the result as one JSON object")
     arguments = parser.parse_args()
     if arguments.seed is not None:
-        planned = chosen(arguments.seed, arguments.faults)
+        planned = chosen(arguments.seed, arguments.faults, arguments.nodes)
         trace = sys.stdout if arguments.trace else None
-        result = play(arguments.seed, trace=trace, planned=planned)
+        result = play(arguments.seed, trace=trace, planned=planned, node_count=arguments.nodes)
         show(result)
         for fault in planned:
             print(text(fault))
         return 1 if result.faults else 0
     seeds = range(arguments.start, arguments.start + arguments.seeds)
-    report = run(seeds, is_json=arguments.json)
+    report = run(seeds, arguments.nodes, is_json=arguments.json)
     if arguments.json:
         print(msgspec.json.encode(report).decode())
     else:

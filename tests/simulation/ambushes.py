@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Final
 
 from tests.simulation.disk import Order
-from tests.simulation.hits import Venue, archive, pause_ns, start_later
+from tests.simulation.hits import Venue, archive, cut_apart, pause_ns, start_later, tolerated
 from tests.simulation.member import Member
 from tests.simulation.world import MS
 
@@ -91,17 +91,16 @@ def ambush(venue: Venue, draw: random.Random) -> None:
 
 
 def rivals(venue: Venue, draw: random.Random) -> None:
-    """Two nodes that do not hear each other want the vote of the third, which has just started,
-    is far from both, and may die as soon as it has voted.
+    """Two equal groups that cannot reach each other need the vote of the remaining node. That node
+    has just started, is far from both, and may die as soon as it has voted.
     """
     names = list(venue.nodes)
     draw.shuffle(names)
-    one, other, judge = names
+    *rest, judge = names
     network, voter = venue.seams.network, venue.nodes[judge]
-    network.cut(one, other)
-    network.cut(other, one)
+    cut_apart(venue, rest[::2], rest[1::2])
     far_ns = draw.choice((0, 0, 5, 20, 60)) * MS
-    for name in (one, other):
+    for name in rest:
         network.slow_ns[name, judge] = network.slow_ns[judge, name] = far_ns
     voter.kill()
 
@@ -135,18 +134,20 @@ def rivals(venue: Venue, draw: random.Random) -> None:
 
 def short_majority(venue: Venue, draw: random.Random) -> None:
     """A follower loses its power right after it has confirmed, the leader dies as soon as it has
-    counted that, and the third, which heard nothing of it, elects with the one that came back.
+    counted that, and the nodes that received nothing elect a leader with the restarted follower.
     """
     leader = venue.leader()
     if leader is None:
         return
     others = [name for name in venue.nodes if name != leader.name]
     draw.shuffle(others)
-    witness, deaf = others
+    witness, *helpers = others[: tolerated(venue)]  # With the leader, they are just a majority.
     network = venue.seams.network
-    network.cut(leader.name, deaf)
-    if draw.random() < 0.5:
-        network.cut(witness, deaf)
+    is_witness_cut = draw.random() < 0.5
+    for deaf in others[tolerated(venue) :]:
+        network.cut(leader.name, deaf)
+        if is_witness_cut:
+            network.cut(witness, deaf)
     venue.later(600 * MS, network.heal)
 
     def lose(node: Member) -> None:
@@ -159,6 +160,9 @@ def short_majority(venue: Venue, draw: random.Random) -> None:
         leader.kill(is_power_lost=draw.random() < 0.3)
         network.heal()
         start_later(leader, draw.randrange(800, 2_500) * MS)
+        for helper in [venue.nodes[name] for name in helpers if name in venue.nodes]:
+            helper.kill()
+            start_later(helper, draw.randrange(800, 2_500) * MS)
 
     def begin() -> None:
         wait_for(venue, "confirms", lose, witness)
@@ -196,14 +200,15 @@ def late_vote(venue: Venue, draw: random.Random) -> None:
         return
     names = [name for name in venue.nodes if name != leader.name]
     draw.shuffle(names)
-    asker, voter = names
+    askers, voters = names[: tolerated(venue)], names[tolerated(venue) :]
     network = venue.seams.network
-    network.cut(leader.name, asker)
-    network.cut(asker, leader.name)
+    cut_apart(venue, [leader.name], askers)
 
     def slow() -> None:
-        network.slow_ns[leader.name, voter] = draw.randrange(420, 570) * MS
-        network.slow_ns[asker, voter] = draw.randrange(60, 320) * MS
+        for voter in voters:
+            network.slow_ns[leader.name, voter] = draw.randrange(420, 570) * MS
+            for asker in askers:
+                network.slow_ns[asker, voter] = draw.randrange(60, 320) * MS
 
     venue.later(draw.randrange(350) * MS, slow)
     venue.later(draw.randrange(1_300, 1_900) * MS, network.heal)

@@ -13,6 +13,8 @@ from typing import Final
 from tests.simulation import ambushes, troubles
 from tests.simulation.hits import Venue
 
+NODE_COUNT: Final = 3  # The default size of a simulated cluster.
+
 
 @dataclass(frozen=True)
 class Fault:
@@ -27,14 +29,21 @@ class Fault:
         return random.Random(f"{seed}/fault {self.number}")
 
 
-def plan(seed: int, duration_ns: int, only: Sequence[str] = ()) -> list[Fault]:
-    """The seed's faults: each kind is in the mix with one half probability, or just these are."""
+def plan(
+    seed: int, duration_ns: int, only: Sequence[str] = (), *, node_count: int = NODE_COUNT
+) -> list[Fault]:
+    """The seed's faults: each kind is in the mix with one half probability, or just these are.
+
+    With more than three nodes, the faults that hit several nodes at once are always in the mix.
+    """
     draw = random.Random(f"{seed}/plan")
     kinds = list(only)
     if not only:
         mix = [kind for kind in KINDS if kind != _OLD_DAYS]
         kinds = [kind for kind in mix if draw.random() < 0.5] or [draw.choice(mix)]
         kinds += [kind for kind in kinds if kind in _DANGEROUS for _ in range(2)]
+        if node_count > NODE_COUNT:
+            kinds += [*OF_SEVERAL] * 3
     count = draw.randrange(6, 40)
     times = sorted(draw.randrange(duration_ns) for _ in range(count))
     planned = [Fault(number, at_ns, draw.choice(kinds)) for number, at_ns in enumerate(times)]
@@ -82,6 +91,8 @@ KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "clocks set": troubles.set_clocks,
     _OLD_DAYS: ambushes.hit_old_days,
 }
+# With three nodes, other kinds already cover these.
+OF_SEVERAL: Final = {"several fail": troubles.fail_several, "split": troubles.split}
 # Three times as often: what random faults alone seldom come by.
 _DANGEROUS: Final = frozenset(
     {

@@ -1,7 +1,7 @@
 """Whom faults can hit, and what all kinds of them need."""
 
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Protocol
 
@@ -40,6 +40,19 @@ def some_node(venue: Venue, draw: random.Random) -> Member:
     if leader is not None and draw.random() < 0.6:
         return leader
     return draw.choice(list(venue.nodes.values()))
+
+
+def tolerated(venue: Venue) -> int:
+    """The number of nodes that may fail at once: one of three, or two of five."""
+    return len(venue.nodes) // 2
+
+
+def cut_apart(venue: Venue, some: Sequence[str], others: Sequence[str]) -> None:
+    """Cut the network between two groups of processes, in both directions."""
+    for one in some:
+        for other in others:
+            venue.seams.network.cut(one, other)
+            venue.seams.network.cut(other, one)
 
 
 def start_later(process: Process, delay_ns: int) -> None:

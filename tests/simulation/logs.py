@@ -23,8 +23,8 @@ from oms.replication.raft_log import RaftLog
 from tests.simulation import faults
 from tests.simulation.agreement import Agreement
 from tests.simulation.cluster import Cluster
-from tests.simulation.faults import Fault
-from tests.simulation.hits import archive, some_node, start_later
+from tests.simulation.faults import NODE_COUNT, Fault
+from tests.simulation.hits import archive, cut_apart, some_node, start_later, tolerated
 from tests.simulation.member import Member, SaidLog, WatchedLog
 from tests.simulation.seams import SEGMENT_BYTES
 from tests.simulation.steady_turns import SteadyTurns
@@ -203,16 +203,19 @@ class LogNode(Member):
 
 
 class Logs(Cluster):
-    """Three of them; the seams must be in place (`seams.in_place()`)."""
+    """A cluster of logs. The seams must be in place (`seams.in_place()`)."""
 
-    def __init__(self, seed: int, root: Path, trace: TextIO | None = None) -> None:
+    def __init__(
+        self, seed: int, root: Path, trace: TextIO | None = None, *, node_count: int = NODE_COUNT
+    ) -> None:
         super().__init__(seed, root, trace)
         self.retired: dict[str, LogNode] = {}  # others have their places, and they come back
         self.agreement = Agreement(self.world, ChainMap(self.nodes, self.retired))
         self.acknowledged: list[bytes] = []
         self.proposed = 0
         self.trading_date = 20261122
-        names = ("n1", "n2", "n3")
+        self.kinds = KINDS if node_count == NODE_COUNT else KINDS_OF_FIVE
+        names = [f"n{number}" for number in range(1, node_count + 1)]
         for name in names:
             self.nodes[name] = LogNode(self, name, addresses(names))
 
@@ -224,25 +227,38 @@ class Logs(Cluster):
             if by.old in self.nodes:
                 self.world.seen["exchanged"] += 1
                 old = self.retired[by.old] = self.nodes.pop(by.old)
+                is_one_down = not all(node.is_up for node in self.nodes.values())
+                self.world.seen["exchanged with a node down"] += is_one_down
                 members = addresses([*self.nodes, by.node_id])
-                self.nodes[by.node_id] = new = LogNode(self, by.node_id, members)
+                new = self.add_joining(by.node_id, members)
                 draw = new.draw
                 for node in self.nodes.values():
                     if draw.random() < 0.5:
                         node.addresses = members
-                DiskJournal.format(
-                    new.folder / "journal", cluster_id=CLUSTER_ID, node_id=new.name,
-                    segment_bytes=SEGMENT_BYTES, is_joining=True,
-                )  # fmt: skip
                 start_later(new, draw.randrange(100) * MS)
                 for _ in range(3):
                     start_later(old, draw.randrange(2_000) * MS)
+
+    def add_joining(self, name: str, members: dict[str, str]) -> LogNode:
+        """Add a stopped node with an empty journal and without a vote."""
+        node = self.nodes[name] = LogNode(self, name, members)
+        DiskJournal.format(
+            node.folder / "journal", cluster_id=CLUSTER_ID, node_id=name,
+            segment_bytes=SEGMENT_BYTES, is_joining=True,
+        )  # fmt: skip
+        return node
+
+    def free_names(self) -> list[str]:
+        """Names that no node has had. Some sort before the first members, and some after them."""
+        first = len(self.nodes) + 1
+        names = [f"n{number}" for number in (0, *range(first, first + 6))]
+        return [name for name in names if name not in self.nodes and name not in self.retired]
 
     def play(self) -> None:
         """Faults, then health; what was broken is in `world.faults`."""
         world = self.world
         self.wake(self.nodes.values())
-        self.expect(plan(self.seed), KINDS)
+        self.expect(plan(self.seed, list(self.kinds)), self.kinds)
         world.run(world.now_ns + DURATION_NS, lambda: bool(world.faults))
         self.end_faults()
         for node in list(self.nodes.values()):
@@ -308,25 +324,25 @@ def lose_pieces(logs: Logs, draw: Random) -> None:
 
 
 def replace(logs: Logs, draw: Random) -> None:
-    """A disk is gone: all are stopped, and a node with a new name takes that one's place. Much
-    goes wrong while it joins, and the other old node may be the only one that has it all.
+    """As many disks are lost as the cluster tolerates. All nodes are stopped, and the lost nodes
+    are replaced under new names. More faults follow while the new nodes join, and a single old node
+    may be the only one with every committed entry.
     """
     if logs.world.seen["replaced"] or logs.world.seen["asked to exchange"]:
         return
     logs.world.seen["replaced"] += 1
     for node in logs.nodes.values():
         node.kill(is_power_lost=draw.random() < 0.3)
-    del logs.nodes[draw.choice(list(logs.nodes))]
+    count, free = tolerated(logs), logs.free_names()[:3]
+    for lost in draw.sample(list(logs.nodes), count):
+        del logs.nodes[lost]
     absent = draw.choice(["", *logs.nodes])
-    new = draw.choice(("n0", "n4", "n5"))
-    members = addresses([*logs.nodes, new])
-    logs.nodes[new] = LogNode(logs, new, members)
+    new = draw.sample(free, count)
+    members = addresses([*logs.nodes, *new])
     for node in logs.nodes.values():
         node.addresses = members
-    DiskJournal.format(
-        logs.nodes[new].folder / "journal", cluster_id=CLUSTER_ID, node_id=new,
-        segment_bytes=SEGMENT_BYTES, is_joining=True,
-    )  # fmt: skip
+    for name in new:
+        logs.add_joining(name, members)
     for name, node in logs.nodes.items():
         start_later(node, draw.randrange(300, 1_500) * MS if name == absent else MS)
     for _ in range(8):
@@ -334,16 +350,15 @@ def replace(logs: Logs, draw: Random) -> None:
         logs.later(draw.randrange(1_000) * MS, partial(hit, logs, draw))
 
 
-def exchange(logs: Logs, draw: Random) -> None:
+def exchange(logs: Logs, draw: Random, lost: LogNode | None = None) -> None:
     """A node is lost, and another one takes its place by an entry of the log, while the others run
     or die. The request is repeated until it is so; there may be a second one meanwhile.
     """
-    used = {*logs.nodes, *logs.retired}
-    free = [name for name in ("n0", "n4", "n5", "n6", "n7", "n8", "n9") if name not in used]
+    free = logs.free_names()
     if logs.world.seen["replaced"] or not free:
         return
     logs.world.seen["asked to exchange"] += 1
-    old, new, names = some_node(logs, draw), draw.choice(free), sorted(logs.nodes)
+    old, new, names = lost or some_node(logs, draw), draw.choice(free), sorted(logs.nodes)
     where = addresses([new])[new]
     by = Replaced(old.name, new, where, *[""] * 5)
     old.kill(is_power_lost=draw.random() < 0.3)
@@ -351,15 +366,12 @@ def exchange(logs: Logs, draw: Random) -> None:
     until_ns = logs.world.now_ns + draw.randrange(100, 2_000) * MS
 
     def part(leader: str) -> None:
-        """The leader with the new node, and the other with the lost one, which is back: each two
-        could be a majority.
+        """One half of the nodes that stay is with the new node, and the other half with the lost
+        node, which is back. Each group could be a majority.
         """
-        for one in (leader, new):
-            for other in names:
-                if other == leader:
-                    continue
-                logs.seams.network.cut(one, other)
-                logs.seams.network.cut(other, one)
+        stayers = [name for name in names if name not in {leader, old.name}]
+        half = [leader, *stayers[: tolerated(logs) - 1]]
+        cut_apart(logs, [*half, new], [name for name in names if name not in half])
         start_later(old, 0)
         logs.later(draw.randrange(50, 1_500) * MS, logs.seams.network.heal)
 
@@ -377,6 +389,24 @@ def exchange(logs: Logs, draw: Random) -> None:
         logs.later(draw.randrange(1, 50) * MS, ask)
 
     ask()
+
+
+def exchange_without_one(logs: Logs, draw: Random) -> None:
+    """A node is replaced while a second node is down. The second node is then replaced too, or it
+    returns, perhaps after the others have archived the entry that it missed.
+    """
+    absent = some_node(logs, draw)
+    away_ms = draw.randrange(300, 2_500)
+    if draw.random() < 0.3:
+        absent.pause(away_ms * MS)  # A leader continues in its old term afterwards.
+    else:
+        absent.kill(is_power_lost=draw.random() < 0.3)
+        start_later(absent, away_ms * MS)
+    exchange(logs, draw)
+    if draw.random() < 0.5:
+        logs.later(draw.randrange(away_ms) * MS, partial(exchange, logs, draw, absent))
+    else:
+        logs.later((away_ms - 100) * MS, partial(shorten, logs, draw))
 
 
 def addresses(names: Iterable[str]) -> dict[str, str]:
@@ -397,10 +427,11 @@ KINDS: Final = {kind: faults.KINDS[kind] for kind in _SHARED} | {
     "pieces lost": lose_pieces,
     "replace": replace,
 }
+KINDS_OF_FIVE: Final = KINDS | faults.OF_SEVERAL | {"exchange without one": exchange_without_one}
 
 
-def plan(seed: int) -> list[Fault]:
+def plan(seed: int, kinds: list[str]) -> list[Fault]:
     """Every run has all kinds in its mix."""
     draw = Random(f"{seed}/plan")
     times = sorted(draw.randrange(DURATION_NS) for _ in range(FAULTS))
-    return [Fault(number, at, draw.choice(list(KINDS))) for number, at in enumerate(times)]
+    return [Fault(number, at, draw.choice(kinds)) for number, at in enumerate(times)]

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from typing import Final, Self
 
-from tests.simulation.faults import Fault
+from tests.simulation.faults import NODE_COUNT, Fault
 from tests.simulation.simulation import Result, play
 
 RUNS_PER_PROCESS: Final = 24
@@ -29,6 +29,7 @@ class Runner:
         *,
         is_checked: bool = False,
         is_plain: bool = False,
+        node_count: int = NODE_COUNT,
     ) -> Result:
         """One run; of the seed's faults, or of these; judged by `oms check` too, if wanted."""
         if not self._left:
@@ -38,7 +39,12 @@ class Runner:
         assert self._pool is not None
         self._left -= 1
         done = self._pool.submit(
-            play, seed, planned=planned, is_checked=is_checked, is_plain=is_plain
+            play,
+            seed,
+            planned=planned,
+            is_checked=is_checked,
+            is_plain=is_plain,
+            node_count=node_count,
         )
         return done.result()
 
@@ -53,8 +59,8 @@ class Runner:
             self._pool.shutdown()
 
 
-def played(seeds: Sequence[int]) -> Iterator[Result]:
+def played(seeds: Sequence[int], node_count: int) -> Iterator[Result]:
     """What came of each seed, in their order."""
     with Runner() as runner:
         for seed in seeds:
-            yield runner.play(seed)
+            yield runner.play(seed, node_count=node_count)

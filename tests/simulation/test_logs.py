@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.simulation.logs import FAULTS, KINDS, Logs
+from tests.simulation.logs import FAULTS, KINDS, KINDS_OF_FIVE, Logs
 
 pytestmark = pytest.mark.property
 RARE = (
@@ -36,12 +36,28 @@ def seen():
     return Counter()
 
 
+@pytest.fixture(scope="module")
+def seen_of_five():
+    """The events of all runs with five nodes."""
+    return Counter()
+
+
 @pytest.mark.parametrize("seed", [*seeds(), *ONCE_FAILED])
 def test_faults_lose_nothing_and_leave_one_history(seed, tmp_path, seen):
     """Kills, power cuts with torn sectors, broken and slow links, full disks, snapshots, nodes
     that hand over, may not lead, or come back under another name: the log stays one.
     """
-    logs = Logs(seed, tmp_path)
+    play(Logs(seed, tmp_path), tmp_path, seen)
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize("seed", seeds())
+def test_five_logs_lose_nothing_and_leave_one_history(seed, tmp_path, seen_of_five):
+    """Two nodes also fail at once, and nodes are replaced while another one is down or lost."""
+    play(Logs(seed, tmp_path, node_count=5), tmp_path, seen_of_five)
+
+
+def play(logs, tmp_path, seen):
     with logs.seams.in_place():
         logs.play()
     assert not logs.world.faults
@@ -60,3 +76,12 @@ def test_runs_came_by_what_they_are_for(seen):
     for name in (*KINDS, *RARE):
         assert seen[name], name
     assert seen["acknowledged"] > 100 * len(seeds())
+
+
+@pytest.mark.before_merge
+def test_runs_of_five_reached_every_fault_and_replacement(seen_of_five):
+    if len(seeds()) < 12:
+        pytest.skip("for all seeds together")
+    print(dict(seen_of_five))
+    for name in (*KINDS_OF_FIVE, *RARE, "exchanged with a node down"):
+        assert seen_of_five[name], name

@@ -7,12 +7,13 @@ from collections import Counter
 
 import pytest
 
-from tests.simulation.faults import KINDS
+from tests.simulation.faults import KINDS, OF_SEVERAL
 from tests.simulation.many import Runner
 
 pytestmark = pytest.mark.property
 EVERYDAY = range(1, 17)
 BEFORE_MERGE = range(17, 61)
+WITH_FIVE_NODES = range(2, 6)  # The plan of each has a fault that hits several nodes.
 RARE = (
     "archive_not_tidied",
     "compressed file checked",
@@ -51,6 +52,18 @@ def test_every_client_is_told_the_truth(seed: int, seen: Counter[str], runner: R
     assert result.verdict.acknowledged > 100
     seen.update(result.done)
     seen.update(result.seen)
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize("seed", WITH_FIVE_NODES)
+def test_five_nodes_keep_the_same_promises(seed: int, runner: Runner) -> None:
+    """Two or three nodes also fail at once, or are cut off together."""
+    result = runner.play(seed, is_checked=True, node_count=5)
+    assert not result.faults
+    assert result.done.keys() & OF_SEVERAL.keys()
+    assert result.verdict is not None
+    assert not result.verdict.examples
+    assert result.verdict.acknowledged > 100
 
 
 @pytest.mark.before_merge

@@ -7,7 +7,15 @@ whatever it broke is whole again later.
 import random
 
 from tests.simulation.disk import Order
-from tests.simulation.hits import Venue, archive, pause_ns, some_node, start_later
+from tests.simulation.hits import (
+    Venue,
+    archive,
+    cut_apart,
+    pause_ns,
+    some_node,
+    start_later,
+    tolerated,
+)
 from tests.simulation.world import MS, SECOND, Process
 from tests.simulation.zmq_sockets import NO_LIMIT
 
@@ -20,10 +28,32 @@ def kill_node(venue: Venue, draw: random.Random) -> None:
 
 
 def kill_two(venue: Venue, draw: random.Random) -> None:
-    """A pair at once: no majority until one is back."""
+    """Two nodes are killed at once. Three nodes lose their majority, and five keep it."""
     for node in draw.sample(list(venue.nodes.values()), 2):
         node.kill()
         start_later(node, pause_ns(draw))
+
+
+def fail_several(venue: Venue, draw: random.Random) -> None:
+    """The largest minority or the smallest majority fails at once, each node in its own way."""
+    first = some_node(venue, draw)
+    others = [node for node in venue.nodes.values() if node is not first]
+    for node in (first, *draw.sample(others, tolerated(venue) - draw.choice((1, 1, 0)))):
+        blow = draw.choice(("kill", "power", "pause"))
+        if blow == "pause":
+            node.pause(pause_ns(draw))
+        else:
+            node.kill(is_power_lost=blow == "power")
+            start_later(node, pause_ns(draw))
+
+
+def split(venue: Venue, draw: random.Random) -> None:
+    """The largest minority is cut off from the majority. Its nodes still reach each other."""
+    first = some_node(venue, draw).name
+    others = [name for name in venue.nodes if name != first]
+    minority = [first, *draw.sample(others, tolerated(venue) - 1)]
+    cut_apart(venue, minority, [name for name in others if name not in minority])
+    venue.later(draw.randrange(50, 4_000) * MS, venue.seams.network.heal)
 
 
 def die_at_io(venue: Venue, draw: random.Random) -> None:
@@ -122,14 +152,15 @@ def transfer(venue: Venue, draw: random.Random) -> None:
 
 def snapshot_now(venue: Venue, draw: random.Random) -> None:
     """A snapshot is due on one or all of them, at this very moment."""
-    for node in draw.sample(list(venue.nodes.values()), draw.choice((1, 3))):
+    for node in draw.sample(list(venue.nodes.values()), draw.choice((1, len(venue.nodes)))):
         node.want_snapshot()
 
 
 def full_disk(venue: Venue, draw: random.Random) -> None:
     """No space for a while, on one of them or on most."""
     disk = venue.seams.disk
-    for node in draw.sample(list(venue.nodes.values()), draw.choice((1, 1, 2, 3))):
+    count = draw.choice((1, tolerated(venue), tolerated(venue) + 1, len(venue.nodes)))
+    for node in draw.sample(list(venue.nodes.values()), count):
         disk.full[node.name] = None
     venue.later(draw.randrange(200, 4_000) * MS, disk.full.clear)
 
