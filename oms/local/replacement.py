@@ -13,7 +13,9 @@ secrets, so the new folder lacks those that all nodes share: `NewFolder` names a
 """
 
 import errno
+import os
 import shutil
+import tempfile
 from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -75,11 +77,14 @@ class Replacement:
                 ],
                 retired=[*before.retired, old],
             )
+        self._check_aside()
         self._after = DataFolder(self.folder.path, after)
 
     @property
     def stayers(self) -> list[str]:
-        return [node.node_id for node in self._after.venue.nodes if node.node_id != self.new]
+        """The other nodes, except those that are lost too and await their own replacement."""
+        names = [node.node_id for node in self._after.venue.nodes if node.node_id != self.new]
+        return [name for name in names if not self.folder.is_lost(name)]
 
     def settings_of(self, node_id: str) -> NodeSettings:
         return load_node(self.folder, node_id)
@@ -130,6 +135,25 @@ class Replacement:
                 f"there is {self.folder.path / new} already", "give another name, or move it away"
             )
 
+    def _old_files(self) -> list[Path]:
+        """The old node's directory and keys, as far as they are still in their places."""
+        name = keys.node_name(self.old)
+        paths = (
+            self.folder.path / self.old,
+            self.folder.keys / keys.public_file(name),
+            self.folder.keys / keys.secret_file(name),
+        )
+        return [path for path in paths if path.exists()]
+
+    def _check_aside(self) -> None:
+        for path in self._old_files():
+            target = self.folder.path / SET_ASIDE / path.name
+            if os.path.lexists(target):
+                raise refused(
+                    f"{path} cannot be set aside, because {target} exists",
+                    f"move {target} elsewhere, then repeat the command",
+                )
+
     def _make_key(self) -> None:
         """Make the new node's key; its public half is also a file, for subscribers' folders."""
         public = keys.generate_node(self.folder.keys, self.new)
@@ -145,14 +169,7 @@ class Replacement:
         aside = self.folder.path / SET_ASIDE
         aside.mkdir(mode=0o700, exist_ok=True)
         moved: list[Path] = []
-        name = keys.node_name(self.old)
-        for path in (
-            self.folder.path / self.old,
-            self.folder.keys / keys.public_file(name),
-            self.folder.keys / keys.secret_file(name),
-        ):
-            if not path.exists():
-                continue
+        for path in self._old_files():
             try:
                 path.rename(aside / path.name)
             except OSError as error:
@@ -229,7 +246,7 @@ def replace_in_site(
     check_new_name(new, [*known, *cluster.retired])
     out = folder.path.parent / new
     is_begun = out.exists()
-    if is_begun and read_cluster(out).retired != [*cluster.retired, old]:
+    if is_begun and not _is_made_for(out, cluster, old, new):
         raise refused(f"there is {out} already", "give another name, or move it away")
     voter = _check_voters(old, statuses)
     name = keys.node_name(new)
@@ -249,17 +266,17 @@ def replace_in_site(
     if hosts[new] in gateway_hosts:
         others = [host for host in gateway_hosts if host != hosts[new]]
         if others:
-            elsewhere[keys.secret_file(keys.Role.GATEWAY)] = others[0]
+            # The host of a node that does not respond may be lost too.
+            silent = {hosts.get(name) for name, status in statuses.items() if status is None}
+            source = next((host for host in others if host not in silent), others[0])
+            elsewhere[keys.secret_file(keys.Role.GATEWAY)] = source
         else:  # no machine has it any more
             after, secret = _with_new_gateways_key(after)
             own[keys.secret_file(keys.Role.GATEWAY)] = secret
-    making = out.with_name(f"{new}.making")
-    if making.exists():
-        shutil.rmtree(making)
-    write_folder(making, after, {GENESIS: folder.genesis.read_bytes()}, own)
     if is_begun:
-        shutil.rmtree(out)
-    making.rename(out)
+        _update_folder(out, after, own)
+    else:
+        _create_folder(out, after, folder.genesis.read_bytes(), own)
     place = next(node.address for node in after.nodes if node.node_id == new)
     enter(Replaced(old=old, key=pair.public.decode(), **msgspec.structs.asdict(place)))
     write_whole(folder.path / CLUSTER_FILE, to_toml(after))
@@ -267,6 +284,34 @@ def replace_in_site(
     write_whole(folder.keys / keys.public_file(keys.node_name(new)), pair.public)
     told = [host for host in dict.fromkeys(hosts.values()) if host != hosts[new]]
     return NewFolder(out, hosts[new], told if len(own) > 1 else [], elsewhere)
+
+
+def _is_made_for(out: Path, cluster: ClusterFile, old: str, new: str) -> bool:
+    """Whether an earlier attempt at the same replacement created this directory."""
+    secret = out / "keys" / keys.secret_file(keys.node_name(new))
+    if not (out / CLUSTER_FILE).is_file() or not secret.is_file():
+        return False
+    found = read_cluster(out)
+    return (found.cluster_id, found.retired) == (cluster.cluster_id, [*cluster.retired, old])
+
+
+def _create_folder(out: Path, cluster: ClusterFile, genesis: bytes, own: dict[str, bytes]) -> None:
+    """Create the new node's directory under an unused name, then rename it."""
+    making = Path(tempfile.mkdtemp(prefix=f"{out.name}.making-", dir=out.parent))
+    try:
+        write_folder(making, cluster, {GENESIS: genesis}, own)
+    except BaseException:
+        shutil.rmtree(making)
+        raise
+    making.rename(out)
+    sync_folder(out.parent)
+
+
+def _update_folder(out: Path, cluster: ClusterFile, own: dict[str, bytes]) -> None:
+    """Rewrite the files of an earlier attempt. Files that were added since then remain."""
+    for name, secret in own.items():
+        write_whole(out / "keys" / name, secret)
+    write_whole(out / CLUSTER_FILE, to_toml(cluster))
 
 
 def _with_new_gateways_key(cluster: ClusterFile) -> tuple[ClusterFile, bytes]:

@@ -7,6 +7,7 @@ has to be done for the new machine is printed. Interrupted, either continues whe
 """
 
 import contextlib
+import re
 import time
 from pathlib import Path
 from typing import Annotated, Final
@@ -33,6 +34,8 @@ _VOTE: Final = "vote"
 _ANSWER_S: Final = 1.0
 _ENTER_S: Final = 20.0
 _POLL_S: Final = 0.05
+_SMALL_CLUSTER: Final = 3
+_LARGE_CLUSTER_RELEASE: Final = (0, 30)  # The first that replaces a node of more than three.
 
 app = typer.Typer()
 
@@ -57,6 +60,11 @@ def replace(
     """
     if is_operators(data):
         _replace_from_afar(data, old, new, at)
+    elif at is not None:
+        raise refused(
+            f"--at applies only to an operator's directory, and {data} is not one",
+            "omit --at, or give the operator's directory with --cluster DIR",
+        )
     else:
         with services_files(data):
             _replace_here(data, old, new)
@@ -83,9 +91,10 @@ def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:
     while time.monotonic() < deadline:
         answers = venue.requests().ask_all(link.GetStatus(), link.Status, _ANSWER_S, stayers)
         for node_id, status in answers.items():
-            if status is not None and status.replaced is None:
+            if status is not None and not can_replace(status, len(venue.nodes)):
                 raise refused(
-                    f"the program of {node_id} knows no replacement while it runs",
+                    f"the release of {node_id} cannot replace a node in a running cluster of"
+                    f" {len(venue.nodes)}",
                     "upgrade all nodes first: docs/operating.md, Restart or upgrade",
                 )
         known = [status for status in answers.values() if status is not None]
@@ -106,6 +115,14 @@ def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:
     )
 
 
+def can_replace(status: link.Status, node_count: int) -> bool:
+    """Whether this node's release can take part in a replacement while the cluster runs."""
+    if node_count <= _SMALL_CLUSTER:
+        return status.replaced is not None
+    release = tuple(int(number) for number in re.findall(r"\d+", status.release)[:2])
+    return release >= _LARGE_CLUSTER_RELEASE
+
+
 def _replace_here(data: Path, old: str, new: str) -> None:
     venue = LocalVenue(open_unchecked(data))
     with venue.locked(), contextlib.ExitStack() as locks:
@@ -119,7 +136,7 @@ def _replace_here(data: Path, old: str, new: str) -> None:
         former = change.former()
         if former is not None:
             locks.enter_context(stopped(folder_of(former)))
-        _check_majority(folders)
+        _check_majority(folders, len(venue.nodes))
         moved = change.run(_skip_orders(folders))
     print(f"{new} takes the place of {old}; it has no vote until it has caught up")
     for path in moved:
@@ -128,12 +145,12 @@ def _replace_here(data: Path, old: str, new: str) -> None:
         say(f"left where it is, a mount point: {data / old}")
 
 
-def _check_majority(folders: list[NodeFolder]) -> None:
+def _check_majority(folders: list[NodeFolder], node_count: int) -> None:
     """Those that stay must be able to elect without the new one. Raises: SettingsError."""
-    voters = [folder for folder in folders if _is_voter(folder)]
-    if len(voters) < (len(folders) + 1) // 2 + 1:
+    voters = [folder.node_id for folder in folders if _is_voter(folder)]
+    if len(voters) < node_count // 2 + 1:
         raise refused(
-            f"of the {len(folders) + 1} nodes only {', '.join(item.node_id for item in voters)} "
+            f"of the {node_count} nodes only {', '.join(voters) or 'none'} "
             "would have a vote and a journal: no majority could elect a leader",
             "bring the other nodes back first (`oms up`, `oms cluster health`); a venue that has "
             "lost a majority comes back from a backup",

@@ -20,6 +20,7 @@ from oms.local.replacement import Replacement
 from oms.local.samples import demo_config
 from oms.replication import journal_folder, vote_file
 from oms.transport import keys
+from tests.support.oms_command import oms_here
 
 FILES = {"skips.jsonl": b"{}\n"}
 CONFIG = msgspec.structs.replace(demo_config(1), users=[])  # hashing passwords takes a while
@@ -106,6 +107,33 @@ def test_a_node_whose_settings_cannot_be_read_is_replaced(folder: DataFolder) ->
     folder.node_settings("n2").write_text("node_id = ")
     replace(folder, "n2", "n4")
     check(folder)
+
+
+def test_two_lost_nodes_of_five_are_replaced_one_after_the_other(tmp_path: Path) -> None:
+    folder = format_folder(tmp_path / "venue", CONFIG, node_count=5, gateway_count=1)
+    for name in ("n2", "n4"):
+        shutil.rmtree(folder.path / name)
+    for old, new in (("n2", "n6"), ("n4", "n7")):
+        done = oms_here("cluster", "replace", old, new, f"--data={folder.path}", environment={})
+        assert done.returncode == 0, done.stderr
+    third = oms_here("cluster", "replace", "n1", "n8", f"--data={folder.path}", environment={})
+    assert "of the 5 nodes only n3, n5 would have a vote" in third.stderr
+    after, names = open_folder(folder.path), ["n1", "n6", "n3", "n7", "n5"]
+    for name in names:
+        assert [node.node_id for node in load_node(after, name).nodes] == names
+
+
+def test_a_file_among_those_set_aside_is_not_overwritten(folder: DataFolder) -> None:
+    (folder.keys / "node-n2.secret").touch()
+    (folder.path / "set-aside").mkdir()
+    (folder.path / "set-aside" / "node-n2.secret").write_text("the operator's")
+    assert "node-n2.secret exists" in refusal(folder, "n2", "n4")
+
+
+def test_another_host_is_rejected_for_a_venue_on_one_host(folder: DataFolder) -> None:
+    words = ("cluster", "replace", "n2", "n4", "--at=127.0.0.2", f"--data={folder.path}")
+    assert "--at applies only" in oms_here(*words, environment={}).stderr
+    assert not (folder.path / "n4").exists()
 
 
 def test_a_name_never_comes_back(folder: DataFolder) -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from oms.cli.cluster.replace import can_replace
 from oms.config import SettingsError
 from oms.local.cluster_file import read_cluster
 from oms.local.folder import open_folder
@@ -46,6 +47,57 @@ def test_one_that_was_interrupted_is_finished_by_the_same_command(site: Path) ->
     replace_in_site(operators, "n3", "n4", None, said, entered.append)
     assert entered[0] == entered[1]
     assert read_cluster(site / "operator").retired == ["n3"]
+
+
+def test_a_repeated_replacement_deletes_nothing(site: Path) -> None:
+    """The operator may have added files to the new directory, or formatted the node there."""
+    operators, said = open_folder(site / "operator"), standing(n1=False, n2=False, n3=None)
+    (site / "n4.making").mkdir()
+    kept = [site / "n4.making/notes.txt", site / "n4/notes.txt"]
+    kept[0].write_text("the operator's")
+
+    def killed(_: Replaced) -> None:
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        replace_in_site(operators, "n3", "n4", None, said, killed)
+    kept[1].write_text("the operator's")
+    replace_in_site(operators, "n3", "n4", parse("n4=10.0.1.33"), said, accepted)
+    assert [path.read_text() for path in kept] == ["the operator's"] * 2
+    assert read_cluster(site / "n4") == read_cluster(site / "operator")
+
+
+def test_the_directory_of_another_clusters_new_node_is_not_changed(
+    site: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    other, said = tmp_path_factory.mktemp("other") / "site", standing(n1=False, n2=False, n3=None)
+    make(other, NODES, ())
+    replace_in_site(open_folder(other / "operator"), "n3", "n4", None, said, accepted)
+    (other / "n4").rename(site / "n4")
+    with pytest.raises(SettingsError, match="n4 already"):
+        replace_in_site(open_folder(site / "operator"), "n3", "n4", None, said, accepted)
+    assert read_cluster(site / "n4") == read_cluster(other / "operator")
+
+
+def test_with_two_of_five_hosts_lost_secrets_come_from_a_host_that_responds(tmp_path: Path) -> None:
+    site = tmp_path / "site"
+    nodes = tuple(f"n{at}=10.0.1.1{at}" for at in range(1, 6))
+    make(site, nodes, ("g1=10.0.1.11", "g2=10.0.1.12", "g3=10.0.1.14"))
+    said = standing(n1=None, n2=None, n3=False, n4=False, n5=False)
+    made = replace_in_site(open_folder(site / "operator"), "n1", "n6", None, said, accepted)
+    assert made.elsewhere == {"cluster.key": "10.0.1.13", "gateway.secret": "10.0.1.14"}
+
+
+@pytest.mark.parametrize(
+    ("release", "node_count", "is_able"),
+    [("0.28.0", 3, True), ("0.28.0", 5, False), ("", 5, False), ("0.30.0", 5, True),
+     ("1.0.0", 5, True)],
+)  # fmt: skip
+def test_five_nodes_need_a_release_that_catches_up_on_missed_replacements(
+    release: str, node_count: int, *, is_able: bool
+) -> None:
+    found = replace(status("n1", "follower"), release=release, replaced=())
+    assert can_replace(found, node_count) is is_able
 
 
 def test_another_node_takes_a_lost_ones_place(site: Path) -> None:
