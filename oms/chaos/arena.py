@@ -6,6 +6,7 @@ network namespaces a relay is put on every link (`why_no_networks`). Used by one
 `kill`. It ends every process that it started; the files stay in the caller's folder.
 """
 
+import itertools
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
@@ -16,6 +17,7 @@ from typing import Final
 from oms.chaos import networks
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.chaos.http_identity import use_tls
+from oms.chaos.kinds import NODE_COUNTS
 from oms.chaos.networks import Links, Networks
 from oms.chaos.relay import Relays
 from oms.chaos.switch import FOLDER, Switch, path_of
@@ -44,7 +46,7 @@ class Arena:
         self.why_no_networks = why_no_networks  # empty: packets are lost; else relays hold them
         self.disks: dict[str, ForgetfulDisk] = {}
         self.switches = {node_id: self._open_switch(node_id) for node_id in self.node_ids}
-        self._next_number = len(self.switches) + 1
+        self._numbers = itertools.count(len(self.switches) + 1)  # for the names of new nodes
 
     @property
     def networks(self) -> str:
@@ -88,20 +90,23 @@ class Arena:
             self.disks[name].restore()
         self.restart(names)
 
-    def replace(self, lost: str) -> str:
-        """Replace a node whose disk is lost, while nothing runs. Returns the new node's name."""
-        new, self._next_number = f"n{self._next_number}", self._next_number + 1
+    def replace(self, lost: Sequence[str]) -> list[str]:
+        """Wipe these nodes and replace each in turn, while nothing runs. Returns the new names."""
         venue = self.venue.folder.path
-        if lost in self.disks:
-            self.disks.pop(lost).give_back()
-        shutil.rmtree(venue / lost)
-        self.oms("cluster", "replace", lost, new)
+        for name in lost:
+            if name in self.disks:
+                self.disks.pop(name).give_back()
+            shutil.rmtree(venue / name)
+            self.switches.pop(name).close()
+        new = [f"n{next(self._numbers)}" for _ in lost]
+        for old, name in zip(lost, new, strict=True):
+            self.oms("cluster", "replace", old, name)
         self.venue.reopen()
         self.links.lay()
-        self.switches.pop(lost).close()
-        self.switches[new] = self._open_switch(new)
-        if not self.why_no_power:
-            self.disks[new] = ForgetfulDisk.over(venue / new)
+        for name in new:
+            self.switches[name] = self._open_switch(name)
+            if not self.why_no_power:
+                self.disks[name] = ForgetfulDisk.over(venue / name)
         return new
 
     def oms(self, *words: str) -> str:
@@ -142,6 +147,7 @@ def arena(
     folder: Path,
     config: VenueConfig,
     *,
+    node_count: int = NODE_COUNTS[0],
     is_canceled: Callable[[], bool] = never,
     node_module: str = NODE_MODULE,
 ) -> Iterator[Arena]:
@@ -150,7 +156,9 @@ def arena(
     with ExitStack() as stack:
         router = None if why_no_networks else stack.enter_context(closing(networks.Router()))
         relays = stack.enter_context(closing(Relays()))
-        venue = LocalVenue.format(folder, config, gateway_count=GATEWAYS, others=OTHER_GATEWAYS)
+        venue = LocalVenue.format(
+            folder, config, node_count=node_count, gateway_count=GATEWAYS, others=OTHER_GATEWAYS
+        )
         venue.node_module = node_module
         (folder / FOLDER).mkdir()
         links = Networks(venue, relays, router) if router else Links(venue, relays)

@@ -115,6 +115,15 @@ class FaultControl:
             await asyncio.sleep(LOOK_S)
         raise not_whole(why)
 
+    async def trades_without(self, names: Sequence[str]) -> None:
+        """Wait until an order that is sent from now on is acknowledged. Raises: VenueError."""
+        earlier = self.crowd.tally.acknowledged + self.crowd.in_flight
+        deadline = time.monotonic() + PATIENCE_S
+        while self.crowd.tally.acknowledged <= earlier:
+            if time.monotonic() > deadline:
+                raise not_whole(f"no new order was acknowledged without {' and '.join(names)}")
+            await asyncio.sleep(LOOK_S)
+
     async def aim(self) -> int:
         """Have the robots send orders. Returns how many are under way."""
         for _ in range(AIM_TRIES):
@@ -156,7 +165,7 @@ class DueFault(NamedTuple):
     fault: Fault
     leader: str
     follower: str  # chosen by the fault
-    follows: str  # the other one
+    follows: str  # another follower
 
     @property
     def arena(self) -> Arena:
@@ -166,6 +175,11 @@ class DueFault(NamedTuple):
     def either(self) -> str:
         """The leader or the chosen follower, by the seed."""
         return self.leader if self.fault.seed % 2 else self.follower
+
+    def expendable(self, count: int) -> list[str]:
+        """Nodes that may lose the start of their log. The checker needs the last node's log."""
+        names = self.arena.node_ids[:-1]
+        return [names[(self.fault.choice + at) % len(names)] for at in range(count)]
 
     @property
     def gateway(self) -> str:

@@ -39,7 +39,7 @@ KINDS: Final[dict[str, Kind]] = {
     "kill-leader": Kind(_PROCESS, "SIGKILL of the leader"),
     "kill-follower": Kind(_PROCESS, "SIGKILL of a follower"),
     "kill-pair": Kind(_PROCESS, "SIGKILL of the leader and a follower"),
-    "kill-all": Kind(_PROCESS, "SIGKILL of all three nodes"),
+    "kill-all": Kind(_PROCESS, "SIGKILL of all nodes"),
     "kill-after-snapshot": Kind(_PROCESS, "SIGKILL of the leader behind a snapshot"),
     "kill-gateway": Kind(_PROCESS, "SIGKILL of a gateway"),
     "kill-gateways": Kind(_PROCESS, "SIGKILL of all gateways"),
@@ -57,7 +57,7 @@ KINDS: Final[dict[str, Kind]] = {
     "change-keys": Kind(_PROCESS, "every key is changed, each process started anew"),
     "cut-power-leader": Kind(_POWER, "power cut of the leader"),
     "cut-power-follower": Kind(_POWER, "power cut of a follower"),
-    "cut-power-all": Kind(_POWER, "power cut of all three nodes at once"),
+    "cut-power-all": Kind(_POWER, "power cut of all nodes at once"),
     "cut-power-appended": Kind(_POWER, "power cut: entries written, not synced"),
     "cut-power-synced": Kind(_POWER, "power cut: entries synced, not acknowledged"),
     "cut-power-in-snapshot": Kind(_POWER, "power cut while a snapshot is written"),
@@ -86,16 +86,36 @@ KINDS: Final[dict[str, Kind]] = {
     "set-clocks": Kind(Family.CLOCK, "all nodes' clocks are set back at once, and forward"),
     "flap-clients": Kind(Family.CLIENT, "every client's connection is reset"),
     "login-twice": Kind(Family.CLIENT, "a client logs in twice: the later login holds"),
+    "kill-minority": Kind(_PROCESS, "5 nodes: SIGKILL of two; the others must trade"),
+    "kill-majority": Kind(_PROCESS, "5 nodes: SIGKILL of the leader and two followers"),
+    "cut-power-minority": Kind(_POWER, "5 nodes: power cut of two; the others must trade"),
+    "full-majority": Kind(_DISK, "5 nodes: three disks are full for a while"),
+    "wipe-disks": Kind(_DISK, "5 nodes: two disks are lost, and both are replaced"),
+    "isolate-minority": Kind(Family.NETWORK, "5 nodes: two are cut off; the others must trade"),
 }
+
+NODE_COUNTS: Final = (3, 5)  # The cluster sizes of a run. The first is the default.
+NEEDS_FIVE: Final = frozenset(
+    {
+        "kill-minority", "kill-majority", "cut-power-minority", "full-majority", "wipe-disks",
+        "isolate-minority",
+    }
+)  # fmt: skip
 
 # They need disks that obey commands (`forgetful_disk.py`).
 NEEDS_DISKS: Final = frozenset(name for name, kind in KINDS.items() if kind.family is _POWER) | {
     "full-disk",
     "full-disks",
+    "full-majority",
     "io-error",
     "slow-disk",
     "slow-disks",
 }
+
+
+def kinds_for(node_count: int) -> list[str]:
+    """The faults that apply to a cluster of this size."""
+    return [name for name in KINDS if node_count > NODE_COUNTS[0] or name not in NEEDS_FIVE]
 
 
 def help_lines() -> str:

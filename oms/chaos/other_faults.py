@@ -151,17 +151,17 @@ async def skew(due: DueFault, sign: int) -> str:
     return f"{leader} by {sign * skew_ms:+,} ms, {in_flight} in flight: {second} led"
 
 
-async def wipe(due: DueFault) -> str:
-    """Lose a node's disk, and replace the node. Not the third one: the checker needs its log."""
+async def wipe(due: DueFault, count: int) -> str:
+    """Lose the disks of `count` nodes at once, and replace the nodes."""
     control, arena = due.control, due.arena
-    lost = arena.node_ids[due.fault.choice % 2]
+    lost = due.expendable(count)
     every = [*arena.node_ids, *arena.gateway_names]
     in_flight = await control.aim()
     control.note(in_flight, kills=len(every))
     await control.in_worker(lambda: arena.kill(every))
     new = await control.in_worker(lambda: arena.replace(lost))
     await control.in_worker(lambda: arena.restart([*arena.node_ids, *arena.gateway_names]))
-    return f"{lost}, {in_flight} in flight: {new} took its place"
+    return f"{' '.join(lost)}, {in_flight} in flight: replaced by {' '.join(new)}"
 
 
 async def change_keys(due: DueFault) -> str:

@@ -145,9 +145,8 @@ async def kill_at_midnight(due: DueFault) -> str:
 
 
 async def miss_midnight(due: DueFault) -> str:
-    """Have a node down while the day ends. Not the third one: the checker needs its log."""
-    control, fault = due.control, due.fault
-    name = control.arena.node_ids[fault.choice % 2]
+    """Have a node down while the day ends."""
+    control, [name] = due.control, due.expendable(1)
     in_flight = await control.aim()
     control.note(in_flight, kills=1)
     await control.in_worker(lambda: control.arena.kill([name]))

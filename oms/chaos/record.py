@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from oms.chaos.kinds import KINDS
+from oms.chaos.kinds import KINDS, NODE_COUNTS
 from oms.robots.tally import Tally, percentile
 
 RECORD_FILE: Final = "run.json"
@@ -65,6 +65,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     proves_nothing: list[str]  # why the run is no proof; empty: it is one
     seconds: list[Second]
     marks: list[Mark]
+    nodes: int = NODE_COUNTS[0]
 
 
 class Timeline(Tally):

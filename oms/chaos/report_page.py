@@ -105,8 +105,8 @@ def _header(record: RunRecord) -> str:
     return (
         f'<header><p class="over">Quorate · oms chaos</p>'
         f'<h1><span class="sign {kind}">{sign}</span>{verdict}</h1>'
-        f"<p>Three nodes and two gateways traded for {_duration(record.trading_s)} while "
-        f"{sum(record.faults.values()):,} faults were done to them ({what} included). Every "
+        f"<p>A venue of {record.nodes} nodes traded for {_duration(record.trading_s)} while "
+        f"{sum(record.faults.values()):,} faults were injected ({what} included). Every "
         "message that a client sent or was told was recorded, and checked afterwards against the "
         "committed log by a program that shares no code with the venue.</p>"
         + (f"<ul>{reasons}</ul>" if reasons else "")

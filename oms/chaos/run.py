@@ -144,6 +144,7 @@ class Outcome:
             proves_nothing=self.proves_nothing(),
             seconds=self.timeline.seconds(),
             marks=self.timeline.marks,
+            nodes=len(arena.node_ids),
         )
 
 

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Final
 
 from oms.chaos import disk_faults as disk
+from oms.chaos import minority_faults as minority
 from oms.chaos import other_faults as other
 from oms.chaos import process_faults as process
 from oms.chaos.fault_control import DueFault, FaultControl
@@ -54,7 +55,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "flip-journal": disk.flip_journal,
     "flip-snapshot": disk.flip_snapshot,
     "flip-outputs": disk.flip_outputs,
-    "wipe-disk": other.wipe,
+    "wipe-disk": lambda s: other.wipe(s, 1),
     "wrong-folder": other.wrong_folder,
     "backup": other.back_up,
     "isolate-leader": lambda s: other.part(s, s.leader, s.arena.links.isolate),
@@ -69,6 +70,12 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "set-clocks": other.set_clocks,
     "flap-clients": other.flap,
     "login-twice": other.login_twice,
+    "kill-minority": minority.kill,
+    "kill-majority": lambda s: kill(s, s.leader, s.follower, s.follows),
+    "cut-power-minority": minority.cut_power,
+    "full-majority": lambda s: disk.fill(s, s.leader, s.follower, s.follows),
+    "wipe-disks": lambda s: other.wipe(s, 2),
+    "isolate-minority": minority.isolate,
 }
 assert STRIKES.keys() == KINDS.keys()
 

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import math
+import os
 import shlex
 import shutil
 import sys
@@ -16,7 +17,7 @@ import uvloop
 from oms.chaos.arena import READ, Arena, arena
 from oms.chaos.clients import chaos_config
 from oms.chaos.forgetful_disk import DiskError
-from oms.chaos.kinds import KINDS, help_lines
+from oms.chaos.kinds import KINDS, NODE_COUNTS, help_lines, kinds_for
 from oms.chaos.record import RECORD_FILE
 from oms.chaos.report_page import page
 from oms.chaos.run import SPOKEN, Outcome, Plan, Run
@@ -37,6 +38,7 @@ from oms.robots.tally import spread
 EXIT_BROKEN: Final = 1
 EXIT_PROVES_NOTHING: Final = 3
 VENUE: Final = "venue"
+SPARE_PAGE: Final = "report.html"
 
 
 app = typer.Typer()
@@ -54,6 +56,7 @@ def chaos(
         list[str] | None,
         typer.Option(metavar="NAME", help="Only faults of this name; may be given again."),
     ] = None,
+    nodes: Annotated[int, typer.Option(help="Number of nodes: 3 or 5.")] = NODE_COUNTS[0],
     rate: Annotated[float, typer.Option(min=1, help="Orders a second, all robots.")] = 200,
     save: Annotated[
         Path | None,
@@ -73,26 +76,20 @@ def chaos(
     require_linux("chaos", "network namespaces and FUSE")
     if report is not None:
         _check_new_file(report)
-    if unknown := [name for name in only or () if name not in KINDS]:
-        raise SettingsError(
-            what="nothing was started",
-            why=f"there is no fault named {', '.join(unknown)}",
-            do=f"name some of {', '.join(KINDS)}",
-            read=READ,
-        )
+    names = _chosen_faults(only or [], nodes)
     folder = _make_folder(save or Path(f"chaos-{seed}"))
     plan = Plan(
         seconds=math.inf if rounds else minutes * 60,
         rounds=rounds,
         seed=seed,
         rate=rate,
-        names=only or list(KINDS),
+        names=names,
         folder=folder,
     )
     interrupts = Interrupts()
     with guarded_folder() as work:
         try:
-            outcome, running = _run_plan(work / VENUE, plan, interrupts)
+            outcome, running = _run_plan(work / VENUE, plan, nodes, interrupts)
         except StartCanceled:
             say("interrupted; every process is gone")
             raise typer.Exit(EXIT_INTERRUPTED) from None
@@ -103,18 +100,35 @@ def chaos(
             _keep_venue(work, folder)
     command = shlex.join(["oms", *sys.argv[1:]])
     record = outcome.record(plan, running, command)
-    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(record))
+    with (folder / RECORD_FILE).open("xb") as file:
+        file.write(msgspec.json.encode(record))
     if report is not None:
-        report.write_text(page(record), encoding="utf-8")
-        say(f"the page: {report}")
+        _write_page(report, page(record), folder)
     raise typer.Exit(_print_result(outcome, plan, as_json=as_json))
 
 
-def _run_plan(path: Path, plan: Plan, interrupts: Interrupts) -> tuple[Outcome, Arena]:
+def _chosen_faults(only: list[str], node_count: int) -> list[str]:
+    """The faults of the run. Raises: SettingsError."""
+    possible = kinds_for(node_count)
+    if node_count not in NODE_COUNTS:
+        why, do = f"--nodes must be 3 or 5, not {node_count}", "give --nodes 3 or --nodes 5"
+    elif unknown := [name for name in only if name not in KINDS]:
+        why = f"there is no fault named {', '.join(unknown)}"
+        do = f"name some of {', '.join(possible)}"
+    elif too_large := [name for name in only if name not in possible]:
+        why, do = f"five nodes are required for {', '.join(too_large)}", "add --nodes 5"
+    else:
+        return only or possible
+    raise SettingsError(what="nothing was started", why=why, do=do, read=READ)
+
+
+def _run_plan(
+    path: Path, plan: Plan, node_count: int, interrupts: Interrupts
+) -> tuple[Outcome, Arena]:
     config = chaos_config(plan.seed)
-    say(f"seed {plan.seed}: starting three nodes and their gateways ...")
+    say(f"seed {plan.seed}: starting {node_count} nodes and their gateways ...")
     try:
-        with arena(path, config, is_canceled=interrupts.is_set) as running:
+        with arena(path, config, node_count=node_count, is_canceled=interrupts.is_set) as running:
             say(f"networks: {running.networks}")
             if running.why_no_power:
                 say(f"NO POWER CUTS: {running.why_no_power}")
@@ -157,13 +171,27 @@ def _make_folder(folder: Path) -> Path:
 
 
 def _check_new_file(report: Path) -> None:
-    if report.exists() or not report.absolute().parent.is_dir():
+    exists = os.path.lexists(report)
+    if exists or not report.absolute().parent.is_dir():
         raise SettingsError(
             what=f"cannot write the page {report}",
-            why="it exists already" if report.exists() else "its folder does not exist",
+            why="it exists already" if exists else "its folder does not exist",
             do="name a new file with --report",
             read=READ,
         )
+
+
+def _write_page(report: Path, text: str, folder: Path) -> None:
+    """Write the page to `report`, or into the run's directory if that name was taken meanwhile."""
+    try:
+        file = report.open("x", encoding="utf-8")
+    except FileExistsError:
+        say(f"{report} was created during the run, and is not overwritten")
+        report = folder / SPARE_PAGE
+        file = report.open("x", encoding="utf-8")
+    with file:
+        file.write(text)
+    say(f"the page: {report}")
 
 
 def _keep_venue(work: Path, folder: Path) -> None:

@@ -18,6 +18,7 @@ from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.chaos.run import Plan, Run
 from oms.check.history import HISTORIES, FrameKind, find_histories, read_history
 from oms.check.log_source import LOG_FILE
+from oms.cli import chaos as chaos_command
 from oms.wire.soupbin import parse_login_accepted
 from tests.support import troubles
 from tests.support.leftovers import processes_of, wait_for_nothing
@@ -187,6 +188,8 @@ def run_in(folder, names, node_module):
     ("arguments", "why"),
     [
         (["--only", "earthquake"], "there is no fault named earthquake"),
+        (["--nodes", "4"], "--nodes must be 3 or 5, not 4"),
+        (["--only", "wipe-disks"], "five nodes are required for wipe-disks"),
         (["--save", "."], "File exists"),
         (["--report", "nowhere/page.html"], "its folder does not exist"),
     ],
@@ -198,3 +201,13 @@ def test_what_cannot_be_done_is_said_before_anything_starts(tmp_path, monkeypatc
     assert done.returncode == 1
     assert why in done.stderr
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_file_that_appears_during_the_run_is_not_overwritten_by_the_page(tmp_path):
+    """A second run with the same `--report` may finish first."""
+    report, folder = tmp_path / "page.html", tmp_path / "kept"
+    folder.mkdir()
+    report.write_text("of another run")
+    chaos_command._write_page(report, "of this run", folder)
+    assert report.read_text() == "of another run"
+    assert (folder / chaos_command.SPARE_PAGE).read_text() == "of this run"

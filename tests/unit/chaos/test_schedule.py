@@ -2,7 +2,7 @@
 
 import itertools
 
-from oms.chaos.kinds import KINDS, help_lines, schedule
+from oms.chaos.kinds import KINDS, NEEDS_FIVE, help_lines, kinds_for, schedule
 
 EVERY = list(KINDS)
 
@@ -28,6 +28,11 @@ def test_only_what_was_named_comes() -> None:
     named = ["kill-pair", "flap-clients"]
     found = {fault.name for fault in itertools.islice(schedule(1, named), 20)}
     assert found == set(named)
+
+
+def test_faults_of_two_tolerated_nodes_come_only_with_five() -> None:
+    assert kinds_for(5) == EVERY
+    assert set(EVERY) - set(kinds_for(3)) == NEEDS_FIVE
 
 
 def test_every_kind_has_a_line_of_help() -> None:
