@@ -14,6 +14,7 @@ import typer
 
 from oms.cli import one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
+from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
 from oms.local import listening, releases
@@ -134,6 +135,7 @@ def _up(
         else:
             venue = LocalVenue.format(data, config, **wanted)
         print(f"made a venue in {data}: cluster {venue.folder.venue.cluster_id}")
+        warn_if_even(node_count)
         if units := lowest_limit(config):
             print(units)
         _keep_history(venue, is_wanted=keeps_history)

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
 from oms.local.limits_and_fees import lowest_limit
 from oms.local.site import OPERATOR, gateways_by_folder, make_site, parse
@@ -62,6 +63,7 @@ def init(
         wanted = load(config, VenueConfig)
         cluster, units = make_site(out, wanted, *placed), lowest_limit(wanted)
     print(f"made the folders of cluster {cluster.cluster_id} in {out}")
+    warn_if_even(len(cluster.nodes))
     if units:
         print(units)
     hosts = {one.node_id: one.host for one in cluster.nodes}
