@@ -24,7 +24,10 @@ from oms.local.folder import HOST, VENUE_FILE, write_whole
 from oms.local.venue import LocalVenue
 
 _NEW_NETWORK: Final = 0x4000_0000  # CLONE_NEWNET
-_PREFERENCE: Final = "100"  # priority of the rules that lose packets
+# The priorities of the rules that drop packets. At one priority, the kernel would reject a rule for
+# all of a node's packets as a duplicate of a rule for some of them.
+_SILENCE: Final = "100"
+_DEAFEN: Final = "101"
 _POLL_S: Final = 0.002
 _TOOLS: Final = ("ip", "nsenter", "unshare", "cat")
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
@@ -96,20 +99,21 @@ class Networks(Doors):
 
     def silence(self, node_id: str) -> None:
         """Lose all packets from a node; it still receives."""
-        self._lose_packets("iif", _router_end(self._slots[node_id]))
+        self._lose_packets(_SILENCE, "iif", _router_end(self._slots[node_id]))
 
     def deafen(self, node_id: str) -> None:
         """Lose all packets to a node; it can still send."""
         own = self._slots[node_id]
         for number in sorted(set(self._slots.values()) - {own}):
-            self._lose_packets("iif", _router_end(number), "to", _address(own))
+            self._lose_packets(_DEAFEN, "iif", _router_end(number), "to", _address(own))
 
     def mend(self) -> None:
-        while _ip("rule", "del", "pref", _PREFERENCE, is_checked=False):
-            pass
+        for priority in (_SILENCE, _DEAFEN):
+            while _ip("rule", "del", "pref", priority, is_checked=False):
+                pass
 
-    def _lose_packets(self, *which: str) -> None:
-        _ip("rule", "add", "pref", _PREFERENCE, *which, "blackhole")
+    def _lose_packets(self, priority: str, *which: str) -> None:
+        _ip("rule", "add", "pref", priority, *which, "blackhole")
 
     def _move(self, venue: LocalVenue) -> None:
         hosts: dict[str, str] = {}

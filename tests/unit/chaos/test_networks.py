@@ -112,6 +112,15 @@ def test_everybody_hears_everybody_until_a_node_is_cut_off(ends: Ends) -> None:
     assert ends.passes("n1", "n2")
 
 
+def test_two_nodes_are_cut_off_at_once(ends: Ends) -> None:
+    for name in ("n1", "n2"):
+        ends.networks.isolate(name)
+    assert not ends.passes("n2", "n3")
+    assert not ends.passes("n3", "n1")
+    ends.networks.mend()
+    assert ends.passes("n2", "n1")
+
+
 def test_whoever_asks_from_the_router_is_answered(ends: Ends) -> None:
     """An isolated node still reaches the router's network, where the chaos run itself is."""
     ends.networks.isolate("n1")
