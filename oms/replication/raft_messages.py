@@ -130,7 +130,7 @@ class Change(msgspec.Struct, frozen=True, array_like=True):
 class Replacements(_Message, frozen=True, tag=11):
     """The membership entries that the sender knows to be committed, the oldest first.
 
-    Releases before 0.30.0 reject this message. It is sent only in a cluster of more than three
+    Releases before 0.31.0 reject this message. It is sent only in a cluster of more than three
     nodes, in which those releases cannot commit a membership entry.
     """
 
