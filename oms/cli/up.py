@@ -41,7 +41,9 @@ def up(
         Path | None,
         typer.Option(help="Venue configuration (TOML) for the first start; then the log has it."),
     ] = None,
-    nodes: Annotated[int, typer.Option(min=1, max=7, help="How many nodes a new venue has.")] = 3,
+    nodes: Annotated[
+        int, typer.Option(min=1, max=7, help="Nodes of a new venue: 3, 5, or 1 for tests.")
+    ] = 3,
     listen: Annotated[
         str | None,
         typer.Option(

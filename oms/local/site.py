@@ -174,7 +174,7 @@ def check_places(
 ) -> None:
     """Check names and addresses of a venue. `what`: of the error. Raises: SettingsError."""
     if not nodes:
-        raise _refused("it has no node", "name three, each with --node NAME=HOST", what)
+        raise _refused("it has no node", "name three or five, each with --node NAME=HOST", what)
     for node in nodes:
         if not NODE_NAME.fullmatch(node.node_id) or node.node_id == OPERATOR:
             raise _refused(

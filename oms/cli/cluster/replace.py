@@ -35,7 +35,7 @@ _ANSWER_S: Final = 1.0
 _ENTER_S: Final = 20.0
 _POLL_S: Final = 0.05
 _SMALL_CLUSTER: Final = 3
-_LARGE_CLUSTER_RELEASE: Final = (0, 30)  # The first that replaces a node of more than three.
+_LARGE_CLUSTER_RELEASE: Final = (0, 31)  # The first that replaces a node of more than three.
 
 app = typer.Typer()
 
