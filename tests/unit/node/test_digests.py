@@ -46,6 +46,14 @@ def test_one_peer_that_differs_is_the_peers_trouble() -> None:
     assert not made.must_fence
 
 
+def test_a_replaced_peer_does_not_count_against_this_node() -> None:
+    made = watch()
+    assert made.compare(status("n2", 9, 1))
+    made.forget("n2")
+    assert made.compare(status("n3", 9, 2))
+    assert not made.must_fence
+
+
 def test_two_peers_that_differ_fence_this_node() -> None:
     """Also when they were seen at different indexes: a chain that differs once differs for ever."""
     made = watch()

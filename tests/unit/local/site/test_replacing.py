@@ -90,8 +90,8 @@ def test_with_two_of_five_hosts_lost_secrets_come_from_a_host_that_responds(tmp_
 
 @pytest.mark.parametrize(
     ("release", "node_count", "is_able"),
-    [("0.28.0", 3, True), ("0.28.0", 5, False), ("", 5, False), ("0.30.0", 5, True),
-     ("1.0.0", 5, True)],
+    [("0.28.0", 3, True), ("0.28.0", 5, False), ("", 5, False), ("0.30.0", 5, False),
+     ("0.31.0", 5, True), ("1.0.0", 5, True)],
 )  # fmt: skip
 def test_five_nodes_need_a_release_that_catches_up_on_missed_replacements(
     release: str, node_count: int, *, is_able: bool
