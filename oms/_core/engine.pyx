@@ -231,6 +231,7 @@ cdef class Engine:
             sessions=[_session_view(state, i) for i in range(1, state.numbers.session_count + 1)],
             is_killed=state.numbers.is_killed != 0,
             rule_version=state.numbers.rule_version,
+            rules_9_since_ns=state.history.rules_9_since_ns,
             history=state.history.number,
             restored_ns=state.history.restored_ns,
             first_restored_ns=state.history.first_restored_ns,

@@ -156,6 +156,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     history: int = 0  # This and the two times are 0 until the venue is restored from a backup.
     restored_ns: int = 0
     first_restored_ns: int = 0
+    rules_9_since_ns: int = 0  # The time of the entry that began rule version 9, or 0 before it.
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True):

@@ -209,7 +209,7 @@ def _set_rules(venue: Venue, record: bytes) -> Answer:
     is_next = rule_version == venue.numbers.rule_version + 1
     if venue.refuses(rule_version=not is_next or rule_version > records.RULES_KNOWN):
         return RejectReason.BAD_VALUE, rule_version
-    venue.numbers.rule_version = rule_version
+    venue.numbers.begin_rules(rule_version)
     return RejectReason.NONE, rule_version
 
 

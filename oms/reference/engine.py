@@ -364,7 +364,7 @@ def _genesis(venue: Venue, command: bytes) -> None:
     venue.currencies_max = currencies_max or bounds.CURRENCIES_MAX
     venue.currencies = [Currency(bytes(4), bounds.CURRENCY_RATE_ONE)]
     venue.numbers.cluster_id = cluster_id
-    venue.numbers.rule_version = rule_version
+    venue.numbers.begin_rules(rule_version)
     venue.numbers.genesis_left = following
 
 

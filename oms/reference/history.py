@@ -33,7 +33,7 @@ def restore(venue: Venue, events: Events, record: bytes) -> None:
         return
     if not HISTORY_MIN <= history <= HISTORY_MAX or last_id > RESTORED_ID_MAX or halts > 1:
         return
-    numbers.rule_version = max(numbers.rule_version, records.RULES_OF_RESTORE)
+    numbers.begin_rules(max(numbers.rule_version, records.RULES_OF_RESTORE))
     numbers.next_order_id = max(numbers.next_order_id, last_id + 1)
     numbers.next_match_id = max(numbers.next_match_id, last_id + 1)
     day.forget_trades(venue)

@@ -15,6 +15,7 @@ from oms import bounds
 from oms.bounds import OUTCOME_WINDOW
 from oms.messages.enums import Entitlement, Side
 from oms.messages.reasons import RejectReason
+from oms.messages.records import RULES_OF_RESTORE
 from oms.reference.client_order_ids import ClientOrderIds, Now
 from oms.reference.codes import NUMBERS_LOGINS
 from oms.reference.instrument import Instrument, Pegs, Stops, TickTable
@@ -221,6 +222,13 @@ class Counters:
     history: int = 0  # This and the two times are 0 until the first RESTORE.
     restored_ns: int = 0
     first_restored_ns: int = 0
+    rules_9_since_ns: int = 0
+
+    def begin_rules(self, rule_version: int) -> None:
+        """Gateways need the start of version 9, to word a resent FIX message as they first did."""
+        self.rule_version = rule_version
+        if rule_version >= RULES_OF_RESTORE and not self.rules_9_since_ns:
+            self.rules_9_since_ns = self.last_timestamp
 
     def take_order_id(self) -> int:
         """Assign the next order_id, also used for new public numbers."""

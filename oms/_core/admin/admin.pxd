@@ -63,6 +63,13 @@ cdef inline bint has_rules(uint32_t rule_version) noexcept nogil:
     return RULES_OLDEST <= rule_version <= RULES_KNOWN
 
 
+cdef inline void begin_rules(State* state, uint32_t rule_version) noexcept nogil:
+    """Gateways need the start of version 9, to word a resent FIX message as they first did."""
+    state.numbers.rule_version = rule_version
+    if rule_version >= RULES_RESTORE and state.history.rules_9_since_ns == 0:
+        state.history.rules_9_since_ns = state.numbers.last_timestamp
+
+
 cdef inline void apply_genesis(State* state, const CommandRecord* command) noexcept nogil:
     """Take the memory and expect the given number of unsigned records; no effect if a capacity is
     invalid. For a rule version that this engine does not have only that number is kept, for the
@@ -96,7 +103,7 @@ cdef inline void apply_genesis(State* state, const CommandRecord* command) noexc
     state.currencies_max = record.currencies_max if record.currencies_max else CURRENCIES_MAX
     state.numbers.has_genesis = 1
     state.numbers.cluster_id = record.cluster_id
-    state.numbers.rule_version = record.rule_version
+    begin_rules(state, record.rule_version)
     state.numbers.genesis_left = record.records_following
     state.gate = venue_gate(state)
 
@@ -105,7 +112,7 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
     """Switch to the next rule version."""
     if record.rule_version != state.numbers.rule_version + 1 or not has_rules(record.rule_version):
         return bad(state, &record.rule_version)
-    state.numbers.rule_version = record.rule_version
+    begin_rules(state, record.rule_version)
     return REJECT_NONE
 
 

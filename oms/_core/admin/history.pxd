@@ -5,6 +5,7 @@ Called by the dispatcher before any other work of an entry whose first command i
 The rule is explained in oms/reference/history.py.
 """
 
+from oms._core.admin.admin cimport begin_rules
 from oms._core.books.calls cimport Call, STAGE_NONE
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
@@ -23,7 +24,7 @@ cdef inline void apply_restore(State* state, const RestoreRecord* record) noexce
         or record.last_id > <uint64_t>RESTORED_ID_MAX or record.halts > 1
     ):
         return
-    state.numbers.rule_version = max(state.numbers.rule_version, <uint32_t>RULES_RESTORE)
+    begin_rules(state, max(state.numbers.rule_version, <uint32_t>RULES_RESTORE))
     state.numbers.order_id = max(state.numbers.order_id, record.last_id)
     state.numbers.match_id = max(state.numbers.match_id, record.last_id)
     state.day_match_id = state.numbers.match_id

@@ -129,6 +129,9 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
 
 
 cdef inline void read_history(State* state, Reader* reader) noexcept nogil:
+    state.history.rules_9_since_ns = <int64_t>get_up_to(
+        reader, <uint64_t>state.numbers.last_timestamp
+    )
     state.history.number = get_up_to(reader, HISTORY_MAX)
     state.history.restored_ns = <int64_t>get_up_to(reader, <uint64_t>state.numbers.last_timestamp)
     state.history.first_restored_ns = <int64_t>get_up_to(

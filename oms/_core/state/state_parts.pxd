@@ -99,8 +99,9 @@ cdef struct Copies:
     uint32_t* accounts  # accounts with such events
     uint32_t readers  # how many sessions read copies
 
-# What RESTORE has set. All fields are 0 in a venue that was never restored.
+# The state that rule version 9 adds. All other fields are 0 until the first RESTORE.
 cdef struct History:
+    int64_t rules_9_since_ns
     uint64_t number
     int64_t restored_ns
     int64_t first_restored_ns
