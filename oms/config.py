@@ -17,6 +17,7 @@ import msgspec
 from msgspec import Meta
 
 from oms import bounds
+from oms.errors import QuorateError
 
 Port = Annotated[int, Meta(ge=0, le=65535)]
 # "host:port" of /metrics, /livez and /readyz; port 0: any free one; "": they are not served
@@ -36,12 +37,7 @@ ROBOTS_REACH_BPS: Final = 300  # how far from its beginning robots let a price g
 _TIMES: Final = 16  # the highest capacity of most kinds, as a multiple of its default
 SESSIONS_MOST: Final = bounds.SESSIONS_MAX * _TIMES
 
-
-class SettingsError(Exception):
-    """A file or folder that cannot be used: what is wrong, why, what to do, where to read."""
-
-    def __init__(self, *, what: str, why: str, do: str, read: str) -> None:
-        super().__init__(f"what: {what}\nwhy:  {why}\ndo:   {do}\nread: {read}")
+SettingsError = QuorateError  # Released programs catch every error under this name.
 
 
 class CurrencyConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

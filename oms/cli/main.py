@@ -129,7 +129,7 @@ def main() -> None:
         if not isinstance(error, SettingsError):
             raise
         typer.echo(str(error), err=True)
-        sys.exit(getattr(error, "exit_code", 1))
+        sys.exit(error.exit_code)
 
 
 def _output_error(error: OSError) -> Exception:

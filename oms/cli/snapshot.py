@@ -14,6 +14,7 @@ from oms.cli.progress import progress
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
+from oms.errors import OutcomeUnknown
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link
@@ -35,10 +36,8 @@ Node = Annotated[
 ]
 
 
-class SnapshotUnknown(SettingsError):
+class SnapshotUnknown(OutcomeUnknown):
     """The node did not answer: whether it made a snapshot is unknown."""
-
-    exit_code = 3
 
 
 @app.command("list")

@@ -16,7 +16,7 @@ from typing import Final, Protocol, TypeVar
 import msgspec
 
 from oms.bounds import COMMAND_TTL_NS
-from oms.config import SettingsError
+from oms.errors import CommandRejected, OutcomeUnknown
 from oms.local.genesis import ADMIN_SESSION_ID
 from oms.local.refused_commands import explain, payer, unfit
 from oms.local.requests import NoAnswer, NotTheLeader, RequestRefused
@@ -39,16 +39,14 @@ _READ: Final = "docs/operating.md, Admin commands"
 _T = TypeVar("_T", bound=msgspec.Struct)
 
 
-class AdminRejected(SettingsError):
+class AdminRejected(CommandRejected):
     """The venue has refused the command, which had no effect."""
 
     reason = RejectReason.NONE  # the venue's code, if it came
 
 
-class AdminUnavailable(SettingsError):
+class AdminUnavailable(OutcomeUnknown):
     """No node answered in time: the command's outcome is unknown."""
-
-    exit_code = 3
 
 
 class Asks(Protocol):

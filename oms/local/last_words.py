@@ -8,7 +8,10 @@ from typing import Final, NamedTuple
 import msgspec
 
 _HEAD: Final = ("ts", "time", "level", "event", "node", "gateway", "process")
-_REFUSAL: Final = re.compile(r"what: (.+)\nwhy:  (.+)\ndo:   (.+)\nread: (.+)")
+# Releases before 0.31.0 label the four parts what, why, do and read.
+_REFUSAL: Final = re.compile(
+    r"(?:error|what): +(.+)\n(?:detail|why): +(.+)\n(?:hint|do): +(.+)\n(?:see|read): +(.+)"
+)
 _NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
 _GIVE_MEMORY: Final = "give it more (docs/configuration.md, Capacity), then `oms up`"
 

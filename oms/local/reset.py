@@ -108,7 +108,7 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
         except AdminRejected as refused:  # something was still going on, or a client was quicker
             if refused.reason not in _PASSING:
                 raise
-            why = str(refused).splitlines()[1]
+            why = refused.why
             time.sleep(POLL_S)
         if time.monotonic() > deadline:
             raise SettingsError(

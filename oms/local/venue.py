@@ -14,7 +14,8 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final, Self, Unpack
 
-from oms.config import NodeAddress, SettingsError, VenueConfig
+from oms.config import NodeAddress, VenueConfig
+from oms.errors import VenueUnavailable
 from oms.local import listening
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
@@ -38,7 +39,7 @@ _GATEWAY_MODULES: Final = {protocol: kind.module for protocol, kind in KINDS.ite
 _READ: Final = "docs/trouble.md, When something does not start"
 
 
-class VenueError(SettingsError):
+class VenueError(VenueUnavailable):
     """The venue could not do what was asked; with reason and advice, like each SettingsError."""
 
 

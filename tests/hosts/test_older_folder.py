@@ -42,7 +42,7 @@ def check_unreadable_settings(data: Path) -> None:
     assert "stopped n3" in oms("down", "n3", "--data", data)
     said = oms("status", "--data", data)
     assert "settings unusable" in said
-    assert f"n3 cannot be started:\nwhat: cannot read the settings in {path}" in said
+    assert f"n3 cannot be started:\nerror:  cannot read the settings in {path}" in said
     with pytest.raises(SettingsError, match="n3 does not run; the venue accepts") as refusal:
         oms("up", "--data", data)
     assert str(path) in str(refusal.value)

@@ -40,8 +40,9 @@ class Step:
 
 
 def all_procedures() -> dict[str, list[Step]]:
-    """Of all pages."""
-    found = [procedures(page.read_text(encoding="utf-8")) for page in PAGES]
+    """The procedures of every page that has a heading `## Procedures`."""
+    pages = sorted((ROOT / "docs").glob("*.md"))
+    found = [procedures(page.read_text(encoding="utf-8")) for page in pages]
     return {title: steps for page in found for title, steps in page.items()}
 
 
@@ -54,7 +55,7 @@ def procedures(page: str) -> dict[str, list[Step]]:
 
 def in_text(page: str, program: str) -> list[str]:
     """What a page's sentences and tables have of a program's commands, each once."""
-    text = re.sub(r"^```.*?^```", "", page, flags=re.MULTILINE | re.DOTALL)
+    text = re.sub(r"^ *```.*?^ *```", "", page, flags=re.MULTILINE | re.DOTALL)
     return list(dict.fromkeys(re.findall(rf"`({program} [^`\n]+)`", text)))
 
 

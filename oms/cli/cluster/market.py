@@ -43,7 +43,7 @@ def look_at_market(venue: LocalVenue, requests: NodeRequests, now_ns: int) -> Ma
     try:
         timetable = read_timetable(venue.timetable, venue.folder.venue.time_zone)
     except SettingsError as error:  # its process reports it, too, and ends
-        return Market(line, str(error).splitlines()[0].removeprefix("what: "))
+        return Market(line, error.what)
     coming = next(timetable.coming(now_ns), None)
     line += "" if coming is None else f"; next {_text(coming, timetable)}"
     if ended := timetable.holidays_warning(now_ns):

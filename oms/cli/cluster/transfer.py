@@ -9,6 +9,7 @@ import typer
 from oms.cli.one_machine import check_majority
 from oms.cli.options import Data, Json
 from oms.config import SettingsError
+from oms.errors import OutcomeUnknown
 from oms.local.health import leader_of
 from oms.local.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.local.venue import LocalVenue
@@ -21,10 +22,8 @@ _READ: Final = "docs/operating.md, Fail over on purpose"
 app = typer.Typer()
 
 
-class TransferUnknown(SettingsError):
+class TransferUnknown(OutcomeUnknown):
     """No leader or no answer: which node leads now is unknown."""
-
-    exit_code = 3
 
 
 class Transferred(msgspec.Struct, frozen=True):

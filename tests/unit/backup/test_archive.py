@@ -34,7 +34,7 @@ def test_a_damaged_archived_segment_is_named(
     end = stopped.agreed()
     segment = compress(oldest_segment(day)) if is_compressed else oldest_segment(day)
     flip(segment, 700)
-    with pytest.raises(SettingsError, match=f"why: .*{segment}"):
+    with pytest.raises(SettingsError, match=f"detail: .*{segment}"):
         stopped.copy(out, end)
 
 

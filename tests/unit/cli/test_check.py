@@ -171,4 +171,4 @@ def test_a_file_that_is_missing_is_named_in_words(tmp_path: Path) -> None:
     """The refusal has the system's words, not its error number."""
     log = traded(tmp_path).close()
     done = CliRunner().invoke(app, ["check", str(tmp_path / "gone"), str(log)])
-    assert f"why:  {tmp_path / 'gone'}: No such file or directory" in str(done.exception)
+    assert f"detail: {tmp_path / 'gone'}: No such file or directory" in str(done.exception)

@@ -75,7 +75,9 @@ def test_an_output_that_does_not_fit_is_a_known_failure() -> None:
             check=False,
         )
     assert done.returncode == 1
-    assert done.stderr.startswith("what: not all of the output was written\nwhy:  No space left")
+    assert done.stderr.startswith(
+        "error:  not all of the output was written\ndetail: No space left"
+    )
     assert len(done.stderr.splitlines()) == 4
 
 
@@ -116,7 +118,7 @@ def test_failure_decides_the_exit_code(
     with pytest.raises(SystemExit) as ended:
         command_line.main()
     assert ended.value.code == expected
-    assert capsys.readouterr().err == "what: a\nwhy:  b\ndo:   c\nread: d\n"
+    assert capsys.readouterr().err == "error:  a\ndetail: b\nhint:   c\nsee:    d\n"
 
 
 @pytest.mark.parametrize(

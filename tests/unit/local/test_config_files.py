@@ -25,8 +25,8 @@ def refusal(path: Path, data: bytes) -> list[str]:
     lines = str(refused.value).splitlines()
     assert [line.partition(":")[0] for line in lines] == ["what", "why", "do", "read"]
     assert str(path) in lines[0]
-    assert lines[2] == "do:   correct the file and run the command again"
-    assert lines[3] == "read: docs/configuration.md"
+    assert lines[2] == "hint:   correct the file and run the command again"
+    assert lines[3] == "see:    docs/configuration.md"
     return lines
 
 

@@ -210,10 +210,10 @@ def test_what_is_no_order_flow_is_refused_by_name(
     with pytest.raises(SettingsError) as caught:
         read(path)
     what, reason, do, where = str(caught.value).splitlines()
-    assert what == f"what: cannot replay {path}"
+    assert what == f"error:  cannot replay {path}"
     assert why in reason
     assert cure in do
-    assert where == "read: docs/replay.md"
+    assert where == "see:    docs/replay.md"
 
 
 WRONG_CELLS = [
