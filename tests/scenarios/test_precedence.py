@@ -131,7 +131,7 @@ APART = {
     ("DISPLAY_OFF_LOT", "BAD_STOP"), ("DISPLAY_OFF_LOT", "BAD_PEG_OFFSET"),
     ("BAD_STOP", "NO_REFERENCE_PRICE"),
 }  # fmt: skip
-STANDS_FOR = "refuse_reason"  # in the table: whatever the record brings
+BEFORE_THE_ENGINE = "1"  # the step of the reasons that a command brings with it
 PAIRS = [
     (first, second)
     for number, first in enumerate(ORDER)
@@ -207,9 +207,9 @@ def test_the_first_of_two_is_the_answer(
 def test_the_table_of_the_rules_is_this_one() -> None:
     """A new reason in the table needs a way to cause it here."""
     text = RULES.read_text()
-    section = text[text.index("## Precedence") :].split("\n## ")[0]
+    section = text[text.index("## Reject reasons") :].split("\n## ")[0]
     table = re.findall(r"^\| (\d+) \| (\w+) \|", section, re.MULTILINE)
-    known = {name: int(number) for number, name in table if name != STANDS_FOR}
+    known = {name: int(number) for number, name in table if number != BEFORE_THE_ENGINE}
     assert [known[name] for name in ORDER[1:]] == list(range(2, len(ORDER) + 1))
     assert set(known) == set(BROKEN) - {"NOT_OFFERED"} | BY_OTHERS
     for name, number in known.items():
