@@ -11,13 +11,13 @@ import tomllib
 from collections.abc import Mapping
 from ipaddress import ip_address
 from pathlib import Path
-from typing import Annotated, Final, TypeVar
+from typing import Annotated, Final, Literal, TypeVar
 
 import msgspec
 from msgspec import Meta
 
 from oms import bounds
-from oms.errors import QuorateError
+from oms.errors import InvalidConfiguration, QuorateError
 
 Port = Annotated[int, Meta(ge=0, le=65535)]
 # "host:port" of /metrics, /livez and /readyz; port 0: any free one; "": they are not served
@@ -41,68 +41,151 @@ SettingsError = QuorateError  # Released programs catch every error under this n
 
 
 class CurrencyConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A currency. The first one in the file is the venue's main currency, with rate 1."""
+    """A currency. The first currency in the file is the venue's main currency.
 
-    code: Annotated[str, Meta(min_length=3, max_length=3)]  # ISO 4217, capital letters
-    rate: str = "1"  # value of one unit in the first currency; only for exposure limits
+    Attributes:
+        code: The ISO 4217 code, in capital letters.
+        rate: The value of one unit in the main currency. It is used only for exposure limits.
+    """
+
+    code: Annotated[str, Meta(min_length=3, max_length=3)]
+    rate: str = "1"
 
 
 class InstrumentConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One instrument. Prices as decimal strings in units of the quote currency ("585.33")."""
+    """An instrument. Prices are decimal strings in the instrument's currency, such as "585.33".
+
+    Attributes:
+        symbol: The instrument's symbol.
+        reference_price: The price that collars use until the first trade, and the cost of the
+            accounts' initial shares. With "0", market orders are rejected until the first trade.
+        tick_size: The step between valid prices.
+        tick_table: The name of a tick table to use instead of `tick_size`.
+        quantity_scale: The number of decimal places in quantities. Prices have that many fewer than
+            four.
+        lot_size: The step between valid quantities. Write a fraction as a string, such as "0.01".
+        price_collar_bps: The maximum distance of a limit price from the last price, in basis
+            points. 0 means no collar.
+        price_collar_ticks: The same distance in ticks, as an alternative to `price_collar_bps`.
+        market_collar_bps: The maximum distance from the last price at which a market order trades,
+            in basis points. It is 500 unless this key or `market_collar_ticks` is set.
+        market_collar_ticks: The market collar in ticks, as an alternative to `market_collar_bps`.
+        phase: The initial trading phase: PRE_OPEN, OPENING_AUCTION, CONTINUOUS, VOLATILITY_AUCTION,
+            CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED.
+        currency: The code of the currency in which the instrument is traded and settled. An empty
+            string selects the main currency.
+    """
 
     symbol: Annotated[str, Meta(min_length=1, max_length=8)]
     reference_price: str = "0"
     tick_size: str = "0.01"
-    tick_table: str = ""  # name of its tick table; empty: it uses tick_size
-    quantity_scale: Annotated[int, Meta(ge=0, le=4)] = 0  # decimal digits of quantities
-    lot_size: str | Positive = 1  # as text if quantities have decimals
+    tick_table: str = ""
+    quantity_scale: Annotated[int, Meta(ge=0, le=4)] = 0
+    lot_size: str | Positive = 1
     price_collar_bps: Natural = 0
-    price_collar_ticks: Natural = 0  # instead of basis points
-    market_collar_bps: Positive | None = None  # None: 500, unless ticks are given
+    price_collar_ticks: Natural = 0
+    market_collar_bps: Positive | None = None
     market_collar_ticks: Natural = 0
     phase: str = "CONTINUOUS"
-    currency: str = ""  # code of its trading currency; empty: the first one
+    currency: str = ""
 
 
 class TickTableConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Tick sizes that depend on the price, for all instruments that name this table."""
+    """A table of tick sizes that depend on the price.
+
+    Attributes:
+        name: The name by which instruments refer to the table.
+        rows: Strings of the form PRICE:TICK, in ascending order and starting at price 0. For
+            example, "1.00:0.05" sets a tick size of 0.05 from a price of 1.00.
+    """
 
     name: Annotated[str, Meta(min_length=1, max_length=8)]
-    rows: list[str]  # PRICE:TICK ("1.00:0.05": from 1.00 on), ascending, the first from 0
+    rows: list[str]
 
 
 class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One account: its name in OUCH, holdings and limits. Quantities are in the smallest unit."""
+    """An account, with its initial holdings and its limits.
+
+    Attributes:
+        firm: The account's code, which OUCH calls the firm.
+        participant: The participant that owns the account.
+        cash: The initial cash in the main currency.
+        balances: The initial cash in other currencies, by currency code.
+        shares: The initial number of whole shares, by symbol.
+        all_shares: An initial number of whole shares of every instrument.
+        max_order_qty: The maximum quantity of one order, in the instrument's smallest units.
+        max_order_value: The maximum value of one order.
+        long_limit: The position limit for a long position in each instrument, in its smallest
+            units.
+        short_limit: The position limit for a short position in each instrument, in its smallest
+            units. 0 allows no short position.
+        fee_schedule: The number of the fee schedule, counting the `fees` tables from 1. 0 means no
+            fees.
+        self_trade: The self-trade prevention mode: none, newest, oldest, both or decrement.
+        self_trade_group: Accounts with the same nonzero number count as one owner for self-trade
+            prevention.
+        name: A longer name for the account, which FIX and `oms admin` accept.
+    """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
     participant: str
-    cash: str = "0"  # in the first currency
-    balances: dict[str, str] = {}  # in other currencies, by code
-    shares: dict[str, Natural] = {}  # whole shares, by symbol
-    all_shares: Natural = 0  # the same number of every instrument
+    cash: str = "0"
+    balances: dict[str, str] = {}
+    shares: dict[str, Natural] = {}
+    all_shares: Natural = 0
     max_order_qty: Positive = 1_000_000
     max_order_value: str = "1000000000"
     long_limit: Natural = 1 << 40
     short_limit: Natural = 0
-    fee_schedule: Natural = 0  # the n-th of [[fees]]; 0: its orders pay nothing
-    self_trade: str = "none"  # or newest, oldest, both, decrement: which order is canceled instead
-    self_trade_group: Count = 0  # accounts in one group count as one owner; 0: no group
-    name: Annotated[str, Meta(max_length=32)] = ""  # a longer one, for FIX and `oms admin`
+    fee_schedule: Natural = 0
+    self_trade: str = "none"
+    self_trade_group: Count = 0
+    name: Annotated[str, Meta(max_length=32)] = ""
 
 
 class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One login with one session. `password` only in demos; else `oms admin` sets it."""
+    """A user with one session.
+
+    Attributes:
+        name: The user name. It is not case-sensitive.
+        participant: The participant to which the user belongs.
+        password: The initial password, in printable ASCII without spaces. The log stores only a
+            salted hash. In production, change it with `oms admin user password`.
+        accounts: The codes of the accounts that the user can trade. The first is the default
+            account.
+        protocol: The protocol of the user's session. With OUCH, the user also gets a session for
+            the protocol of each other gateway.
+        cancel_on_disconnect: Whether the session's orders are canceled when it is logged out.
+    """
 
     name: Annotated[str, Meta(min_length=1, max_length=6)]
     participant: str
     password: Annotated[str, Meta(min_length=1, max_length=10)]
-    accounts: list[str]  # firms whose orders it may enter; the first is the default
+    accounts: list[str]
     protocol: str = "OUCH"
-    cancel_on_disconnect: bool = False  # cancel its orders when its login ends
+    cancel_on_disconnect: bool = False
 
 
 class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The engine's capacities, from which its memory follows; stored in the genesis entry."""
+    """The sizes of the engine's tables, which determine its memory use.
+
+    Attributes:
+        orders_max: The maximum number of open orders.
+        instruments_max: The maximum number of instruments.
+        participants_max: The maximum number of participants.
+        accounts_max: The maximum number of accounts.
+        users_max: The maximum number of users.
+        sessions_max: The maximum number of sessions.
+        positions_max: The maximum number of pairs of an account and an instrument that have been
+            used.
+        duplicates_max: The number of orders per account that the duplicate check can remember.
+        currencies_max: The maximum number of currencies.
+        trades_max: The number of most recent trades that can be busted.
+        stops_max: The maximum number of untriggered stop orders in one instrument.
+        trailing_stops_max: The maximum number of trailing stop orders in one instrument.
+        pegs_max: The maximum number of pegged orders in the venue.
+        shown_pegs_max: The maximum number of displayed pegged orders in one instrument.
+    """
 
     orders_max: Annotated[int, Meta(ge=1, le=bounds.HARD_ORDERS_MAX)] = bounds.ORDERS_MAX
     instruments_max: Annotated[int, Meta(ge=1, le=bounds.INSTRUMENTS_MAX * _TIMES)] = (
@@ -121,9 +204,7 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         bounds.DUPLICATES_MAX
     )
     currencies_max: Annotated[int, Meta(ge=1, le=bounds.CURRENCIES_MAX)] = bounds.CURRENCIES_MAX
-    trades_max: Annotated[int, Meta(ge=1, le=bounds.TRADES_MAX)] = (
-        bounds.TRADES_MAX_DEFAULT  # the day's last trades, which can be busted
-    )
+    trades_max: Annotated[int, Meta(ge=1, le=bounds.TRADES_MAX)] = bounds.TRADES_MAX_DEFAULT
     stops_max: Annotated[int, Meta(ge=1, le=bounds.HARD_STOPS_MAX)] = bounds.STOPS_MAX
     trailing_stops_max: Annotated[int, Meta(ge=1, le=bounds.HARD_TRAILING_STOPS_MAX)] = (
         bounds.TRAILING_STOPS_MAX
@@ -135,16 +216,31 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class SessionLimitsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Limits for all sessions that have none of their own; 0: no limit."""
+    """The default risk limits of sessions.
 
-    order_rate: Natural = 0  # commands within the window
-    cancel_reserve: Natural = 0  # the part of these kept for cancels
+    Attributes:
+        order_rate: The rate limit, in commands per window. 0 means no limit.
+        cancel_reserve: The part of `order_rate` that is reserved for cancels.
+        rate_window_ms: The window of the rate limit, in milliseconds.
+        max_open_orders: The maximum number of open orders. 0 means no limit.
+    """
+
+    order_rate: Natural = 0
+    cancel_reserve: Natural = 0
     rate_window_ms: Positive = 1_000
     max_open_orders: Count = 0
 
 
 class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_fields=True):
-    """Limits for all accounts that have none of their own; 0: no limit."""
+    """The default risk limits of accounts.
+
+    Attributes:
+        duplicate_window_ms: An order that repeats an earlier order within this many milliseconds is
+            rejected. 0 turns the check off.
+        max_exposure: The maximum value of all open orders, in the main currency. "0" means no
+            limit.
+        short_sale: Whether short sales are allowed, within the account's `short_limit`.
+    """
 
     duplicate_window_ms: Natural = 0
     max_exposure: str = "0"
@@ -152,36 +248,67 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
 
 
 class RiskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The default limits; `oms admin set-risk` changes them and sets single ones."""
+    """The default risk limits. `oms admin set-risk` changes them, and sets individual limits.
+
+    Attributes:
+        accounts: The limits of each account that has none of its own.
+        sessions: The limits of each session that has none of its own.
+    """
 
     accounts: AccountLimitsConfig = AccountLimitsConfig()
     sessions: SessionLimitsConfig = SessionLimitsConfig()
 
 
 class FeesConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One fee schedule. Rates in basis points of a fill's value ("0.3"); below zero a rebate."""
+    """A fee schedule. Rates are in basis points of a fill's value. A negative rate is a rebate.
 
-    to: Annotated[str, Meta(min_length=1, max_length=4)]  # the firm that receives the fees
+    Attributes:
+        to: The code of the account that receives the fees and pays the rebates.
+        maker: The rate for the resting order.
+        taker: The rate for the incoming order.
+    """
+
+    to: Annotated[str, Meta(min_length=1, max_length=4)]
     maker: str = "0"
     taker: str = "0"
 
 
 class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A venue's configuration (config/*.toml), from which the genesis entry is made."""
+    """The initial state of a venue. It is read once, and becomes the first entries of the log.
+
+    Attributes:
+        instruments: The instruments.
+        participants: The names of the member firms.
+        accounts: The accounts.
+        users: The users.
+        currencies: The currencies. Without any, the venue has one currency that has no code.
+        tick_tables: The tick tables.
+        capacity: The sizes of the engine's tables.
+        risk: The default risk limits.
+        fees: The fee schedules.
+        test_venue: Whether `oms admin reset` and fault injection are allowed.
+        time_zone: The IANA time zone of trading dates, such as "America/New_York".
+        robots: The total number of orders per second that eight simulated traders send.
+        seed: The seed of the simulated traders' random numbers.
+        robots_reach_bps: How far the simulated traders let a price move from its reference price,
+            in basis points.
+        robots_trend_bps: How far a trend can move a price in one minute, in basis points. With 0,
+            prices move by single ticks.
+    """
 
     instruments: list[InstrumentConfig]
     participants: list[str]
     accounts: list[AccountConfig]
     users: list[UserConfig]
-    currencies: list[CurrencyConfig] = []  # empty: one currency without a code
+    currencies: list[CurrencyConfig] = []
     tick_tables: list[TickTableConfig] = []
     capacity: CapacityConfig = CapacityConfig()
     risk: RiskConfig = RiskConfig()
     fees: list[FeesConfig] = []
-    test_venue: bool = False  # allows `oms admin reset`, which restores this configuration
-    time_zone: str = "UTC"  # IANA name, as "America/New_York", for trading dates and midnight
-    robots: Annotated[int, Meta(ge=0, le=100_000)] = 0  # orders a second by robots
-    seed: int = 1  # of the robots' random numbers
+    test_venue: bool = False
+    time_zone: str = "UTC"
+    robots: Annotated[int, Meta(ge=0, le=100_000)] = 0
+    seed: int = 1
     robots_reach_bps: Reach = ROBOTS_REACH_BPS
     robots_trend_bps: Natural = 0
 
@@ -209,19 +336,38 @@ class NodeAddress(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One node's file, `<data>/<node_id>/node.toml`."""
+    """The settings of one node. The command that creates the node writes this file.
+
+    Attributes:
+        node_id: The node's name. Do not change it.
+        cluster_id: The cluster's ID, as 16 hexadecimal digits. Do not change it.
+        nodes: The addresses of all nodes.
+        data: The directory of the node's journal, snapshots and event log.
+        keys: The directory of the node's keys.
+        genesis: The file that contains the first entries of the log.
+        core: The number of the CPU core to which the node's main thread is pinned (Linux only). By
+            default it is not pinned.
+        durability: The only mode is "disk": an entry is synced before it is acknowledged.
+        engine: "core" selects the Cython engine, and "reference" the much slower engine in plain
+            Python.
+        archive_days: The number of past trading days to keep in the archive. 0 keeps all of them.
+        has_journal: Whether the node was created with a journal. If so, it does not start without
+            one. Do not change it.
+        metrics: The HOST:PORT of `/metrics`, `/livez` and `/readyz`. Port 0 selects a free port,
+            and an empty string turns them off.
+    """
 
     node_id: str
-    cluster_id: str  # 16 hex digits
+    cluster_id: str
     nodes: list[NodeAddress]
-    data: str  # this node's folder: journal, snapshots, event log
-    keys: str  # folder of keys
-    genesis: str  # file of packed log entries (oms/local writes it)
+    data: str
+    keys: str
+    genesis: str
     core: int | None = None
-    durability: str = "disk"
-    engine: str = "core"  # "core", or "reference": the slow second engine, with the same rules
-    archive_days: Natural = 0  # how many past days stay in its archive; 0: all
-    has_journal: bool = False  # it was created with one, without which it must not start
+    durability: Literal["disk"] = "disk"
+    engine: str = "core"
+    archive_days: Natural = 0
+    has_journal: bool = False
     metrics: MetricsAddress = METRICS_ANYWHERE
 
     def __post_init__(self) -> None:
@@ -229,20 +375,41 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One gateway's file, `<data>/<gateway>/gateway.toml`."""
+    """The settings of one gateway. The command that creates the gateway writes this file.
+
+    Attributes:
+        name: The gateway's name. Do not change it.
+        cluster_id: The cluster's ID, as 16 hexadecimal digits. Do not change it.
+        listen: The HOST:PORT at which the gateway accepts clients.
+        nodes: The addresses of all nodes.
+        keys: The directory of the gateway's keys.
+        core: The number of the CPU core to which the gateway's main thread is pinned (Linux only).
+            By default it is not pinned.
+        comp_id: The venue's CompID (FIX only).
+        hosts: The host names, besides loopback, under which clients reach the gateway (REST only).
+        orders_per_second: Each user's rate limit for orders (REST and gRPC only). A burst can be
+            ten times as large.
+        cancels_per_second: Each user's rate limit for cancels (REST and gRPC only).
+        reads_per_second: Each user's rate limit for other requests (REST and gRPC only).
+        tls_certificate: The path of the TLS certificate, in PEM format. REST and gRPC gateways
+            require one on any address other than loopback.
+        tls_key: The path of the certificate's private key, in PEM format and without a passphrase.
+        metrics: The HOST:PORT of `/metrics`, `/livez` and `/readyz`. Port 0 selects a free port,
+            and an empty string turns them off.
+    """
 
     name: str
     cluster_id: str
-    listen: str  # host:port for its clients
+    listen: str
     nodes: list[NodeAddress]
     keys: str
     core: int | None = None
-    comp_id: str = "QUORATE"  # the venue's CompID for FIX clients
-    hosts: list[str] = []  # names of an HTTP gateway besides loopback
-    orders_per_second: int = 50  # of one user over HTTP; ten times as many may come at once
+    comp_id: str = "QUORATE"
+    hosts: list[str] = []
+    orders_per_second: int = 50
     cancels_per_second: int = 50
     reads_per_second: int = 200
-    tls_certificate: str = ""  # PEM files; HTTP and gRPC need them beyond loopback
+    tls_certificate: str = ""
     tls_key: str = ""
     metrics: MetricsAddress = METRICS_ANYWHERE
 
@@ -252,7 +419,7 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def plain_path(path: Path) -> Path:
     """Make a path absolute, and resolve links if it has `..`, which would lead through folders that
-    may be deleted. Otherwise links stay, so that they can be set anew when a venue's folder has
+    may be deleted. Otherwise links stay, so that they can be changed when a venue's folder has
     moved.
     """
     return Path(os.path.realpath(path)) if ".." in path.parts else path.absolute()
@@ -304,11 +471,10 @@ def load(path: Path, kind: type[_T]) -> _T:
     elif isinstance(cause, PermissionError):
         do = as_its_owner(path)
     elif "unknown field" in why:
-        do = "a newer version of this program may have written it: run that one; or take out what"
-        do += " you wrote there"
+        do = "remove the unknown key; if a newer release wrote the file, run that release instead"
     else:
-        do = "correct the file, or put it back from a copy"
-    raise SettingsError(
+        do = "correct the file, or restore it from a backup"
+    raise InvalidConfiguration(
         what=f"cannot read the settings in {path}",
         why=why,
         do=do,
@@ -317,8 +483,8 @@ def load(path: Path, kind: type[_T]) -> _T:
 
 
 def as_its_owner(path: Path) -> str:
-    place = f"`chown -R quorate: {path.parent}`"
-    return f"run the command as the file's owner; a service's files belong to its user: {place}"
+    command = f"`chown -R quorate: {path.parent}`"
+    return f"run the command as the file's owner, or give a service its files with {command}"
 
 
 def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> VenueConfig:
@@ -331,11 +497,11 @@ def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> V
         raise refused_config(str(error)) from error
 
 
-def refused_config(why: str) -> SettingsError:
-    return SettingsError(
+def refused_config(why: str) -> InvalidConfiguration:
+    return InvalidConfiguration(
         what="the venue's configuration cannot be used",
         why=why,
-        do="correct the configuration and run the command again; nothing was made",
+        do="correct the configuration and run the command again; nothing was created",
         read=_READ_VENUE,
     )
 
@@ -344,7 +510,7 @@ def read_utf8(path: Path) -> str:
     """Read a text file as UTF-8 in any locale. Raises: OSError; ValueError with the place."""
     data = path.read_bytes()
     if data.startswith(_UTF_16_MARKS):
-        raise ValueError("it is saved as UTF-16 (some editors call that Unicode): save it as UTF-8")
+        raise ValueError("the file is in UTF-16, which some editors call Unicode: save it as UTF-8")
     data = data.removeprefix(_BYTE_ORDER_MARK)
     try:
         return data.decode().replace("\r\n", "\n").replace("\r", "\n")
@@ -367,7 +533,9 @@ def _parsed(text: str) -> dict[str, object]:
         if found is None:
             raise
         line = text.split("\n")[int(found[1]) - 1].strip()
-        raise ValueError(f"{error}: `{line}`. Is a quote or a bracket missing?") from None
+        is_repeated = str(error).startswith(("Cannot overwrite", "Cannot declare"))
+        cause = "The key appears twice." if is_repeated else "Is a quote or a bracket missing?"
+        raise ValueError(f"{error}: `{line}`. {cause}") from None
 
 
 def _converted(data: object, kind: type[_T]) -> _T:
@@ -379,8 +547,8 @@ def _converted(data: object, kind: type[_T]) -> _T:
         place, value = _place_in_words(data, path.removesuffix("`"))
         if text.startswith(("Expected `str`, got `int`", "Expected `str`, got `float`")):
             text += f': write it in quotes, "{value}"'
-        text = re.sub(r"^Expected `str` of length <= (\d+)", r"it has at most \1 characters", text)
-        text = re.sub(r"^Expected `str` of length >= 1$", "it is empty", text)
+        text = re.sub(r"^Expected `str` of length <= (\d+)", r"the limit is \1 characters", text)
+        text = re.sub(r"^Expected `str` of length >= 1$", "the value must not be empty", text)
         raise ValueError(f"{place}: {text}" if place else text) from None
 
 

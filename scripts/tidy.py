@@ -41,6 +41,7 @@ def check_documents(root: Path) -> list[Finding]:
         found += documents.check_links(path, text, root)
         found += documents.check_numbered(path, text)
         found += documents.check_diary(path, text)
+        found += wording.check_page_terms(path, text)
     return found
 
 
@@ -59,6 +60,7 @@ def check_tree(root: Path, *, is_documents_only: bool = False) -> list[Finding]:
             found += documents.check_numbered(source.path, source.text)
         if source.path.startswith(wording.PLAIN):
             found += wording.check_wording(source)
+            found += wording.check_message_terms(source)
     found += folders.check_unused(sources, table)
     found += folders.check_allowed(sources, table)
     signed = root / "tests" / "golden" / "signatures.toml"

@@ -28,9 +28,16 @@ class _Later(TyperCommand):
         parent: "Context | None" = None,
         **extra: object,
     ) -> "Context":
-        assert self.callback is not None, "add_later has given it one"
-        verb: Command = self.callback()
-        return verb.make_context(info_name, args, parent, **extra)
+        return resolved(self).make_context(info_name, args, parent, **extra)
+
+
+def resolved(command: "Command") -> "Command":
+    """Import the command that a placeholder represents. Return any other command unchanged."""
+    if not isinstance(command, _Later):
+        return command
+    assert command.callback is not None, "add_later has given it one"
+    loaded: Command = command.callback()
+    return loaded
 
 
 def add_later(

@@ -23,8 +23,21 @@ _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}", re.ASCII)
 _DAY_S: Final = 86_400
 
 
-class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The file's content. Times and dates are keys, so none can be there twice."""
+class TimetableFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The trading schedule, which starts and ends trading days and changes phases.
+
+    Attributes:
+        day: The phase that begins at each time, such as `"09:00" = "CONTINUOUS"`. The first time
+            starts the trading day, and the last must be "END".
+        time_zone: The IANA time zone of the times. By default it is the venue's time zone.
+        weekdays: The days of the week on which the venue trades.
+        half_day: The times and phases of a shortened day, in the same form as `day`.
+        holidays: The dates on which the venue does not trade, each with a name, such as `2027-01-01
+            = "New Year's Day"`.
+        half_days: The dates on which `half_day` applies, each with a name.
+        metrics: The HOST:PORT of the schedule process's `/metrics`, `/livez` and `/readyz`. Port 0
+            selects a free port, and an empty string turns them off.
+    """
 
     day: dict[str, str]
     time_zone: str | None = None
@@ -32,7 +45,7 @@ class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     half_day: dict[str, str] = {}
     holidays: dict[str, str] = {}
     half_days: dict[str, str] = {}
-    metrics: MetricsAddress = METRICS_ANYWHERE  # of the process; oms/metrics/companion.py reads it
+    metrics: MetricsAddress = METRICS_ANYWHERE
 
 
 def suspension(path: Path) -> Path:
@@ -64,7 +77,7 @@ def read_timetable(path: Path, venue_zone: str) -> Timetable:
 
 
 def _checked_timetable(data: Mapping[str, object], venue_zone: str) -> Timetable:
-    file = msgspec.convert(data, _File)
+    file = msgspec.convert(data, TimetableFile)
     made = Timetable(
         time_zone=venue_zone if file.time_zone is None else file.time_zone,
         weekdays=frozenset(_weekday_number(name) for name in file.weekdays),

@@ -49,6 +49,8 @@ MESSAGES = {
     " is in git, figures with their day are in perf/README.md",
     "wording": "'{name}' makes the reader guess (CONTRIBUTING.md, Comments): name the thing, and"
     " what happens to it",
+    "terms": "'{name}' is not standard technical English: write the term that a reader would"
+    " search for",
     "stale": "{name} is allowed '{word}' and does not exist: remove the entry",
 }
 

@@ -3,6 +3,7 @@
 Called by scripts/tidy.py for the product. CONTRIBUTING.md, Comments, has the rule in words.
 """
 
+import ast
 import re
 from collections.abc import Iterator
 
@@ -23,8 +24,36 @@ NAMELESS = re.compile(
 )
 
 
+# These words are never right in the manual or in a message. Keep the list short: a banned word is
+# easily replaced by another odd one, which only a reader notices.
+NONSTANDARD = re.compile(
+    r"(?<![\w/.-])(?:anew|verbs?|mend(?:s|ed)?|time-outs?|fail-overs?|tables of reports)\b(?![/.]\w)",
+    re.IGNORECASE,
+)
+
+
+def check_page_terms(path: str, text: str) -> Iterator[Finding]:
+    """Find the nonstandard words in a Markdown page."""
+    for number, line in enumerate(text.splitlines(), 1):
+        for found in NONSTANDARD.finditer(line):
+            yield finding(path, number, "terms", name=found[0])
+
+
+def check_message_terms(source: Source) -> Iterator[Finding]:
+    """Find the nonstandard words in string literals of several words, other than docstrings."""
+    if not source.is_python:
+        return
+    nodes = list(ast.walk(ast.parse(source.text)))
+    docstrings = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
+    for node in nodes:
+        if isinstance(node, ast.Constant) and id(node) not in docstrings:
+            text = node.value if isinstance(node.value, str) and " " in node.value else ""
+            for found in NONSTANDARD.finditer(text):
+                yield finding(source.path, node.lineno, "terms", name=found[0])
+
+
 def check_wording(source: Source) -> Iterator[Finding]:
-    """Every place in a file that should be written anew."""
+    """Every place in a file that should be rewritten."""
     if not source.is_python and source.suffix not in CYTHON_SUFFIXES:
         return
     places = [(found.start(1), found[1]) for found in NAMELESS.finditer(source.text)]

@@ -94,7 +94,7 @@ def test_file_in_another_encoding_is_refused_by_place(tmp_path: Path) -> None:
         ),
         ('symbol = "BIRCH"\n', "", "instrument 2: Object missing required field `symbol`"),
         ("orders_max = 131072", "orders_max = 0", "capacity, orders_max: Expected `int` >= 1"),
-        ('firm = "STH"', 'firm = "SOUTHERN"', "account SOUTHERN, firm: it has at most 4"),
+        ('firm = "STH"', 'firm = "SOUTHERN"', "account SOUTHERN, firm: the limit is 4 characters"),
     ],
 )
 def test_mistake_is_named_as_the_file_names_things(

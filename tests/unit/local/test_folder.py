@@ -289,5 +289,5 @@ def test_settings_of_a_newer_version_are_said_to_be_so(folder: DataFolder) -> No
     """An older program on a folder that was upgraded: nothing is to be made anew."""
     path = folder.node_settings("n1")
     path.write_text(f"feeling = 3\n{path.read_text()}")
-    with pytest.raises(SettingsError, match="a newer version of this program may have written it"):
+    with pytest.raises(SettingsError, match="if a newer release wrote the file"):
         load_node(folder, "n1")

@@ -21,7 +21,7 @@ def test_formatting_again_takes_over_addresses_and_keeps_the_log(site: Path) -> 
     format_gateway(site)
     journal = {path: path.read_bytes() for path in (site / "n2/n2/journal").iterdir()}
     settings = site / "n2/n2/node.toml"
-    settings.write_text(settings.read_text().replace('durability = "disk"', 'durability = "none"'))
+    settings.write_text(settings.read_text().replace('engine = "core"', 'engine = "reference"'))
     for name in ("n2", "g1"):
         file = site / name / "cluster.toml"
         file.write_text(file.read_text().replace("10.0.1.11", "10.0.1.99"))
@@ -29,7 +29,7 @@ def test_formatting_again_takes_over_addresses_and_keeps_the_log(site: Path) -> 
     format_gateway(site)
     found = load(settings, NodeSettings)
     assert [node.raft for node in found.nodes][:2] == ["10.0.1.99:7001", "0.0.0.0:8001"]
-    assert found.durability == "none"
+    assert found.engine == "reference"
     assert {path: path.read_bytes() for path in (site / "n2/n2/journal").iterdir()} == journal
     door = load(site / "g1/g1/gateway.toml", GatewaySettings)
     assert door.nodes[0].raft == "10.0.1.99:7001"

@@ -1,0 +1,54 @@
+"""The generated pages of docs/reference are current and complete."""
+
+import importlib
+import inspect
+import re
+
+import pytest
+
+from scripts.reference import cli, python_api
+from scripts.reference.__main__ import DIRECTORY, PAGES
+from scripts.reference.docstrings import parse
+
+PUBLIC = [
+    (module, name)
+    for module in python_api.PUBLIC_MODULES
+    for name in importlib.import_module(module).__all__
+]
+
+
+@pytest.mark.parametrize("name", PAGES)
+def test_the_committed_page_is_current(name):
+    committed = (DIRECTORY / name).read_text(encoding="utf-8")
+    assert committed == PAGES[name](), "run `make reference`"
+
+
+def test_the_command_line_page_has_the_options_of_commands_that_are_imported_late():
+    section = cli.page().partition("### oms admin limits\n")[2].partition("\n#")[0]
+    assert "--long-limit" in section
+
+
+@pytest.mark.parametrize(("module", "name"), PUBLIC)
+def test_a_public_name_has_its_own_docstring(module, name):
+    value = getattr(importlib.import_module(module), name)
+    if inspect.isclass(value) or inspect.isfunction(value):
+        assert parse(value.__doc__).description
+        assert not re.search(r"module's header", value.__doc__)
+
+
+def test_a_docstring_is_rendered_with_its_sections():
+    text = """Send an order.
+
+    Args:
+        price: The limit, or None
+            for a market order.
+
+    Returns:
+        The order.
+    """
+    assert parse(text).markdown() == [
+        "Send an order.",
+        "**Arguments**",
+        "* `price`: The limit, or None for a market order.",
+        "**Returns:** The order.",
+    ]
