@@ -1,6 +1,6 @@
-# For a Prometheus server that looks at a venue. Each machine has a DIR/metrics.json; copy it here as
-# quorate.json, those of several as quorate-host1.json and so on. docs/operating.md, Metrics, says
-# what the numbers mean.
+# A Prometheus configuration that monitors a venue; see docs/monitoring.md. Copy DIR/metrics.json
+# into this directory as quorate.json. For several hosts, copy the file of each host as
+# quorate-host1.json, quorate-host2.json and so on.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

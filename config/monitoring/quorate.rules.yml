@@ -1,5 +1,5 @@
-# Alerts for a venue. docs/operating.md, Metrics, says what to do at each. They go by the labels
-# that prometheus.yml and `oms up` give: job, cluster, process.
+# Alert rules for a venue, which docs/monitoring.md describes. They use the labels job, cluster and
+# process, which prometheus.yml and `oms up` provide.
 groups:
   - name: quorate
     rules:
@@ -8,7 +8,7 @@ groups:
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: No node of {{ $labels.cluster }} takes orders.
+          summary: No node of {{ $labels.cluster }} accepts orders.
           do: oms cluster health
 
       - alert: ProcessAway
@@ -16,7 +16,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.process }} does not answer."
+          summary: "{{ $labels.process }} does not respond."
           do: oms cluster health
 
       - alert: NotReady
@@ -24,8 +24,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.process }} runs and is of no use."
-          do: ask its /readyz, which says why
+          summary: "{{ $labels.process }} is running but not ready."
+          do: request its /readyz for the reason
 
       - alert: ErrorsLogged
         expr: increase(quorate_log_lines_total{level="error"}[5m]) > 0
@@ -34,21 +34,21 @@ groups:
           summary: "{{ $labels.process }} has logged errors."
           do: oms report processes
 
-      # Days and phases as a timetable has them; who has none can ask quorate_instruments.
+      # This alert needs a trading schedule. Without one, alert on quorate_instruments.
       - alert: MarketLate
         expr: quorate_timetable_late_seconds > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: The market of {{ $labels.cluster }} lacks a change that was due {{ $value | humanizeDuration }} ago.
+          summary: The market of {{ $labels.cluster }} has missed a scheduled change that was due {{ $value | humanizeDuration }} ago.
           do: oms cluster health
 
       - alert: StateDiffers
         expr: quorate_node_role{role="fenced"} == 1 or quorate_node_differing_nodes > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.process }} and other nodes have not the same state."
-          do: keep the node's folder, then docs/trouble.md, Replace a node
+          summary: "{{ $labels.process }} and the other nodes have different states."
+          do: keep the node's directory, and see docs/trouble.md, Replace a node
 
       - alert: NodeBehind
         expr: |
@@ -58,7 +58,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.process }} is {{ $value }} entries behind."
-          do: look at logs/ of that node, its disk and its network
+          do: check the node's process log, disk and network
 
       - alert: SlowSyncs
         expr: histogram_quantile(0.99, rate(quorate_sync_seconds_bucket[5m])) > 0.05
@@ -66,36 +66,36 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The disk of {{ $labels.process }} takes {{ $value | humanizeDuration }} to sync.
-          do: see who else writes to that disk
+          do: check whether another program writes to that disk
 
       - alert: LeaderChanges
         expr: max by (cluster) (increase(quorate_node_leader_changes_total[1h])) > 3
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.cluster }} has changed its leader {{ printf "%.0f" $value }} times in an hour.'
-          do: look at the lines `role` in logs/ of the nodes
+          do: read the `role` entries in the nodes' process logs
 
       - alert: DiskFillsUp
         expr: quorate_disk_free_bytes / quorate_disk_size_bytes < 0.15
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} left.
-          do: move old days out of its archive (docs/trouble.md, A disk is full)
+          summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} free.
+          do: move archived days to another disk (docs/trouble.md, A disk is full)
 
       - alert: NoCapacity
         expr: max by (cluster) (increase(quorate_rejects_total{reason="CAPACITY"}[5m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.cluster }} refuses orders: as many live as it has places for.'
-          do: have members cancel what they forgot; docs/configuration.md, Capacity
+          summary: '{{ $labels.cluster }} rejects orders because a capacity limit is reached.'
+          do: ask participants to cancel unneeded orders; see docs/configuration.md, Capacity
 
       - alert: KeysRefused
         expr: increase(quorate_node_keys_refused_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: Somebody without a valid key has tried {{ $labels.process }}.
-          do: find the program with an old key, or none (docs/operating.md, The data folder)
+          summary: A program without a valid key has tried to connect to {{ $labels.process }}.
+          do: find the program that uses an old or unknown key (docs/security.md, Keys)
 
       - alert: ClockOff
         expr: abs(quorate_node_clock_skew_seconds) > 0.025
@@ -105,7 +105,7 @@ groups:
           summary: The clock of {{ $labels.process }} is {{ $value | humanizeDuration }} off.
           do: docs/trouble.md, A clock is wrong
 
-      # A quiet venue needs none: a snapshot is due every 50,000 entries.
+      # A snapshot is due every 50,000 entries, so an idle venue needs no new one.
       - alert: OldSnapshot
         expr: |
           time() - quorate_snapshot_timestamp_seconds > 86400
@@ -119,7 +119,7 @@ groups:
         expr: quorate_gateway_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: The TLS certificate of {{ $labels.process }} ends in {{ $value | humanizeDuration }}.
+          summary: The TLS certificate of {{ $labels.process }} expires in {{ $value | humanizeDuration }}.
           do: replace the certificate files; the gateway loads them without a restart
 
       - alert: CertificateNotLoaded

@@ -11,6 +11,7 @@ import msgspec
 
 from oms.backup.kept import READ_FOLLOW, Backup
 from oms.config import NodeAddress, SettingsError, load
+from oms.errors import InvalidConfiguration
 from oms.local.folder import to_toml, write_whole
 from oms.local.requests import NodeRequests
 from oms.transport import keys
@@ -46,7 +47,7 @@ def connect(key: Path, kept: Backup) -> NodeRequests:
 
 
 def _unusable(key: Path, why: str) -> SettingsError:
-    return SettingsError(
+    return InvalidConfiguration(
         what=f"cannot use {key} as a backup key",
         why=why,
         do="give the directory that `oms admin backup-key` has written for this venue",

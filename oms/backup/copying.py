@@ -18,6 +18,7 @@ from oms.backup.generation import Generation, archived_days
 from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, files_below
 from oms.backup.rebuilding import EventsMissing, Rebuilder
 from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.local.folder import DataFolder, is_of_several, venue_of_several
 from oms.node.event_file import ARCHIVE
 from oms.node.snapshot_shelf import NodeFolder
@@ -193,4 +194,4 @@ def _not_continued(out: Path, why: str) -> SettingsError:
 
 def _not_made(out: Path, why: str, do: str) -> SettingsError:
     what = f"no backup was made in {out}; any earlier backup there is unchanged"
-    return SettingsError(what=what, why=why, do=do, read=READ)
+    return StorageError(what=what, why=why, do=do, read=READ)

@@ -26,6 +26,7 @@ from oms.backup.kept import (
     read_backup,
 )
 from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.local.folder import STAGED_SUFFIX, sync_folder, to_toml, write_whole
 from oms.replication.journal_archive import make_folder
 
@@ -185,4 +186,4 @@ def _is_missing_or_empty(path: Path) -> bool:
 
 
 def _unusable(out: Path, why: str, do: str) -> SettingsError:
-    return SettingsError(what=f"cannot write a backup to {out}", why=why, do=do, read=READ)
+    return StorageError(what=f"cannot write a backup to {out}", why=why, do=do, read=READ)

@@ -11,6 +11,7 @@ from typing import Final
 from oms.backup.followed import Appender
 from oms.backup.kept import READ_FOLLOW
 from oms.config import SettingsError
+from oms.errors import CommandRejected
 from oms.local.requests import NoAnswer, NodeRequests, RequestForbidden, RequestRefused
 from oms.messages import link
 from oms.metrics import counted_log
@@ -170,4 +171,4 @@ class Follower:
 
 def _cannot_follow(why: str, do: str) -> SettingsError:
     what = "the backup cannot follow the venue; it is valid up to its last entry"
-    return SettingsError(what=what, why=why, do=do, read=READ_FOLLOW)
+    return CommandRejected(what=what, why=why, do=do, read=READ_FOLLOW)

@@ -20,6 +20,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, read_utf8
+from oms.errors import InvalidArgument, StorageError
 from oms.local.folder import STAGED_SUFFIX, GatewayAddress
 from oms.node.snapshot_shelf import NodeFolder
 
@@ -92,7 +93,7 @@ def read_backup(path: Path) -> Backup:
             why = f"it has no {FILE}, which `oms backup` writes when a backup is complete"
         else:
             why = "it is a file, not a directory" if path.exists() else "it does not exist"
-        raise SettingsError(
+        raise InvalidArgument(
             what=f"there is no backup in {path}",
             why=why,
             do="give the directory that `oms backup` has written, or run that command again",
@@ -113,7 +114,7 @@ def read_backup(path: Path) -> Backup:
 
 def _refuse_newer_format(path: Path, version: object) -> None:
     if isinstance(version, int) and version > FORMAT_VERSION:
-        raise SettingsError(
+        raise StorageError(
             what=f"cannot read the backup in {path}",
             why=f"{FILE} has format {version}, but this release reads only up to {FORMAT_VERSION}",
             do="use the release that wrote the backup, or a newer one",
@@ -122,7 +123,7 @@ def _refuse_newer_format(path: Path, version: object) -> None:
 
 
 def damaged(backup: Path, why: str) -> SettingsError:
-    return SettingsError(
+    return StorageError(
         what=f"the backup in {backup} is damaged",
         why=why,
         do="copy the backup again from its origin, or make a new backup in a new directory",

@@ -14,7 +14,8 @@ import msgspec
 from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
-from oms.config import GatewaySettings, NodeSettings, SettingsError, plain_path
+from oms.config import GatewaySettings, NodeSettings, plain_path
+from oms.errors import InvalidConfiguration
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.local.folder import (
     HOST,
@@ -101,7 +102,7 @@ def venue_files(
             continue
         data = path.read_bytes()
         if not kept.has_several_hosts or files.setdefault(path.name, data) != data:
-            raise SettingsError(
+            raise InvalidConfiguration(
                 what=f"cannot use {path}",
                 why="the backup itself already determines that file",
                 do="move the added file away",

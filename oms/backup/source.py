@@ -6,6 +6,7 @@ from typing import Final
 
 from oms.backup.kept import READ
 from oms.config import SettingsError
+from oms.errors import VenueUnavailable
 from oms.local.folder import is_of_several, venue_of_several
 from oms.local.requests import NodeRequests
 from oms.local.venue import STATUS_TIMEOUT_S, LocalVenue
@@ -85,7 +86,7 @@ def most_advanced(nodes: Sequence[NodeFolder]) -> tuple[NodeFolder, int]:
 
 
 def _no_source(why: str) -> SettingsError:
-    return SettingsError(
+    return VenueUnavailable(
         what="no backup was made",
         why=why,
         do="start the venue with `oms up` and check `oms cluster health`, or select another node"

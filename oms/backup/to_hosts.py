@@ -14,7 +14,7 @@ from oms.backup.generation import node_files
 from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.opening import venue_files
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.local import restored as restored_files
 from oms.local import site
 from oms.local.cluster_file import ClusterFile, HostedGateway
@@ -77,7 +77,7 @@ def _check_sessions(gateway: HostedGateway, directory: views.Directory) -> None:
         why = f"the venue in the backup has no FIX sessions for {gateway.name}"
     else:
         return
-    raise SettingsError(
+    raise InvalidArgument(
         what="the backup was not restored",
         why=why,
         do="leave that gateway out, and add it afterwards with `oms gateway add`",

@@ -17,7 +17,8 @@ from oms.backup.followed import Appender
 from oms.backup.following import PAUSE_S, Follower
 from oms.backup.kept import READ_FOLLOW, read_backup
 from oms.cli.progress import progress
-from oms.config import METRICS_ANYWHERE, SettingsError
+from oms.config import METRICS_ANYWHERE
+from oms.errors import StorageError
 from oms.local import listening
 from oms.local.ports import bind_error
 from oms.metrics.counted_log import CountedLog
@@ -34,7 +35,7 @@ def follow(out: Path, key: Path, metrics: str | None) -> None:
         with _stop_signal() as stop, held_for_following(out):
             _follow_until(stop, out, key, metrics or METRICS_ANYWHERE)
     except OSError as error:
-        raise SettingsError(
+        raise StorageError(
             what=f"cannot write to the backup in {out}; it is valid up to its last synced entry",
             why=str(error),
             do="check its free space and permissions, and run the command again",

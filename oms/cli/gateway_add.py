@@ -13,7 +13,7 @@ from oms.cli.host_work import gateways
 from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
-from oms.config import SettingsError
+from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
 from oms.local.admin import AdminSession
 from oms.local.cluster_file import place, read_cluster
 from oms.local.folder import DataFolder, open_folder, to_toml, write_whole
@@ -29,30 +29,34 @@ from oms.transport.published_keys import CLUSTER_FILE, READ
 
 _BLANKS: Final = " \0"
 
-app = typer.Typer(help="More gateways for a venue.", no_args_is_help=True)
+app = typer.Typer(help="Add, initialize or run a gateway.", no_args_is_help=True)
 app.add_typer(gateways)
 
 
 @app.command("add")
 def add(
     data: Data,
-    protocol: Annotated[str, typer.Option(help="binary (OUCH), fix, grpc, http or itch.")] = "fix",
+    protocol: Annotated[
+        str, typer.Option(help="The gateway's protocol: binary (OUCH), fix, grpc, http or itch.")
+    ] = "fix",
     at: Annotated[
         str | None,
         typer.Option(
-            metavar="HOST", help="Of several machines: the one that has it; or HOST:PORT."
+            metavar="HOST", help="On several hosts: the gateway's host, as HOST or HOST:PORT."
         ),
     ] = None,
 ) -> None:
-    """Add a gateway; every user of OUCH may then log in there.
+    """Add a gateway to the venue.
+
+    Every user who has an OUCH session can then log in at the new gateway.
 
     Example: oms gateway add --protocol fix
     """
     if protocol not in KINDS:
-        raise SettingsError(
-            what=f"there is no gateway for {protocol!r}",
-            why=f"there are {', '.join(KINDS)}",
-            do="name one of them with --protocol",
+        raise InvalidArgument(
+            what=f"{protocol!r} is not a gateway protocol",
+            why=f"the protocols are {', '.join(KINDS)}",
+            do="specify one of these protocols with --protocol",
             read="docs/operating.md, Start a venue",
         )
     one_machine.check_gateway_add(data, at)
@@ -78,10 +82,10 @@ def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> None:
     cluster = read_cluster(folder.path)
     others = [one.host for one in cluster.gateways]
     if not others:
-        raise SettingsError(
+        raise CommandRejected(
             what="no gateway was added",
-            why="the venue was made without any, so no machine has the key that nodes know",
-            do="make the venue with --gateway",
+            why="the venue was created without gateways, so no host has the gateways' key",
+            do="create the venue with `oms cluster init --gateway`",
             read=READ,
         )
     gateway = another_gateway(cluster, protocol, at)
@@ -89,12 +93,12 @@ def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> None:
     after = msgspec.structs.replace(cluster, gateways=[*cluster.gateways, gateway])
     write_whole(folder.path / CLUSTER_FILE, to_toml(after))
     where = place(gateway.host, gateway.port)
-    print(f"{gateway.name} ({KINDS[protocol].spoken}) is to be at {where}")
-    print(f"now give these, if the folder of each machine is {FOLDER}:")
+    print(f"{gateway.name} ({KINDS[protocol].spoken}) will listen on {where}")
+    print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
     for command in copies_for_gateway(folder.path, gateway, others):
         print(f"  {command}")
-    print(f"and there, as root: oms gateway format {gateway.name} --data {FOLDER}")
-    print(f"                    oms install-systemd --data {FOLDER}")
+    print(f"then run on that host, as root:\n  oms gateway format {gateway.name} --data {FOLDER}")
+    print(f"  oms install-systemd --data {FOLDER}")
 
 
 def _open_sessions(folder: DataFolder, gateway: Gateway) -> None:
@@ -104,17 +108,17 @@ def _open_sessions(folder: DataFolder, gateway: Gateway) -> None:
     with administrator(folder.path) as session:
         opened = open_sessions(session, gateway)
     if opened:
-        print(f"sessions for {', '.join(opened)}")
+        print(f"created sessions for {', '.join(opened)}")
 
 
 def open_sessions(admin: AdminSession, gateway: Gateway) -> list[str]:
     """Open the sessions that the gateway's protocol lacks; returns the names of their users."""
     kind = KINDS[gateway.kind]
     if not is_installed(kind):
-        raise SettingsError(
+        raise InvalidConfiguration(
             what="no gateway was added",
             why=f"the library for {kind.spoken} is not installed",
-            do=f"pip install 'quorate-venue[{kind.extra}]', then give the command again",
+            do=f"run `pip install 'quorate-venue[{kind.extra}]'`, and repeat the command",
             read="docs/protocols/grpc.md",
         )
     directory = admin.read(link.GetDirectory(), views.Directory)

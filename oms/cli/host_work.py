@@ -27,25 +27,37 @@ ANSWER_S: Final = 1.0
 NEVER_LED: Final = 1  # commit index of a running node that no majority has joined yet
 _START: Final = "oms.service.main"
 
-app = typer.Typer(help="This machine's node, of a venue that has several.", no_args_is_help=True)
+app = typer.Typer(
+    help="Initialize or run this host's node of a multi-host venue.", no_args_is_help=True
+)
 gateways = typer.Typer()
 
 Data = Annotated[
     Path,
-    typer.Option("--data", help="The folder that was copied to this machine.", envvar="OMS_DATA"),
+    typer.Option(
+        "--data",
+        help="The directory from `oms cluster init` that was copied to this host.",
+        envvar="OMS_DATA",
+    ),
 ]
 Metrics = Annotated[
     int | None,
     typer.Option(
         metavar="PORT", min=1, max=65_535,
-        help="Where other machines ask how it is: at its host, from this port on.",
+        help="Serve metrics to other hosts on this port. Each further gateway uses the next port"
+" (default: metrics are served only on 127.0.0.1).",
     ),
 ]  # fmt: skip
 Name = Annotated[
-    str | None, typer.Argument(metavar="NODE", help="Its name, if the folder has several.")
+    str | None,
+    typer.Argument(metavar="NODE", help="The node's name (default: the directory's only node)."),
 ]
 Listen = Annotated[
-    str | None, typer.Option(metavar="HOST:PORT", help="Where, if not where clients reach it.")
+    str | None,
+    typer.Option(
+        metavar="HOST:PORT",
+        help="The address to listen on (default: the gateway's address in cluster.toml).",
+    ),
 ]
 
 
@@ -56,14 +68,17 @@ def format_node(
     listen: Annotated[
         str | None,
         typer.Option(
-            metavar="HOST", help="Where it listens, if not where it is reached: 0.0.0.0 is all."
+            metavar="HOST",
+            help="The address to listen on, such as 0.0.0.0 for all interfaces (default: the"
+            " node's host in cluster.toml).",
         ),
     ] = None,
     metrics: Metrics = None,
 ) -> None:
-    """Lay down what the node begins with; once in its life.
+    """Initialize the node's data directory before its first start.
 
-    Its folder is the one that `oms cluster init` made for this machine.
+    Use the directory that `oms cluster init` created for this host. If the node is already
+    initialized, the command keeps its log and updates its settings from cluster.toml.
     """
     host = Host(data)
     node = host.node(name)
@@ -72,7 +87,10 @@ def format_node(
         is_new = host.format_node(node, listen, is_joining=is_late)
         up_metrics.keep(LocalVenue.open(data), _metrics_at([(node.node_id, node.host)], metrics))
     if not is_new:
-        print(f"{node.node_id} was formatted before: its log stays, cluster.toml says who is where")
+        print(
+            f"{node.node_id} is already formatted; its log was kept, and its addresses were"
+            " updated from cluster.toml"
+        )
         return
     print(f"{node.node_id} of cluster {host.cluster.cluster_id} is formatted in {host.path}")
     _print_next_step(host, "node run", node.node_id)
@@ -101,7 +119,10 @@ def _is_begun(host: Host, node: HostedNode) -> bool:
 
 @app.command("run")
 def run_node(data: Data, name: Name = None) -> NoReturn:
-    """Become the node, until SIGTERM; its log is printed to stderr."""
+    """Run the node in the foreground until it receives SIGTERM.
+
+    The node writes its process log to stderr.
+    """
     host = Host(data)
     node = host.node(name)
     host.check_formatted(node)
@@ -118,26 +139,33 @@ def _metrics_at(processes: Sequence[tuple[str, str]], port: int | None) -> dict[
 def format_gateways(
     data: Data,
     names: Annotated[
-        list[str] | None, typer.Argument(metavar="GATEWAY...", help="As g1 f1 (else the only one).")
+        list[str] | None,
+        typer.Argument(
+            metavar="GATEWAY...",
+            help="The gateways' names, such as g1 f1 (default: the only gateway).",
+        ),
     ] = None,
     listen: Listen = None,
     metrics: Metrics = None,
 ) -> None:
-    """Lay down the settings of this machine's gateways.
+    """Create the settings files of this host's gateways.
 
-    The folder is the one that `oms cluster init` made for one of them.
+    Use the directory that `oms cluster init` created for this host.
     """
     host = Host(data)
     wanted = [host.gateway(name) for name in names or ()] or [host.gateway(None)]
     if listen is not None and len(wanted) > 1:
-        raise typer.BadParameter("--listen is for one gateway at a time")
+        raise typer.BadParameter("--listen applies to only one gateway at a time")
     cluster_id = host.cluster.cluster_id
     with services_files(data):
         for gateway in wanted:
             if host.format_gateway(gateway, listen):
                 print(f"{gateway.name} of cluster {cluster_id} is formatted in {host.path}")
             else:
-                print(f"{gateway.name} was formatted before: cluster.toml says where the nodes are")
+                print(
+                    f"{gateway.name} is already formatted; its addresses were updated from"
+                    " cluster.toml"
+                )
         hosts = [(gateway.name, gateway.host) for gateway in wanted]
         up_metrics.keep(LocalVenue.open(data), _metrics_at(hosts, metrics))
     _print_next_step(host, "gateway run", wanted[0].name)
@@ -147,13 +175,17 @@ def format_gateways(
 def run_gateway(
     data: Data,
     name: Annotated[
-        str | None, typer.Argument(metavar="GATEWAY", help="As g1 (else the only one).")
+        str | None,
+        typer.Argument(
+            metavar="GATEWAY", help="The gateway's name, such as g1 (default: the only gateway)."
+        ),
     ] = None,
     listen: Listen = None,
 ) -> NoReturn:
-    """Become a gateway of this machine, until SIGTERM.
+    """Run a gateway in the foreground until it receives SIGTERM.
 
-    Its log is printed to stderr. A gateway that was not formatted is formatted first.
+    The gateway writes its process log to stderr. Its settings file is created first if it is
+    missing.
     """
     host = Host(data)
     gateway = host.gateway(name)
@@ -165,8 +197,8 @@ def run_gateway(
 
 def _print_next_step(host: Host, verb: str, name: str) -> None:
     place = shlex.quote(str(host.path))
-    print(f"start it: oms {verb} {name} --data {place}")
-    print(f"or have systemd do so: oms install-systemd --data {place}")
+    print(f"to start it: oms {verb} {name} --data {place}")
+    print(f"to run it as a service: oms install-systemd --data {place}")
 
 
 def _become_process(host: Host, name: str) -> NoReturn:

@@ -15,7 +15,8 @@ import oms
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
-from oms.config import SettingsError, plain_path
+from oms.config import plain_path
+from oms.errors import InvalidConfiguration, StorageError
 from oms.local.processes import HISTORY, TIMETABLE
 from oms.local.venue import LocalVenue
 from oms.service.units import TARGET, USER, Place, files, operators_files, unit_of
@@ -32,14 +33,17 @@ app = typer.Typer()
 def install_systemd(
     data: Folder,
     *,
-    root: Annotated[Path, typer.Option(help="Write below another root folder.")] = Path("/"),
+    root: Annotated[Path, typer.Option(help="Write the files below this root directory.")] = Path(
+        "/"
+    ),
     is_printed: Annotated[
-        bool, typer.Option("--print", help="Show the files and write nothing.")
+        bool, typer.Option("--print", help="Print the files instead of writing them.")
     ] = False,
 ) -> None:
-    """Write systemd's units for a venue of this machine, and print how it is started.
+    """Write systemd units that run the venue as a service.
 
-    With an operator's folder: for the processes beside it, timetable and history.
+    The command prints the remaining steps. With an operator's directory, it writes units for the
+    trading schedule (timetable) and the reporting process (history).
     """
     require_linux("install-systemd", "systemd")
     data = plain_path(data)
@@ -76,7 +80,7 @@ def install_systemd(
         steps += [f"chown -R {USER}: {shlex.quote(str(data))}"]
     started = map(unit_of, (TIMETABLE, HISTORY)) if is_operators else [TARGET]
     steps += ["systemctl daemon-reload", f"systemctl enable --now {' '.join(started)}"]
-    print("now give, as root:", *steps, sep="\n  ")
+    print("now run these commands as root:", *steps, sep="\n  ")
 
 
 @contextlib.contextmanager
@@ -84,11 +88,14 @@ def _explaining_errors(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        do = "run it as root; or see the files with --print, or write them elsewhere with --root"
+        do = (
+            "run the command as root, print the files with --print, or write them elsewhere with"
+            " --root"
+        )
         if isinstance(error, FileExistsError):
             do = "move that file away; if the unit is masked, run `systemctl unmask` for it"
         why = error.strerror or str(error)
-        raise SettingsError(what=f"cannot write {path}", why=why, do=do, read=_READ) from error
+        raise StorageError(what=f"cannot write {path}", why=why, do=do, read=_READ) from error
 
 
 def check_places(data: Path, *, is_operators: bool = False) -> None:
@@ -96,10 +103,13 @@ def check_places(data: Path, *, is_operators: bool = False) -> None:
     hidden = _TEMPORARY if is_operators else _HIDDEN
     for folder in (data, data.resolve()):
         _check_visible(
-            folder, "the venue's folder", "make the venue elsewhere, as in /var/lib/quorate", hidden
+            folder,
+            "the data directory",
+            "create the venue elsewhere, for example in /var/lib/quorate",
+            hidden,
         )
     for program in (Path(sys.executable), Path(sys.executable).resolve(), Path(oms.__file__)):
-        do = "install it for all users, as in /opt/quorate"
+        do = "install Quorate for all users, for example in /opt/quorate"
         _check_visible(program, "the program", do, hidden)
         if not is_operators:
             _check_enterable(program)
@@ -109,20 +119,22 @@ def _check_visible(path: Path, what: str, do: str, hidden: Sequence[str]) -> Non
     """Raises: SettingsError for a path in a home or temporary folder, which services cannot see."""
     above = [place for place in hidden if path.is_relative_to(place)]
     if above:
-        why = f"it is below {above[0]}, which a service does not see"
+        why = f"it is below {above[0]}, which is hidden from services"
     elif _UNWRITABLE & set(str(path)) or not str(path).isprintable():
-        why = "its name has a character that a unit file cannot have"
+        why = "its path contains a character that is not allowed in a unit file"
     else:
         return
-    raise SettingsError(what=f"no service can use {what} in {path}", why=why, do=do, read=_READ)
+    raise InvalidConfiguration(
+        what=f"a systemd service cannot use {what} in {path}", why=why, do=do, read=_READ
+    )
 
 
 def _check_enterable(path: Path) -> None:
     for folder in path.parents:
         if not folder.stat().st_mode & stat.S_IXOTH:
-            raise SettingsError(
-                what=f"no service can use the program in {path}",
-                why=f"the user {USER} may not enter {folder}",
-                do="install it for all users, as in /opt/quorate",
+            raise InvalidConfiguration(
+                what=f"a systemd service cannot use the program in {path}",
+                why=f"the user {USER} has no permission to enter {folder}",
+                do="install Quorate for all users, for example in /opt/quorate",
                 read=_READ,
             )

@@ -1,13 +1,13 @@
 """Rejects the commands that need Linux on any other system."""
 
 from oms import system
-from oms.config import SettingsError
+from oms.errors import CommandRejected
 
 
 def require_linux(command: str, feature: str) -> None:
     """Raises: SettingsError."""
     if not system.has_proc():
-        raise SettingsError(
+        raise CommandRejected(
             what=f"`oms {command}` requires Linux",
             why=f"it uses {feature}",
             do="run it on a Linux host or in a Linux virtual machine",

@@ -1,28 +1,38 @@
 """`oms`: the venue's command line. Each verb is imported when it is called.
 
-Exit codes: 0 done, 1 refused or failed (four lines on stderr say what, why, what to do and where to
-read), 2 wrong usage, 3 the outcome is not known (of `chaos`: nothing is proved) or the venue does
-not accept orders, 4 (of `cluster health` alone) orders are accepted but something is missing.
-docs/operating.md has the table.
+The epilog of `oms --help` lists the exit codes.
 """
 
 import errno
 import os
 import sys
-from typing import Annotated
+from typing import Annotated, Final
 
 import typer
 
 from oms.cli.later import add_later
+from oms.errors import StorageError
+
+_EPILOG: Final = """\
+To get started, run `oms demo`. To start a venue that keeps its data, run `oms up --data DIR`. To
+run that venue as a service, see `oms install-systemd --help`.
+
+\b
+Exit codes:
+  0  The command succeeded.
+  1  The command was rejected, or it failed.
+  2  The command line is invalid.
+  3  The outcome is unknown, or the venue does not accept orders.
+  4  The cluster is degraded (only `oms cluster health`).
+
+For every command and option, see docs/reference/cli.md.
+"""
 
 app = typer.Typer(
     name="oms",
-    help="Quorate: a replicated order management system and matching venue."
-    " Accepted means committed by a majority.",
-    epilog="To begin: `oms demo`, or `oms up --data DIR` for a venue that stays."
-    "\n\nExit codes: 0 done; 1 refused or failed; 2 wrong usage; 3 the outcome is not known, or"
-    " orders are not accepted; 4 (cluster health) something is missing. docs/operating.md"
-    "\n\nAs a service of a machine: oms install-systemd --help",
+    help="Quorate is a stock exchange that you run yourself: a replicated matching engine with"
+    " accounts, risk checks and market data.",
+    epilog=_EPILOG,
     no_args_is_help=True,
     add_completion=False,
     rich_markup_mode=None,  # importing rich for a help text takes longer than the help text
@@ -32,9 +42,9 @@ add_later(
     app,
     "oms.cli",
     (
-        ("up", "up", "Start the venue in a data folder; make it at the first start."),
-        ("status", "status", "Show every process: role, release, log index, digest."),
-        ("down", "up", "Stop the venue, or some of its processes; all state stays."),
+        ("up", "up", "Start a venue, and create it if it does not exist."),
+        ("status", "status", "Show each process with its role, release and log index."),
+        ("down", "up", "Stop the venue or some of its processes, keeping all data."),
         ("demo", "demo", "Run a venue with robot traders; press k to kill its leader."),
         ("provoke", "provoke", "Have a fault happen to one login of a venue for tests."),
         ("run-bot", "run_bot", "Run a trading bot on this venue, and nowhere else."),
@@ -91,12 +101,12 @@ add_later(
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
         ("fix", "fix.verbs", "Messages of FIX sessions."),
-        ("gateway", "gateway_add", "More gateways for a venue."),
+        ("gateway", "gateway_add", "Add, initialize or run a gateway."),
         ("lab", "lab", "A market in memory: find where a trading program loses count."),
         ("log", "log.verbs", "Read, check and export a node's log."),
-        ("node", "host_work", "This machine's node, of a venue that has several."),
+        ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
         ("report", "report.verbs", "Yesterday's fills, an order's ticket, a statement."),
-        ("snapshot", "snapshot", "List, check, make and restore snapshots."),
+        ("snapshot", "snapshot", "List, verify, create or restore snapshots."),
         ("why", "past", "Tell why an order was refused, or did not trade."),
     ),
 )
@@ -107,7 +117,7 @@ add_later(
         (
             "install-systemd",
             "install_systemd",
-            "Write systemd's units for a venue of this machine, and print how it is started.",
+            "Write systemd units that run the venue as a service.",
         )
     ],
     is_hidden=True,  # its long name would leave no room for summaries; the epilog has it
@@ -134,17 +144,15 @@ def main() -> None:
 
 def _output_error(error: OSError) -> Exception:
     """The error for an incomplete output: a full disk, or a closed pipe."""
-    from oms.config import SettingsError
-
     if error.errno not in {errno.ENOSPC, errno.EDQUOT, errno.EPIPE}:
         return error
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # for the rest of the buffer
     if error.errno == errno.EPIPE:
         sys.exit(1)
-    return SettingsError(
-        what="not all of the output was written",
+    return StorageError(
+        what="the output is incomplete",
         why=error.strerror or str(error),
-        do="make room there, then give the command again",
+        do="free some space on the output's disk, and repeat the command",
         read="docs/trouble.md, A disk is full",
     )
 

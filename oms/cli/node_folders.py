@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from oms.config import NodeSettings, SettingsError, load
+from oms.config import NodeSettings, load
+from oms.errors import InvalidArgument, StorageError
 from oms.local.folder import DataFolder, open_folder
 from oms.node.snapshot_shelf import NodeFolder
 
@@ -33,25 +34,27 @@ def one_node(data: Path, node_id: str | None) -> NodeFolder:
 
 def _node_folder(venue: DataFolder, node_id: str) -> NodeFolder:
     if venue.is_operators:
-        raise SettingsError(
-            what="no node's log or snapshot is read from here",
-            why=f"{venue.path} is an operator's folder: each node has its own on its machine",
-            do="give the command there, with --data and the node's folder",
+        raise InvalidArgument(
+            what="cannot read a node's log or snapshots on this host",
+            why=f"{venue.path} is an operator's directory, and each node's files are on its own"
+            " host",
+            do="run the command on the node's host, with --data set to its data directory",
             read="docs/machines.md",
         )
     known = [node.node_id for node in venue.venue.nodes]
     if node_id not in known:
-        raise SettingsError(
+        raise InvalidArgument(
             what=f"there is no node {node_id!r}",
-            why=f"the venue in {venue.path} has {', '.join(known)}",
-            do="name one of them with --node",
+            why=f"the venue in {venue.path} has the nodes {', '.join(known)}",
+            do="specify one of these nodes with --node",
             read="docs/operating.md, The data folder",
         )
     if venue.is_lost(node_id):
-        raise SettingsError(
-            what=f"the folder of {node_id} is gone",
-            why=f"there is no {venue.node_settings(node_id)}",
-            do="name another node with --node; replace this one with `oms cluster replace`",
+        raise StorageError(
+            what=f"the directory of {node_id} is missing",
+            why=f"{venue.node_settings(node_id)} does not exist",
+            do="specify another node with --node, and replace the lost node with `oms cluster"
+            " replace`",
             read="docs/trouble.md, Replace a node",
         )
     return folder_of(load(venue.node_settings(node_id), NodeSettings))

@@ -4,6 +4,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.local import listening
 from oms.local.admin import AdminUnavailable
 from oms.local.folder import is_of_several, is_operators
@@ -11,41 +12,46 @@ from oms.local.ports import answered
 from oms.local.venue import LocalVenue
 from oms.transport.published_keys import READ
 
-_DO: Final = "on each machine `systemctl start quorate.target`, or `stop`; by hand `oms node run`"
+_DO: Final = (
+    "run `systemctl start quorate.target` or `systemctl stop quorate.target` on each host;"
+    " without systemd, use `oms node run`"
+)
 
 
 def check_up(data: Path) -> None:
     """Raises: SettingsError when the venue has several machines: one cannot start them all."""
     if is_of_several(data):
-        raise _refused(
-            "nothing was started", f"{data} is a folder of a venue on several machines", _DO
-        )
+        raise _refused("nothing was started", f"{data} belongs to a venue on several hosts", _DO)
 
 
 def check_down(data: Path) -> None:
     """Raises: SettingsError: an operator's folder has no process but the timetable's, if any."""
     if is_operators(data) and not LocalVenue.open(data).is_running:
-        why = f"{data} is an operator's folder: the processes are on other machines"
+        why = f"{data} is an operator's directory, and the processes run on other hosts"
         raise _refused("nothing was stopped", why, _DO)
 
 
 def check_gateway_add(data: Path, at: str | None) -> None:
     """`at`: the named machine. Raises: SettingsError when it is missing, or must not be given."""
     if not is_of_several(data):
-        why = f"{data} is a venue of this machine alone" if at else ""
-        do = "leave --at out; `oms up --listen` says where it listens"
+        why = (
+            f"--at requires a venue on several hosts, and {data} is a venue on one host"
+            if at
+            else ""
+        )
+        do = "omit --at; to change a gateway's address, use `oms up --listen`"
     elif not is_operators(data):
-        why = f"{data} is the folder of one machine, and others have to know"
-        do = "name the operator's folder, with --cluster DIR"
+        why = f"{data} belongs to one of several hosts, but the change affects all of them"
+        do = "specify the operator's directory with --cluster DIR"
     else:
-        why = "" if at else "the venue has several machines, and none is named"
-        do = "say which one has it, as --at HOST"
+        why = "" if at else "--at is required for a venue on several hosts"
+        do = "specify the gateway's host with --at HOST"
     if why:
         raise _refused("no gateway was added", why, do)
 
 
 def _refused(what: str, why: str, do: str) -> SettingsError:
-    return SettingsError(what=what, why=why, do=do, read=READ)
+    return InvalidArgument(what=what, why=why, do=do, read=READ)
 
 
 def check_majority(venue: LocalVenue) -> None:
@@ -54,15 +60,19 @@ def check_majority(venue: LocalVenue) -> None:
     if venue.folder.is_operators:
         places = {node.node_id: listening.split(node.router) for node in venue.nodes}
         running = answered(places, majority)
-        does, do = "answers", "`oms cluster health` says which machine to look at first"
+        does, do = "responding", "run `oms cluster health` to find the host to check first"
     else:
         running = venue.asked()
-        does, do = "runs", "start the venue with `oms up`, and ask again"
+        does, do = "running", "start the venue with `oms up`, and repeat the command"
     if len(running) < majority:
-        who = f"{', '.join(running)} alone" if running else "no node"
+        who = (
+            f"only {', '.join(running)} {'is' if len(running) == 1 else 'are'}"
+            if running
+            else "no node is"
+        )
         raise AdminUnavailable(
-            what=f"nobody can answer for the venue in {venue.folder.path}",
-            why=f"{who} {does}, and {majority} are a majority",
+            what=f"the venue in {venue.folder.path} is unavailable",
+            why=f"{who} {does}, but a majority requires {majority}",
             do=f"{do}; nothing was changed",
             read="docs/trouble.md, No node runs",
         )

@@ -18,7 +18,8 @@ VENUE: Final = typer.Option(
     "--data",
     "--cluster",
     metavar="DIR",
-    help="The venue's data folder, or its operator's.  [env var: OMS_DATA or OMS_CLUSTER]",
+    help="The venue's data directory, or the operator's directory of a venue on several hosts. "
+    " [env var: OMS_DATA or OMS_CLUSTER]",
     envvar=["OMS_CLUSTER", "OMS_DATA"],
     show_envvar=False,  # a list of variables would not help where the option is missing
 )
@@ -28,17 +29,18 @@ Folder = Annotated[
     typer.Option(
         "--data",
         metavar="DIR",
-        help="The data folder, on its machine.  [env var: OMS_DATA]",
+        help="The venue's data directory on this host.  [env var: OMS_DATA]",
         envvar=["OMS_DATA", "OMS_CLUSTER"],
         show_envvar=False,
     ),
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")]
 NodeOfLog = Annotated[
-    str | None, typer.Option("--node", help="The node whose log is read (else the first).")
+    str | None, typer.Option("--node", help="The node whose log is read (default: the first node).")
 ]
 NodeOfOutputs = Annotated[
-    str | None, typer.Option("--node", help="The node whose outputs are read (else the first).")
+    str | None,
+    typer.Option("--node", help="The node whose event log is read (default: the first node)."),
 ]
 JsonLines = Annotated[bool, typer.Option("--json", help="Print JSON lines instead of text.")]
 

@@ -18,7 +18,7 @@ from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.backup import OFFLINE_WARNING
 from oms.cli.progress import progress
 from oms.cli.texts import utc_text
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.lab.past import moment_of
 from oms.local.cluster_file import ClusterFile
 from oms.local.folder import refuse_content
@@ -82,7 +82,7 @@ def _restoring(
             yield verified, RestoreOptions(until_ns, halts)
         except (EventsMissing, OSError) as error:
             remove = f", remove {leftover}" if leftover is not None and leftover.exists() else ""
-            raise SettingsError(
+            raise StorageError(
                 what="the backup was not restored",
                 why=str(error),
                 do=f"check the free space and permissions{remove}, and run the command again",

@@ -14,7 +14,7 @@ from oms.cli.progress import progress
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
-from oms.errors import OutcomeUnknown
+from oms.errors import CommandRejected, OutcomeUnknown
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link
@@ -29,10 +29,10 @@ NAMED_S: Final = 5.0  # how long to wait for a node that was named
 _READ: Final = "docs/operating.md, Snapshots"
 _encode = msgspec.json.Encoder().encode
 
-app = typer.Typer(help="List, check, make and restore snapshots.", no_args_is_help=True)
+app = typer.Typer(help="List, verify, create or restore snapshots.", no_args_is_help=True)
 
 Node = Annotated[
-    str | None, typer.Option(help="The node whose snapshots are meant (else every node).")
+    str | None, typer.Option(help="The node whose snapshots are read (default: all nodes).")
 ]
 
 
@@ -42,9 +42,9 @@ class SnapshotUnknown(OutcomeUnknown):
 
 @app.command("list")
 def list_snapshots(data: Folder, *, node: Node = None, as_json: JsonLines = False) -> None:
-    """Show every snapshot: log index, time, size, digest.
+    """List snapshots with their log index, time, size and digest.
 
-    Exit code 1 if one is damaged.
+    The exit code is 1 if a snapshot is damaged.
     """
     views = [
         view for folder in chosen_nodes(data, node) for view in snapshot_shelf.load_all(folder)[0]
@@ -58,13 +58,17 @@ def verify(
     *,
     node: Node = None,
     replay: Annotated[
-        bool, typer.Option("--replay", help="Replay the log as well, and compare whole states.")
+        bool,
+        typer.Option(
+            "--replay",
+            help="Also replay the log, and compare the complete state with each snapshot.",
+        ),
     ] = False,
     as_json: JsonLines = False,
 ) -> None:
-    """Restore every snapshot into an engine; compare its digest.
+    """Load each snapshot into an engine, and check its digest.
 
-    Exit code 1 if one is damaged or has another digest.
+    The exit code is 1 if a snapshot is damaged or its digest differs.
     """
     checked: list[SnapshotView] = []
     for folder in chosen_nodes(data, node):
@@ -88,14 +92,16 @@ def create(
     data: Data,
     *,
     node: Annotated[
-        str | None, typer.Option(help="The node that makes it (else a follower).")
+        str | None, typer.Option(help="The node that writes the snapshot (default: a follower).")
     ] = None,
-    timeout: Annotated[float, typer.Option(min=1, help="Seconds to wait for it.")] = 60.0,
+    timeout: Annotated[
+        float, typer.Option(min=1, help="The longest time to wait for the snapshot, in seconds.")
+    ] = 60.0,
     as_json: JsonLines = False,
 ) -> None:
-    """Have a running node write one now, and wait for it.
+    """Create a snapshot on a running node.
 
-    Exit code 3 if it is not known whether it did.
+    The exit code is 3 if the outcome is unknown.
     """
     venue = LocalVenue.open(data)
     with NodeRequests(venue.nodes, venue.keys) as requests:
@@ -104,13 +110,15 @@ def create(
             made = requests.ask(node_id, link.CreateSnapshot(), link.SnapshotMade, timeout)
         except NoAnswer as error:
             raise SnapshotUnknown(
-                what=f"it is not known whether {node_id} made a snapshot",
+                what=f"it is unknown whether {node_id} created a snapshot",
                 why=str(error),
-                do="look with `oms snapshot list`; asking again does no harm",
+                do="check `oms snapshot list`; it is safe to repeat the command",
                 read=_READ,
             ) from error
         except RequestRefused as error:
-            raise _failed(str(error), "look at `oms cluster status`, then ask again") from error
+            raise _failed(
+                str(error), "check `oms cluster status`, and repeat the command"
+            ) from error
     if as_json:
         print(_encode({"node_id": node_id, **msgspec.structs.asdict(made)}).decode())
     else:
@@ -122,13 +130,18 @@ def create(
 
 @app.command()
 def restore(
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="From another node or a backup.")],
+    file: Annotated[
+        Path,
+        typer.Argument(metavar="FILE", help="A snapshot file from another node or from a backup."),
+    ],
     data: Folder,
     *,
-    node: Annotated[str, typer.Option(help="The stopped node that is to start from it.")],
+    node: Annotated[
+        str, typer.Option(help="The node that receives the snapshot. It must be stopped.")
+    ],
     as_json: JsonLines = False,
 ) -> None:
-    """Let a stopped node's next start begin from this snapshot.
+    """Install a snapshot on a stopped node for its next start.
 
     Example: oms snapshot restore n2/snapshots/NAME --node n1
     """
@@ -140,9 +153,9 @@ def restore(
         return
     print(f"{node} will start from {done.file}: log index {done.log_index}, digest {done.digest}")
     if done.are_events_rebuilt:
-        print("events.log did not fit and was made again from the log")
+        print("events.log did not match the snapshot, and was rebuilt from the log")
     for name in done.set_aside:
-        print(f"set aside: {folder.path / name}")
+        print(f"moved aside: {folder.path / name}")
 
 
 def _replayed(folder: NodeFolder, snapshots: list[Snapshot]) -> dict[int, list[str]]:
@@ -170,13 +183,13 @@ def _replayed(folder: NodeFolder, snapshots: list[Snapshot]) -> dict[int, list[s
 def _choose_node(requests: NodeRequests, node: str | None) -> str:
     """The named one, or a follower, whose pause no client notices. Raises: SettingsError."""
     if node is not None and node not in requests.node_ids:
-        raise _failed(f"the venue has no node {node!r}", "name another with --node")
+        raise _failed(f"the venue has no node {node!r}", "specify another node with --node")
     wanted, patience_s = ([node], NAMED_S) if node else (None, STATUS_S)
     answers = requests.ask_all(link.GetStatus(), link.Status, patience_s, wanted)
     statuses = [status for status in answers.values() if status is not None]
     if not statuses:
-        why = f"{node} does not answer" if node else "no node answers"
-        raise _failed(why, "`oms cluster health` says what to do first")
+        why = f"{node} does not respond" if node else "no node responds"
+        raise _failed(why, "run `oms cluster health` for the cause and a remedy")
     statuses.sort(key=lambda status: (status.role != "follower", status.accepting))
     return statuses[0].node_id
 
@@ -215,4 +228,4 @@ def _print_views(views: list[SnapshotView]) -> None:
 
 
 def _failed(why: str, do: str) -> SettingsError:
-    return SettingsError(what="no snapshot was made", why=why, do=do, read=_READ)
+    return CommandRejected(what="no snapshot was created", why=why, do=do, read=_READ)

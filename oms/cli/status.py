@@ -21,19 +21,19 @@ from oms.messages.link import Status, by_name
 
 EXIT_NOT_ACCEPTING: Final = 3
 _COLUMNS: Final = 80
-_OTHERS: Final = {TIMETABLE: "opens the days", HISTORY: "keeps tables", ROBOTS: "trade"}
+_OTHERS: Final = {TIMETABLE: "schedule", HISTORY: "reporting", ROBOTS: "traders"}
 
 app = typer.Typer()
 
 
 @app.command()
 def status(data: Data, *, as_json: Json = False) -> None:
-    """Show every process: role, release, log index, digest.
+    """Show each process with its role, release and log index.
 
     The releases are those of the running processes. An "older release" is too old to report its
     version. The release of a gateway on another host is "unknown" while no node can report it.
 
-    Exit code 3 if no node accepts orders.
+    The exit code is 3 if no node accepts orders.
     """
     with contextlib.closing(LocalVenue.open(data)) as venue:
         is_afar = venue.folder.is_operators
@@ -49,7 +49,7 @@ def status(data: Data, *, as_json: Json = False) -> None:
         for name, error in venue.folder.unusable.items():
             print(f"{name} cannot be started:\n{error}")
         if not _is_accepting(statuses):
-            print("nobody accepts orders: `oms cluster health` says why, and what to do first")
+            print("no node accepts orders; run `oms cluster health` for the cause and a remedy")
     if not _is_accepting(statuses):
         raise typer.Exit(EXIT_NOT_ACCEPTING)
 
@@ -89,7 +89,7 @@ def print_status(
         pid = pids[gateway.name]
         if is_afar:
             spoken = KINDS[gateway.protocol].spoken
-            role, where = "no answer" if gateway.name in silent else spoken, gateway.listen
+            role, where = "no response" if gateway.name in silent else spoken, gateway.listen
         else:
             role, where = "gateway" if pid else "not running", str(pid or "-")
         made.add_row(gateway.name, role, where)

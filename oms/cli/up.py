@@ -30,7 +30,9 @@ SAMPLE_SEED: Final = 0  # of a venue without a configuration
 
 app = typer.Typer()
 
-Venue = Annotated[Path, typer.Option("--data", help="The venue's data folder.", envvar="OMS_DATA")]
+Venue = Annotated[
+    Path, typer.Option("--data", help="The venue's data directory.", envvar="OMS_DATA")
+]
 
 
 @app.command()
@@ -39,60 +41,95 @@ def up(
     data: Venue,
     config: Annotated[
         Path | None,
-        typer.Option(help="Venue configuration (TOML) for the first start; then the log has it."),
+        typer.Option(
+            help="The configuration file (TOML) of a new venue (default: a sample venue)."
+        ),
     ] = None,
     nodes: Annotated[
-        int, typer.Option(min=1, max=7, help="Nodes of a new venue: 3, 5, or 1 for tests.")
+        int,
+        typer.Option(
+            min=1, max=7, help="The number of nodes of a new venue: 3 or 5, or 1 for tests."
+        ),
     ] = 3,
     listen: Annotated[
         str | None,
         typer.Option(
             metavar="HOST:PORT",
-            help="Where clients come in, from now on; 0.0.0.0:9000 lets other machines in.",
+            help="The address of the OUCH gateway, which is saved for later starts. 0.0.0.0:9000"
+            " accepts clients on other hosts (default: a free port on 127.0.0.1).",
         ),
     ] = None,
     fix_listen: Annotated[
-        str | None, typer.Option(metavar="HOST:PORT", help="The same for clients that speak FIX.")
+        str | None,
+        typer.Option(
+            metavar="HOST:PORT",
+            help="The address of the FIX gateway, which is saved for later starts (default: a"
+            " free port on 127.0.0.1).",
+        ),
     ] = None,
     backup: Annotated[
         Path | None,
         typer.Option("--from", metavar="BACKUP", help="Restore this backup as a new venue."),
     ] = None,
     at: Annotated[
-        str | None, typer.Option(metavar="TIME", help="With --from: as it was then, as 10:15.")
+        str | None,
+        typer.Option(
+            metavar="TIME",
+            help="With --from: restore the state at this time of the backup's last trading day,"
+            " such as 10:15 (default: the end of the backup).",
+        ),
     ] = None,
     past: Annotated[
         int,
-        typer.Option(min=0, metavar="HOURS", help="A new venue has traded so long: for candles."),
+        typer.Option(
+            min=0,
+            metavar="HOURS",
+            help="Generate HOURS of trading history in a new venue, so that bots can load candles.",
+        ),
     ] = 0,
     *,
     halted: Annotated[
         bool, typer.Option("--halted", help="With --from: leave the market halted.")
     ] = False,
     projector: Annotated[
-        bool, typer.Option(help="Whether a process keeps the tables of `oms report`.")
+        bool,
+        typer.Option(
+            "--history/--no-history",
+            "--projector/--no-projector",
+            help="Run the process `history`, which maintains the reporting database for `oms"
+            " report`. Give --no-history at every start to keep it off.",
+        ),
     ] = True,
     robots: Annotated[
-        bool, typer.Option("--robots", help="Have robots trade on a sample venue until Ctrl-C.")
+        bool,
+        typer.Option(
+            "--robots", help="Run simulated traders on a sample venue until you press Ctrl-C."
+        ),
     ] = False,
 ) -> None:
-    """Start the venue in a data folder; make it at the first start.
+    """Start a venue, and create it if it does not exist.
 
-    Processes that run are left alone; exit code 1 if one does not start, or a node is not ready.
+    Processes that are already running are not restarted. The exit code is 1 if a process does not
+    start or a node does not become ready.
 
     Example: oms up --data venue --config venue.toml --listen 0.0.0.0:9000
     """
     one_machine.check_up(data)
+    source = context.get_parameter_source("nodes")
+    node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
     if backup is not None:
         from oms.cli.restore import restore_here
 
         if config is not None:
-            raise typer.BadParameter("the backup has the configuration", param_hint="--config")
-        source = context.get_parameter_source("nodes")
-        node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
+            raise typer.BadParameter(
+                "it cannot be used with --from, because the backup contains the configuration",
+                param_hint="--config",
+            )
         restore_here(backup, data, at, halts=halted, node_count=node_count)
     elif at is not None or halted:
         raise typer.BadParameter("it requires --from", param_hint="--halted" if halted else "--at")
+    elif node_count is not None and is_formatted(data):
+        print(f"--nodes is ignored, because the venue in {data} already exists")
     wanted = {"binary": listen, "fix": fix_listen}
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
     _up(data, config, nodes, places, past_hours=past, keeps_history=projector)
@@ -112,9 +149,12 @@ def _up(
     if is_formatted(data):
         venue = LocalVenue.open(data)
         if config_file is not None:
-            print(f"--config is not used: the venue in {data} was made before; see `oms admin`")
+            print(
+                f"--config is ignored, because the venue in {data} already exists; change it with"
+                " `oms admin`"
+            )
         if past_hours:
-            print(f"--past is not used: the venue in {data} was made before")
+            print(f"--past is ignored, because the venue in {data} already exists")
         moved = listening.move(venue.folder, listen)
         if moved:
             up_service.stop(venue, moved)  # they start again at the new address
@@ -136,7 +176,7 @@ def _up(
             venue = LocalVenue(format_with_past(data, config, past_hours, **wanted))
         else:
             venue = LocalVenue.format(data, config, **wanted)
-        print(f"made a venue in {data}: cluster {venue.folder.venue.cluster_id}")
+        print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
         warn_if_even(node_count)
         if units := lowest_limit(config):
             print(units)
@@ -173,14 +213,20 @@ def _keep_history(venue: LocalVenue, *, is_wanted: bool) -> None:
 def down(
     data: Venue,
     names: Annotated[
-        list[str] | None, typer.Argument(metavar="NAME", help="Nodes or gateways (else all).")
+        list[str] | None,
+        typer.Argument(metavar="NAME", help="The processes to stop (default: all)."),
     ] = None,
     *,
     now: Annotated[
-        bool, typer.Option("--now", help="SIGKILL at once: safe, and what a hanging node needs.")
+        bool,
+        typer.Option(
+            "--now",
+            help="Kill the processes immediately with SIGKILL. This is safe, and it also stops a"
+            " process that hangs.",
+        ),
     ] = False,
 ) -> None:
-    """Stop the venue, or some of its processes; all state stays.
+    """Stop the venue or some of its processes, keeping all data.
 
     Example: oms down n2
     """
@@ -190,9 +236,11 @@ def down(
     if ended:
         print(f"stopped {', '.join(ended)}")
     else:
-        print(f"nothing was running of {', '.join(names or ()) or f'the venue in {data}'}")
+        print(
+            f"nothing to stop: {', '.join(names or ()) or f'the venue in {data}'} was not running"
+        )
     if up_service.starts_with_machine(data):
-        print("it starts again with the machine, or by `oms up`")
+        print("systemd starts the venue again at the next boot; `oms up` starts it now")
 
 
 def _shows_running(venue: LocalVenue) -> bool:
@@ -201,7 +249,7 @@ def _shows_running(venue: LocalVenue) -> bool:
         is_whole = all(venue.pids().values()) and None not in venue.statuses().values()
         if not is_whole or venue.leader() is None:
             return False
-        print(f"the venue in {venue.folder.path} is running already")
+        print(f"the venue in {venue.folder.path} is already running")
         _show(venue)
         return True
 
@@ -215,11 +263,11 @@ def _show(venue: LocalVenue) -> None:
         print(log_on_line(venue, gateway))
     others = [one for one in gateways if listening.is_for_others(listening.split(one.listen)[0])]
     if others:
-        print("other machines reach it by this machine's name, if its firewall lets them")
+        print("clients on other hosts can connect by this host's name, if its firewall permits")
     plain = [one.name for one in others if not load_gateway(venue.folder, one.name).tls_certificate]
     if plain:
-        print(f"passwords and orders are not encrypted on the way to {', '.join(plain)}:")
-        print("only in a network that you trust")
+        print(f"warning: connections to {', '.join(plain)} are not encrypted, including passwords")
+        print("use a trusted network, or enable TLS; see docs/security.md")
     for name, complaint in certificate_complaints(venue.folder).items():
         print(f"warning: {name}: {complaint}")
     print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")
@@ -244,5 +292,5 @@ def _keep_logins(venue: LocalVenue, config: VenueConfig) -> None:
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     with os.fdopen(descriptor, "w", encoding="utf-8") as file:
         file.write("user    password    accounts\n" + "\n".join(lines) + "\n")
-    print(f"no --config: a sample venue, its logins are in {path}")
-    print("robots trade there for as long as `oms up --robots` runs")
+    print(f"this is a sample venue; its users and passwords are in {path}")
+    print("to add simulated traders, run `oms up --robots`")

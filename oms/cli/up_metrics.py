@@ -63,7 +63,11 @@ def _reachable_addresses(places: dict[str, str]) -> dict[str, str]:
 
 def line(folder: DataFolder) -> str:
     found = ", ".join(f"{name} {address}" for name, address in addresses(folder).items())
-    return textwrap.fill(f"metrics: {found or 'see each log'}", _COLUMNS, subsequent_indent="  ")
+    return textwrap.fill(
+        f"metrics: {found or 'the addresses are in the log of each process'}",
+        _COLUMNS,
+        subsequent_indent="  ",
+    )
 
 
 def _places(folder: DataFolder) -> dict[str, str]:

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import SettingsError
+from oms.errors import VenueUnavailable
 from oms.local.folder import is_operators, sync_folder
 from oms.local.last_words import Ending, ending
 from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE
@@ -38,7 +39,7 @@ ROOT: Final = Path("/")
 _BOOTED: Final = "run/systemd/system"  # exists where systemd is the first process: sd_booted(3)
 _ENDED: Final = frozenset({"inactive", "failed"})
 _END_S: Final = 2.0  # for systemd to notice the end of a process
-_LOOK: Final = "`systemctl status 'quorate*'` has the last words of each"
+_LOOK: Final = "run `systemctl status 'quorate*'` to see the last log lines of each process"
 _READ: Final = "docs/operating.md, As a service"
 
 
@@ -156,9 +157,9 @@ def _start_units(venue: LocalVenue, names: Sequence[str]) -> None:
         refusal = _systemctl("start", "--no-block", *units)
     if units and refusal:
         raise _refused(
-            f"not started: {', '.join(units)}",
+            f"could not start {', '.join(units)}",
             f"systemd runs the venue in {data}; {refusal}",
-            _LOOK if os.geteuid() == 0 else f"as root: `{_command_for_root(venue)}`",
+            _LOOK if os.geteuid() == 0 else f"run as root: `{_command_for_root(venue)}`",
         )
     _wait_until_ready(venue, units)
 
@@ -190,9 +191,11 @@ def _wait_until_ready(venue: LocalVenue, units: Sequence[str]) -> None:
             return
         are_lost = accepts and all(states[unit] == "failed" for unit in late)
         if are_lost or time.monotonic() > deadline:
-            what = f"not started: {', '.join(late)}" if late else "no leader accepts commands"
+            what = f"could not start {', '.join(late)}" if late else "no leader accepts commands"
             ended = endings(venue)
-            why = [f"{unit} is {states[unit]}" for unit in late] or ["see each node"]
+            why = [f"{unit} is {states[unit]}" for unit in late] or [
+                "the nodes have not elected a leader"
+            ]
             why += [f"{name}: {one.why}" for name, one in ended.items()]
             do = next((one.do for one in ended.values() if one.do), _LOOK)
             raise _refused(what, "; ".join(why), do)
@@ -209,8 +212,8 @@ def _keep_down(units: Sequence[str]) -> None:
         if not running:
             return
         if time.monotonic() > deadline:
-            what = f"systemd still runs {', '.join(running)}, or starts it again"
-            do = f"as root: `systemctl stop {' '.join(running)}`"
+            what = f"systemd is still running {', '.join(running)}, or will restart it"
+            do = f"run as root: `systemctl stop {' '.join(running)}`"
             raise _refused(what, refusal, do)
         time.sleep(POLL_S)
 
@@ -224,7 +227,7 @@ def _states(units: Sequence[str]) -> dict[str, str]:
 
 def _systemctl(*arguments: str) -> str:
     done = _run_command("systemctl", "--no-ask-password", *arguments)
-    return " ".join(done.stderr.split()) or "it failed" if done.returncode else ""
+    return " ".join(done.stderr.split()) or "systemctl failed" if done.returncode else ""
 
 
 def _run_command(*command: str) -> "subprocess.CompletedProcess[str]":
@@ -234,7 +237,7 @@ def _run_command(*command: str) -> "subprocess.CompletedProcess[str]":
 
 
 def _refused(what: str, why: str, do: str) -> SettingsError:
-    return SettingsError(what=what, why=why, do=do, read=_READ)
+    return VenueUnavailable(what=what, why=why, do=do, read=_READ)
 
 
 @contextlib.contextmanager

@@ -10,7 +10,8 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta
 
-from oms.config import NodeAddress, SettingsError
+from oms.config import NodeAddress
+from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.local.trading_day import zone
 from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey, load_cluster
 
@@ -68,35 +69,36 @@ def read_cluster(folder: Path) -> ClusterFile:
     path = folder / CLUSTER_FILE
     deeper = next(folder.glob(f"*/{CLUSTER_FILE}"), None)
     if not path.exists() and deeper is not None:
-        raise SettingsError(
-            what=f"{folder} is not the folder that was copied",
-            why=f"that is {deeper.parent}: {folder} was there before the copy",
-            do=f"move all that is in {deeper.parent} to {folder}",
+        raise InvalidArgument(
+            what=f"{folder} is not the directory that `oms cluster init` created",
+            why=f"the copy is in {deeper.parent}, because {folder} already existed",
+            do=f"move the content of {deeper.parent} to {folder}",
             read=READ,
         )
     if not path.exists():
-        raise SettingsError(
-            what=f"{folder} is no folder of a venue of several machines",
+        raise InvalidArgument(
+            what=f"{folder} is not a directory of a venue on several hosts",
             why=f"it has no {CLUSTER_FILE}",
-            do="name one that `oms cluster init` made, with --data; `oms up` starts the others",
+            do="set --data to a directory that `oms cluster init` created; start a venue on one"
+            " host with `oms up`",
             read=READ,
         )
     cluster = load_cluster(path, ClusterFile)
     if cluster.format_version != FORMAT_VERSION:
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"cannot use {path}",
-            why=f"its format is version {cluster.format_version}, this program knows version"
-            f" {FORMAT_VERSION}",
-            do="use the program that made it, on every machine the same",
+            why=f"it has format version {cluster.format_version}, but this release supports"
+            f" version {FORMAT_VERSION}",
+            do="install the release that created the file on every host",
             read=READ,
         )
     try:
         zone(cluster.time_zone)
     except ValueError as error:
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"cannot use {path}",
             why=str(error),
-            do="correct the name, on every machine the same",
+            do="correct the name in the file on every host",
             read=READ,
         ) from error
     return cluster

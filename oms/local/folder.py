@@ -38,6 +38,7 @@ from oms.config import (
     plain_path,
     read_utf8,
 )
+from oms.errors import InvalidArgument, InvalidConfiguration, StorageError
 from oms.local.cluster_file import place, read_cluster
 from oms.messages.enums import CommandKind
 from oms.messages.records import BATCH_HEADER, pick
@@ -122,9 +123,9 @@ class DataFolder:
         for node in self.venue.nodes:
             if self.is_lost(node.node_id):
                 why[node.node_id] = (
-                    f"the folder of {node.node_id} is gone: {self.path / node.node_id}\n"
-                    "a node never begins anew under its old name: `oms down`, then"
-                    f" `oms cluster replace {node.node_id} NEW`"
+                    f"the directory of {node.node_id} is missing:"
+                    f" {self.path / node.node_id}\na lost node must be replaced under a new"
+                    f" name: run `oms down`, then `oms cluster replace {node.node_id} NEW`"
                 )
         return why
 
@@ -236,8 +237,8 @@ def _refuse_half_replaced(folder: DataFolder) -> None:
         return
     before, after = folder.venue, read_venue(path)
     (new,) = {node.node_id for node in after.nodes} - {node.node_id for node in before.nodes}
-    raise SettingsError(
-        what=f"a node of the venue in {folder.path} is half-replaced",
+    raise StorageError(
+        what=f"a node replacement in {folder.path} is incomplete",
         why=f"the replacement of {after.retired[-1]} by {new} was interrupted",
         do=f"finish it with `oms cluster replace {after.retired[-1]} {new}"
         f" --data {shlex.quote(str(folder.path))}`",
@@ -251,10 +252,11 @@ def read_venue(path: Path) -> VenueFile:
     except (ValueError, OSError):
         version = FORMAT_VERSION  # `load` reports what is wrong with the file
     if version != FORMAT_VERSION:
-        raise SettingsError(
+        raise StorageError(
             what=f"cannot use the venue in {path.parent}",
-            why=f"its format is version {version}, this program knows version {FORMAT_VERSION}",
-            do="run the version of this program that made it, or a newer one",
+            why=f"it has format version {version}, but this release supports version"
+            f" {FORMAT_VERSION}",
+            do="use the release that created the venue, or a newer one",
             read=READ,
         )
     return load(path, VenueFile)
@@ -290,13 +292,13 @@ def refuse_content(path: Path) -> None:
             return
         why = f"it is not empty: {', '.join(found[:4])}{' ...' if len(found) > 4 else ''}"
     elif path.exists() or path.is_symlink():
-        why = "it is not a folder"
+        why = "it is not a directory"
     else:
         return
-    raise SettingsError(
-        what=f"cannot make a venue in {path}",
+    raise InvalidArgument(
+        what=f"cannot create a venue in {path}",
         why=why,
-        do="name another folder with --data, or move this one away",
+        do="specify another directory with --data, or move this one away",
         read=READ,
     )
 
@@ -304,32 +306,35 @@ def refuse_content(path: Path) -> None:
 def refuse_unformatted(path: Path) -> NoReturn:
     """Raises: SettingsError, because the folder has no venue, or a part of one."""
     if (path / UNFINISHED_FILE).exists():
-        raise SettingsError(
-            what=f"the venue in {path} is half-made",
-            why="formatting was interrupted before it was finished, so no node ever ran here",
+        raise StorageError(
+            what=f"the venue in {path} is incomplete",
+            why="its creation was interrupted, so no node has ever run there",
             do=f"remove {path} and run `oms up` again, with --from if this was a restore",
             read=READ,
         )
     if (path / CLUSTER_FILE).exists():
-        raise SettingsError(
-            what=f"nothing was formatted in {path}",
-            why="it is the folder of one machine of a venue, as it was copied",
-            do="`oms node format` or `oms gateway run` first; to ask the venue, name its operator's"
-            " folder with --cluster DIR",
+        raise InvalidArgument(
+            what=f"{path} has not been formatted",
+            why="it belongs to one of several hosts, and is unchanged since it was copied",
+            do="run `oms node format` or `oms gateway format` first; to query the venue, specify"
+            " the operator's directory with --cluster DIR",
             read=published_keys.READ,
         )
     inner = [one.parents[1] for one in path.glob("*/keys/admin.secret")]
     if inner:
-        why, do = "it is around a venue's folders", f"name the one that you mean: {inner[0]}"
+        why, do = (
+            "it is the parent of a venue's directories",
+            f"specify one of those directories, such as {inner[0]}",
+        )
     else:
-        why = f"it has no {VENUE_FILE}" if path.is_dir() else "there is no such folder"
-        do = "name the folder of a venue, or make one with `oms up --data DIR`"
-    raise SettingsError(what=f"there is no venue in {path}", why=why, do=do, read=READ)
+        why = f"it has no {VENUE_FILE}" if path.is_dir() else "the directory does not exist"
+        do = "specify a venue's data directory, or create a venue with `oms up --data DIR`"
+    raise InvalidArgument(what=f"there is no venue in {path}", why=why, do=do, read=READ)
 
 
 def check_genesis(genesis: Path, cluster_id: str) -> None:
     """Raises: SettingsError unless the log's first entries belong to this cluster."""
-    do = "put the folder's own file back from a copy; every folder of the venue has the same"
+    do = "restore the file from a copy; it is identical in every directory of the venue"
     try:
         data = genesis.read_bytes()
     except PermissionError as error:
@@ -343,8 +348,11 @@ def check_genesis(genesis: Path, cluster_id: str) -> None:
             (found,) = _CLUSTER_ID.unpack_from(data, BATCH_HEADER.size)
             if f"{found:016x}" == cluster_id:
                 return
-            why = f"it belongs to cluster {found:016x}, the folder to {cluster_id}"
-    raise SettingsError(what=f"cannot use the genesis file {genesis}", why=why, do=do, read=READ)
+            why = (
+                f"it belongs to cluster {found:016x}, but the directory belongs to cluster"
+                f" {cluster_id}"
+            )
+    raise StorageError(what=f"cannot use the genesis file {genesis}", why=why, do=do, read=READ)
 
 
 def _check_ownership(
@@ -355,17 +363,17 @@ def _check_ownership(
     """
     cluster_id, (name, wanted) = folder.venue.cluster_id, names
     if (settings.cluster_id, name) != (cluster_id, wanted):
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"{path} does not belong to this venue",
-            why=f"it is {name} of cluster {settings.cluster_id}; here should be {wanted} of"
-            f" {cluster_id}",
-            do="put the folder's own file back from a copy; never mix the folders of two venues",
+            why=f"it belongs to {name} of cluster {settings.cluster_id}, but {wanted} of cluster"
+            f" {cluster_id} was expected",
+            do="restore the correct file from a copy, and never mix the files of two venues",
             read=READ,
         )
     if Path(settings.keys).resolve() != folder.keys.resolve():
-        raise SettingsError(
-            what=f"{path} names the keys in {settings.keys}",
-            why=f"the folder was moved or copied: its keys are in {folder.keys}",
-            do="move it back; two copies of one venue must never run",
+        raise InvalidConfiguration(
+            what=f"{path} refers to the keys in {settings.keys}",
+            why=f"the data directory was moved or copied, and its keys are now in {folder.keys}",
+            do="move the directory back, and never run two copies of one venue",
             read=READ,
         )

@@ -16,8 +16,8 @@ FENCED: Final = "fenced"
 ROOM_LOW: Final = "low"
 ROOM_RESERVE: Final = "reserve"
 LAG_MAX: Final = 1_000  # entries behind the leader; more is a complaint
-ENDED: Final = "this process does not run"
-SILENT: Final = "takes no connection"
+ENDED: Final = "is not running"
+SILENT: Final = "does not accept connections"
 MARKET: Final = "the market"
 NOBODY: Final[Mapping[str, str]] = {}
 NOBODY_SAYS: Final[Mapping[str, Ending]] = {}
@@ -154,20 +154,22 @@ def advice(
     if found.verdict is Verdict.HEALTHY:
         return ""
     if found.verdict is Verdict.DIFFERENT:
-        return "keep every folder: this is a fault of the program; then replace the node"
+        return "keep every node's directory as evidence of this bug, then replace the node"
     for name in [*silent, *found.ended]:
         if name in endings and endings[name].do:
             return f"{name}: {endings[name].do}"
     if found.ended or set(silent) - set(hanging) - set(lost):
-        return "start what does not run: `oms up`"
+        return "start the stopped processes with `oms up`"
     if hanging:
-        return f"if it stays so: `oms down --now {hanging[0]}`, then `oms up`"
+        return f"if this persists, run `oms down --now {hanging[0]}`, then `oms up`"
     if silent:
-        return f"the folder of {silent[0]} is gone: `oms down`, then `oms cluster replace`"
+        return (
+            f"the directory of {silent[0]} is missing; run `oms down`, then `oms cluster replace`"
+        )
     if full:
-        return f"make room on the disk of {full[0]}: move old days out of its archive"
+        return f"free space on the disk of {full[0]}, for example by moving archived days"
     if wrong:
-        return f"set the clock of {wrong[0]}'s machine"
+        return f"correct the clock on the host of {wrong[0]}"
     if found.bad_certificates:
         return (
             f"install a valid certificate and key that {found.bad_certificates[0]} can read; it"
@@ -175,9 +177,10 @@ def advice(
         )
     if found.reasons[-1].startswith(MARKET):
         return (
-            "`logs/timetable.log` says why it was not given; give it by `oms admin phase` or `day`"
+            "read the cause in `logs/timetable.log`, and apply the change with `oms admin phase`"
+            " or `oms admin day`"
         )
-    return "wait: `oms cluster health --exit-when-healthy`"
+    return "wait with `oms cluster health --exit-when-healthy`"
 
 
 def advice_from_afar(found: Health) -> str:
@@ -186,9 +189,12 @@ def advice_from_afar(found: Health) -> str:
     silent += [name for name in found.ended if name != TIMETABLE]
     if silent and found.verdict is not Verdict.HEALTHY:
         unit = f"quorate-{'gateway' if silent[0] in found.ended else 'node'}@{silent[0]}"
-        return f"look at the machine of {silent[0]}: is it on and reached, does `{unit}` run there?"
+        return (
+            f"check that the host of {silent[0]} is up and reachable, and that `{unit}` is running"
+            " there"
+        )
     if TIMETABLE in found.ended:
-        return "start it where it was set: `oms admin timetable resume`"
+        return "run `oms admin timetable resume` on the host where the trading schedule was set"
     return advice(found, running=(), lost=())
 
 
@@ -199,15 +205,17 @@ def clocks_apart(leader_ns: int, asked_ns: int, answered_ns: int, log_ns: int) -
     remarks: list[str] = []
     if leader_ns - answered_ns > APART_NS:
         remarks.append(
-            f"this machine's clock is {_duration(leader_ns - answered_ns)} behind the venue's"
+            f"this host's clock is {_duration(leader_ns - answered_ns)} behind the venue's"
         )
     elif asked_ns - leader_ns > APART_NS:
         remarks.append(
-            f"this machine's clock is {_duration(asked_ns - leader_ns)} ahead of the venue's"
+            f"this host's clock is {_duration(asked_ns - leader_ns)} ahead of the venue's"
         )
     if log_ns - leader_ns > APART_NS:
         ahead = f"the log's time is {_duration(log_ns - leader_ns)} ahead of the leader's clock"
-        remarks.append(f"{ahead}, and stands still until then: orders expire that much later")
+        remarks.append(
+            f"{ahead}; it will not advance until the clock catches up, so orders expire late"
+        )
     return remarks
 
 
@@ -242,7 +250,7 @@ def _judge_node(
     lag_max: int,
 ) -> NodeHealth:
     if status is None:
-        return NodeHealth(node_id, None, None, "unknown", "does not answer")
+        return NodeHealth(node_id, None, None, "unknown", "does not respond")
     if digest is None or right is None:
         agreement = "unknown"
     else:
@@ -250,11 +258,11 @@ def _judge_node(
     lag = None if leader is None else max(0, leader.commit_index - status.applied_index)
     complaints = list(_own_complaints(status))
     if status.role == FENCED:
-        complaints.insert(0, "fenced itself: it differed from a majority")
+        complaints.insert(0, "fenced itself, because its state differs from the majority's")
     elif agreement == "different":
-        complaints.insert(0, f"digest {digest}, others have {right}")
+        complaints.insert(0, f"has digest {digest}, but the other nodes have {right}")
     elif leader is not None and status.leader_id not in {leader.node_id, node_id}:
-        complaints.insert(0, f"follows {status.leader_id or 'nobody'}, not the leader")
+        complaints.insert(0, f"follows {status.leader_id or 'no node'} instead of the leader")
     elif lag is not None and lag > lag_max:
         complaints.insert(0, f"{lag:,} entries behind")
     return NodeHealth(node_id, status, lag, agreement, "; ".join(complaints))
@@ -262,17 +270,17 @@ def _judge_node(
 
 def _own_complaints(status: Status) -> Iterator[str]:
     if status.is_joining:
-        yield "joining: it has no vote until it has caught up"
+        yield "is joining, and cannot vote until it has caught up"
     elif _is_clock_wrong(status):
         side = "ahead of" if status.clock_skew_ns > 0 else "behind"
         text = f"its clock is {abs(status.clock_skew_ns) / 1e6:,.0f} ms {side} the others'"
-        yield text if status.may_lead else f"{text}: it does not lead"
+        yield text if status.may_lead else f"{text}, so it cannot be the leader"
     if status.room == ROOM_LOW:
-        yield "its disk is full: it has left the quorum"
+        yield "its disk is full, so it has left the quorum"
     elif status.room == ROOM_RESERVE:
-        yield "no majority has room on its disk: new orders are refused, cancels pass"
+        yield "no majority has free disk space, so new orders are rejected and cancels are accepted"
     if status.outputs_missing:
-        yield f"{status.outputs_missing:,} outputs are still being fetched from the others"
+        yield f"is still fetching {status.outputs_missing:,} events from the other nodes"
 
 
 def _is_clock_wrong(status: Status) -> bool:

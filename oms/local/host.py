@@ -16,7 +16,8 @@ from typing import Final
 
 import msgspec
 
-from oms.config import GatewaySettings, NodeAddress, SettingsError, is_name, plain_path
+from oms.config import GatewaySettings, NodeAddress, is_name, plain_path
+from oms.errors import InvalidConfiguration
 from oms.local import listening, restored
 from oms.local.cluster_file import (
     PORTS_OF_NODE,
@@ -70,24 +71,30 @@ class Host:
             for path in self.folder.keys.glob(f"{keys.node_name('*')}{_SUFFIX}")
         )
         if name is None and len(here) != 1:
-            why = f"it has the secrets of {', '.join(here)}" if here else "it has no node's secret"
+            why = (
+                f"it contains the secret keys of {', '.join(here)}"
+                if here
+                else "it contains no node's secret key"
+            )
             raise self._refused(
-                f"{self.path} is no node's folder" if not here else "which node is not said",
+                f"{self.path} is not a node's directory"
+                if not here
+                else "the node's name is required",
                 why,
-                "copy the folder of this machine's node here, or say the node's name",
+                "copy the directory of this host's node here, or specify the node's name",
             )
         wanted = name or here[0]
         if wanted in self.cluster.retired:
             raise self._refused(
-                f"{wanted} cannot come back",
-                "another node took its place; what it promised may still be counted on",
-                "use the folder of the node that took its place",
+                f"{wanted} cannot rejoin the cluster",
+                "it has been replaced, and the name of a replaced node can never be used again",
+                "use the directory of the node that replaced it",
             )
         if wanted not in known:
             raise self._refused(
                 f"the venue has no node {wanted}",
-                f"cluster.toml has {', '.join(known)}",
-                "copy the whole folder again that `oms cluster init` made for this host",
+                f"cluster.toml lists {', '.join(known)}",
+                "copy the complete directory that `oms cluster init` created for this host again",
             )
         return known[wanted]
 
@@ -101,9 +108,10 @@ class Host:
         if self._has_node(node.node_id):
             if self.folder.is_lost(node.node_id):
                 raise self._refused(
-                    f"{node.node_id} is not formatted again",
-                    f"its folder {self.path / node.node_id} is gone, and with it what it promised",
-                    f"put another node in its place: `oms cluster replace {node.node_id} NEW`",
+                    f"{node.node_id} cannot be formatted again",
+                    f"its directory {self.path / node.node_id} is missing, including its votes and"
+                    " its log",
+                    f"replace the node with `oms cluster replace {node.node_id} NEW`",
                 )
             self._move_node(node, listen)
             return False
@@ -135,8 +143,9 @@ class Host:
         if ":" in host and is_name(host):
             raise self._refused(
                 f"{node.node_id} cannot listen on {listen}",
-                f"its ports are {node.port} to {node.port + PORTS_OF_NODE - 1}, as the others know",
-                "say the host alone, as --listen 0.0.0.0",
+                f"the other nodes expect it on ports {node.port} to"
+                f" {node.port + PORTS_OF_NODE - 1}",
+                "specify the host without a port, for example --listen 0.0.0.0",
             )
         return host
 
@@ -168,9 +177,9 @@ class Host:
     def check_formatted(self, node: HostedNode) -> None:
         if not self._has_node(node.node_id):
             raise self._refused(
-                f"{node.node_id} was not formatted",
-                f"{self.path} is as it was copied",
-                "`oms node format` first, once in the node's life",
+                f"{node.node_id} has not been formatted",
+                f"{self.path} is unchanged since it was copied",
+                "run `oms node format` before the node's first start",
             )
 
     def _check_reached(self, node: HostedNode, listen: str | None) -> None:
@@ -179,9 +188,9 @@ class Host:
             others = [one.host for one in self.cluster.nodes if one != node]
             if not all(_is_own_loopback(host) for host in others):
                 raise self._refused(
-                    f"{node.node_id} would listen where no other machine reaches it",
-                    f"this machine takes {node.host} for its loopback address (/etc/hosts)",
-                    "say --listen 0.0.0.0, or correct /etc/hosts",
+                    f"{node.node_id} would listen on an address that other hosts cannot reach",
+                    f"this host resolves {node.host} to a loopback address (see /etc/hosts)",
+                    "add --listen 0.0.0.0, or correct /etc/hosts",
                 )
 
     def _has_node(self, node_id: str) -> bool:
@@ -198,9 +207,9 @@ class Host:
             (name,) = here or known
         if name not in known:
             raise self._refused(
-                "which gateway is not said" if name is None else f"there is no gateway {name}",
-                f"the venue has {', '.join(known) or 'none'}",
-                "name one of them, as `oms gateway run NAME`",
+                "the gateway's name is required" if name is None else f"there is no gateway {name}",
+                f"the venue's gateways are: {', '.join(known) or 'none'}",
+                "specify one of these gateways, as in `oms gateway run NAME`",
             )
         return known[name]
 
@@ -243,7 +252,9 @@ class Host:
             host, port = listening.split(listen or place(gateway.host, gateway.port))
         except ValueError as error:
             raise self._refused(
-                f"{gateway.name} cannot listen there", str(error), "say it as 0.0.0.0:9000"
+                f"{gateway.name} cannot listen on that address",
+                str(error),
+                "specify HOST:PORT, for example 0.0.0.0:9000",
             ) from error
         kept = f"{host}:{port}"  # a gateway takes what follows the last colon for the port
         if former is None or former.listen != kept:
@@ -256,19 +267,22 @@ class Host:
         trouble = bind_error(host, port)
         if trouble is None or (may_run and trouble.errno == errno.EADDRINUSE):
             return
-        why, do = trouble.strerror or str(trouble), "correct the address, or name one with --listen"
+        why, do = (
+            trouble.strerror or str(trouble),
+            "correct the address, or specify another one with --listen",
+        )
         if trouble.errno == errno.EADDRINUSE:
-            do = "end the program that has it, then again"
+            do = "stop the program that uses the port, and repeat the command"
         elif trouble.errno == errno.EADDRNOTAVAIL:
-            why = f"{host} is no address of this machine: is this the folder of another host?"
+            why = f"{host} is not an address of this host; the directory may belong to another host"
             do = (
-                "copy this machine's own folder here; behind an address that is translated say"
-                " --listen 0.0.0.0"
+                "copy this host's own directory here; if the host is behind NAT, add --listen"
+                " 0.0.0.0"
             )
         raise self._refused(f"{name} cannot listen on {address}", why, do) from trouble
 
-    def _refused(self, what: str, why: str, do: str) -> SettingsError:
-        return SettingsError(what=what, why=why, do=do, read=READ)
+    def _refused(self, what: str, why: str, do: str) -> InvalidConfiguration:
+        return InvalidConfiguration(what=what, why=why, do=do, read=READ)
 
 
 def _is_elsewhere(former: GatewayAddress, gateway: HostedGateway) -> bool:

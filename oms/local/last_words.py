@@ -13,7 +13,7 @@ _REFUSAL: Final = re.compile(
     r"(?:error|what): +(.+)\n(?:detail|why): +(.+)\n(?:hint|do): +(.+)\n(?:see|read): +(.+)"
 )
 _NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
-_GIVE_MEMORY: Final = "give it more (docs/configuration.md, Capacity), then `oms up`"
+_GIVE_MEMORY: Final = "give it more memory (docs/configuration.md, Capacity), then run `oms up`"
 
 
 class Ending(NamedTuple):

@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, is_name
+from oms.errors import InvalidArgument
 from oms.local.cluster_file import place
 from oms.local.folder import VENUE_FILE, DataFolder, load_gateway, to_toml, write_whole
 from oms.local.ports import bind_error
@@ -60,7 +61,7 @@ def move(folder: DataFolder, wanted: Mapping[str, str]) -> list[str]:
         at = next((at for at, one in enumerate(gateways) if one.protocol == protocol), None)
         if at is None:
             why = f"the venue has no {protocol} gateway"
-            do = f"add one first: `oms gateway add --protocol {protocol}`"
+            do = f"add one with `oms gateway add --protocol {protocol}`"
             raise _refused(listen, why, do=do)
         gateway = gateways.pop(at)
         kept = _checked(listen, own=gateway.listen, others=[one.listen for one in gateways])
@@ -93,14 +94,15 @@ def _checked(listen: str, *, own: str = "", others: Iterable[str]) -> str:
     for other in others:
         its_host, its_port = split(other)
         if its_port == port and (its_host == host or {host, its_host} & EVERYWHERE.keys()):
-            raise _refused(listen, f"another gateway of this venue has {shown(its_host, port)}")
+            raise _refused(listen, f"another gateway of this venue uses {shown(its_host, port)}")
     return f"{host}:{port}"  # a gateway takes what follows the last colon for the port
 
 
 def _refused(listen: str, why: str, *, do: str = "") -> SettingsError:
-    return SettingsError(
+    return InvalidArgument(
         what=f"the gateway cannot listen on {listen}",
         why=why,
-        do=do or "name an address of this machine and a free port, as 0.0.0.0:9000 or [::]:9000",
+        do=do
+        or "specify an address of this host and a free port, such as 0.0.0.0:9000 or [::]:9000",
         read=_READ,
     )

@@ -21,6 +21,7 @@ import msgspec
 import zmq
 
 from oms.config import SettingsError
+from oms.errors import CommandRejected, StorageError
 from oms.local.cluster_file import ClusterFile, read_cluster
 from oms.local.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.local.new_venue import write_folder
@@ -42,7 +43,7 @@ def change(folder: DataFolder) -> Path:
     staged, known = _staging_folder(folder), list(keys.KeyFolder(folder.keys).allowed().values())
     if not is_staged(folder):
         if os.path.lexists(staged):
-            raise SettingsError(
+            raise StorageError(
                 what="no key was changed",
                 why=f"{staged} exists, and its content is not a set of new keys for this venue",
                 do="move it elsewhere, and repeat the command",
@@ -51,7 +52,10 @@ def change(folder: DataFolder) -> Path:
         if not any(name.endswith(FORMER) for name in known):
             _make_secrets(folder, staged, known)
         elif folder.is_operators:
-            raise _refused("the former ones of an earlier change still hold", "drop those first")
+            raise _refused(
+                "the former keys of an earlier rotation are still valid",
+                "finish that rotation first",
+            )
         else:
             return staged
     new = {file.name: file.read_bytes() for file in staged.glob("*/*")}
@@ -171,9 +175,12 @@ def _check_nodes(folder: DataFolder, after: ClusterFile) -> None:
         with NodeRequests(after.addresses, Path(trial) / "keys") as requests:
             answers = requests.ask_all(GetStatus(), Status, _ANSWER_S)
     if late := ", ".join(name for name, status in answers.items() if status is None):
-        raise _refused(f"{late}: no answer by the new key", "copy it there, and start that anew")
+        raise _refused(
+            f"no response from {late} with the new key",
+            "copy the new keys to each host and restart its processes",
+        )
 
 
 def _refused(why: str, do: str) -> SettingsError:
-    do += ": `oms cluster keys --end` when every process was started anew"
-    return SettingsError(what="no key was changed or dropped", why=why, do=do, read=READ)
+    do += "; run `oms cluster keys --end` after every process has been restarted"
+    return CommandRejected(what="no key was changed or removed", why=why, do=do, read=READ)

@@ -29,7 +29,7 @@ def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) 
             taken.update(row)
         if len(chosen) == count:
             return chosen
-    raise OSError(f"no {count} free ports between {LOWEST} and {highest} on 127.0.0.1")
+    raise OSError(f"cannot find {count} free ports between {LOWEST} and {highest} on 127.0.0.1")
 
 
 def _ephemeral_from() -> int:

@@ -153,7 +153,10 @@ class Processes:
             self.signal(name, signal.SIGKILL)
         for name in stubborn:
             if not self.wait_gone(name, KILL_WAIT_S):
-                msg = f"{name} does not end, not even by SIGKILL: see {self._pid_file(name)}"
+                msg = (
+                    f"{name} did not exit after SIGKILL; its process ID is in"
+                    f" {self._pid_file(name)}"
+                )
                 raise TimeoutError(msg)
         for name in names:
             self._pid_file(name).unlink(missing_ok=True)
@@ -189,7 +192,7 @@ class Processes:
     def log_tail(self, name: str) -> str:
         path = self.log_file(name)
         if not path.exists():
-            return f"(there is no {path})"
+            return f"({path} does not exist)"
         return "\n".join(map(readable, self._last_lines(name))) or f"({path} is empty)"
 
     def ending(self, name: str) -> Ending | None:

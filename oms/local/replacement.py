@@ -23,6 +23,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.config import NodeSettings, SettingsError
+from oms.errors import CommandRejected
 from oms.local.cluster_file import ClusterFile, HostedNode, read_cluster
 from oms.local.folder import (
     REPLACING_FILE,
@@ -64,8 +65,8 @@ class Replacement:
             begun = (after.retired[-1], *({node.node_id for node in after.nodes} - known))
             if begun != (old, new):
                 raise refused(
-                    f"the replacement of {begun[0]} by {begun[1]} is half-done",
-                    f"finish that first: `oms cluster replace {begun[0]} {begun[1]}`",
+                    f"the replacement of {begun[0]} by {begun[1]} is incomplete",
+                    f"finish it first with `oms cluster replace {begun[0]} {begun[1]}`",
                 )
         else:
             self._check_names()
@@ -128,11 +129,12 @@ class Replacement:
         venue, old, new = self.folder.venue, self.old, self.new
         known = [node.node_id for node in venue.nodes]
         if old not in known:
-            raise refused(f"the venue has no node {old!r}", f"name one of {', '.join(known)}")
+            raise refused(f"the venue has no node {old!r}", f"specify one of {', '.join(known)}")
         check_new_name(new, [*known, *venue.retired])
         if (self.folder.path / new).exists():
             raise refused(
-                f"there is {self.folder.path / new} already", "give another name, or move it away"
+                f"{self.folder.path / new} already exists",
+                "choose another name, or move that directory away",
             )
 
     def _old_files(self) -> list[Path]:
@@ -150,7 +152,7 @@ class Replacement:
             target = self.folder.path / SET_ASIDE / path.name
             if os.path.lexists(target):
                 raise refused(
-                    f"{path} cannot be set aside, because {target} exists",
+                    f"{path} cannot be moved aside, because {target} exists",
                     f"move {target} elsewhere, then repeat the command",
                 )
 
@@ -201,18 +203,18 @@ def check_new_name(new: str, known: Collection[str]) -> None:
     """Raises: SettingsError for a wrong name, or one in `known`: of present and replaced nodes."""
     if not NODE_NAME.fullmatch(new):
         raise refused(
-            f"{new!r} cannot be a node's name",
-            "give a small letter and up to eleven small letters or digits",
+            f"{new!r} is not a valid node name",
+            "use a lowercase letter followed by up to 11 lowercase letters or digits",
         )
     if new in known:
         raise refused(
-            f"{new} is or was a node of this venue: what it promised may still be counted on",
-            "give a name that no node ever had",
+            f"{new} is or was a node of this venue, and a node's name can never be used again",
+            "choose a name that has never been used in this venue",
         )
 
 
 def refused(why: str, do: str) -> SettingsError:
-    return SettingsError(what="no node was replaced", why=why, do=do, read=READ)
+    return CommandRejected(what="no node was replaced", why=why, do=do, read=READ)
 
 
 class NewFolder(NamedTuple):
@@ -242,12 +244,12 @@ def replace_in_site(
     cluster = read_cluster(folder.path)
     known = [node.node_id for node in cluster.nodes]
     if old not in known:
-        raise refused(f"the venue has no node {old!r}", f"name one of {', '.join(known)}")
+        raise refused(f"the venue has no node {old!r}", f"specify one of {', '.join(known)}")
     check_new_name(new, [*known, *cluster.retired])
     out = folder.path.parent / new
     is_begun = out.exists()
     if is_begun and not _is_made_for(out, cluster, old, new):
-        raise refused(f"there is {out} already", "give another name, or move it away")
+        raise refused(f"{out} already exists", "choose another name, or move that directory away")
     voter = _check_voters(old, statuses)
     name = keys.node_name(new)
     pair = (
@@ -332,9 +334,9 @@ def _check_voters(old: str, statuses: dict[str, Status | None]) -> str:
     majority = len(statuses) // 2 + 1
     if len(voters) < majority:
         raise refused(
-            f"of the nodes that stay only {', '.join(voters) or 'none'} would have a vote, and"
-            f" {majority} are needed",
-            "bring the others back first: `oms cluster health`",
+            f"{majority} of the remaining nodes must be able to vote, but the voters are:"
+            f" {', '.join(voters) or 'none'}",
+            "start the other nodes first, and check `oms cluster health`",
         )
     return voters[0]
 

@@ -31,7 +31,7 @@ class NotTheLeader(Exception):
     """The node does not lead; `leader_id`: the node that does, if this one knows it."""
 
     def __init__(self, node_id: str, leader_id: str | None) -> None:
-        super().__init__(f"{node_id} does not lead (the leader is {leader_id or 'unknown'})")
+        super().__init__(f"{node_id} is not the leader (the leader is {leader_id or 'unknown'})")
         self.leader_id = leader_id
 
 
@@ -132,7 +132,7 @@ class NodeRequests:
         socket = self._sockets[node_id]
         while True:
             if not socket.poll(_milliseconds_to(deadline), zmq.POLLIN):
-                raise NoAnswer(f"{node_id} did not answer in time")
+                raise NoAnswer(f"{node_id} did not respond in time")
             reply = parse(socket.recv_multipart())
             if reply is not None and reply.request_id == request_id:
                 return _decode(node_id, reply, answer)

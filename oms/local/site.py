@@ -25,6 +25,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.config import SettingsError, VenueConfig, is_name, plain_path
+from oms.errors import InvalidArgument
 from oms.local import listening
 from oms.local.cluster_file import (
     NODE_PORT,
@@ -43,7 +44,7 @@ from oms.transport.published_keys import READ
 OPERATOR: Final = "operator"
 # Default ports of gateways: for OUCH 9000, for FIX 9001.
 GATEWAY_PORTS: Final = {protocol: 9000 + at for at, protocol in enumerate(KINDS)}
-_NOT_MADE: Final = "no venue was made"
+_NOT_MADE: Final = "no venue was created"
 NODE_NAME: Final = re.compile(r"[a-z][a-z0-9]{0,11}")
 _GATEWAY_NAME: Final = re.compile(r"([a-z])[1-9][0-9]{0,3}")
 _KIND_BY_LETTER: Final = {kind.letter: name for name, kind in KINDS.items()}
@@ -67,9 +68,15 @@ def parse(text: str, *, what: str = _NOT_MADE) -> Placed:
         try:
             host, port = listening.split(where)
         except ValueError as error:
-            raise _refused(f"{text}: {error}", "say NAME=HOST or NAME=HOST:PORT", what) from error
+            raise _refused(
+                f"{text}: {error}", "specify NAME=HOST or NAME=HOST:PORT", what
+            ) from error
     if not name or not host or set(host) & set("[]/ \"'\\") or (":" in host and is_name(host)):
-        raise _refused(f"{text!r} names no process and its host", "write it as n1=10.0.1.11", what)
+        raise _refused(
+            f"{text!r} is not of the form NAME=HOST",
+            "specify a name and a host, such as n1=10.0.1.11",
+            what,
+        )
     return Placed(name, host, port)
 
 
@@ -90,7 +97,9 @@ def checked_places(
 ) -> tuple[list[HostedNode], list[HostedGateway]]:
     """Check the arguments of `oms cluster init`. Raises: SettingsError."""
     if out.exists() and (not out.is_dir() or any(out.iterdir())):
-        raise _refused(f"{plain_path(out)} is there already", "name a new folder with --out")
+        raise _refused(
+            f"{plain_path(out)} already exists", "specify a new or empty directory with --out"
+        )
     hosted = [HostedNode(one.name, one.host, one.port or NODE_PORT) for one in nodes]
     hosted_gateways = [gateway_at(one) for one in gateways]
     check_places(hosted, hosted_gateways)
@@ -163,8 +172,8 @@ def gateway_at(one: Placed) -> HostedGateway:
     if not protocol:
         known = ", ".join(f"{kind.letter}1 ({name})" for name, kind in KINDS.items())
         raise _refused(
-            f"{one.name!r} cannot be a gateway's name: its letter says what it speaks",
-            f"call it as these: {known}",
+            f"{one.name!r} is not a valid gateway name, whose first letter must select a protocol",
+            f"use a name like one of these: {known}",
         )
     return HostedGateway(one.name, protocol, one.host, one.port or GATEWAY_PORTS[protocol])
 
@@ -174,18 +183,23 @@ def check_places(
 ) -> None:
     """Check names and addresses of a venue. `what`: of the error. Raises: SettingsError."""
     if not nodes:
-        raise _refused("it has no node", "name three or five, each with --node NAME=HOST", what)
+        raise _refused(
+            "no node was specified", "specify three or five nodes, each with --node NAME=HOST", what
+        )
     for node in nodes:
         if not NODE_NAME.fullmatch(node.node_id) or node.node_id == OPERATOR:
             raise _refused(
-                f"{node.node_id!r} cannot be a node's name",
-                "give a small letter and up to eleven small letters or digits, as n1",
+                f"{node.node_id!r} is not a valid node name",
+                "use a lowercase letter followed by up to 11 lowercase letters or digits, such as"
+                " n1",
                 what,
             )
     names = [node.node_id for node in nodes] + [one.name for one in gateways]
     for name in names:
         if names.count(name) > 1:
-            raise _refused(f"{name} is named twice", "give each process a name of its own", what)
+            raise _refused(
+                f"the name {name} is used twice", "give each process a unique name", what
+            )
     spans = [(node.node_id, node.host, node.port, PORTS_OF_NODE) for node in nodes]
     spans += [(one.name, one.host, one.port, 1) for one in gateways]
     taken: dict[tuple[str, int], str] = {}
@@ -194,24 +208,24 @@ def check_places(
         for port in range(first, first + count):
             if port > listening.PORT_MAX:
                 raise _refused(
-                    f"{name} has {count} ports from {first} on, and none is above"
+                    f"{name} needs {count} ports starting at {first}, but the highest port is"
                     f" {listening.PORT_MAX}",
-                    "say a lower one",
+                    "specify a lower port",
                     what,
                 )
             other = taken.setdefault((number, port), name)
             if other != name:
                 raise _refused(
-                    f"{other} and {name} would both have {place(host, port)}",
-                    "give each a machine of its own; to try it on one, say ports of their own,"
-                    f" as {name}={place(host, first + 10)}",
+                    f"{other} and {name} would both listen on {place(host, port)}",
+                    "put them on separate hosts, or specify different ports, such as"
+                    f" {name}={place(host, first + 10)}",
                     what,
                 )
     apart = {ip_address(_address_of(node.host, what)).is_loopback for node in nodes}
     if len(apart) > 1:
         raise _refused(
-            "some nodes are on 127.0.0.1 or alike, where nodes of other machines do not reach them",
-            "say each machine's address as the others know it",
+            "some nodes have a loopback address, which the nodes on other hosts cannot reach",
+            "specify the address at which the other hosts reach each node",
             what,
         )
 
@@ -220,8 +234,9 @@ def _address_of(host: str, what: str) -> str:
     """Look up a host's address. Raises: SettingsError when it has none, or no usable one."""
     if host in listening.EVERYWHERE:
         raise _refused(
-            f"{host} is no machine's address, it is all of one's own",
-            "say where the others reach it; where it listens is said to `oms node format`",
+            f"{host} is a wildcard address, which other hosts cannot connect to",
+            "specify the address at which the other hosts reach it; to listen on all interfaces,"
+            " use `oms node format --listen`",
             what,
         )
     if not is_name(host):
@@ -230,12 +245,12 @@ def _address_of(host: str, what: str) -> str:
         found = socket.getaddrinfo(host, None, socket.AF_INET, socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
         raise _refused(
-            f"nobody here knows a machine {host} by an IPv4 address: {error}",
-            "correct the name, or give the number, of IPv6 as [fd00::11]",
+            f"cannot resolve {host} to an IPv4 address: {error}",
+            "correct the host name, or specify an IP address; write an IPv6 address as [fd00::11]",
             what,
         ) from error
     return str(found[0][4][0])
 
 
 def _refused(why: str, do: str, what: str = _NOT_MADE) -> SettingsError:
-    return SettingsError(what=what, why=why, do=do, read=READ)
+    return InvalidArgument(what=what, why=why, do=do, read=READ)

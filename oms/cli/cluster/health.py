@@ -41,7 +41,9 @@ FREE_MIN: Final = 0.05  # of a disk; the alert DiskFillsUp comes earlier
 
 app = typer.Typer()
 
-LagMax = Annotated[int, typer.Option(min=0, help="Entries a node may be behind.")]
+LagMax = Annotated[
+    int, typer.Option(min=0, help="The number of log entries by which a healthy node may lag.")
+]
 
 
 class Criteria(msgspec.Struct, frozen=True):
@@ -54,26 +56,31 @@ class Criteria(msgspec.Struct, frozen=True):
 _COLUMNS: Final = """Columns:
 
 \b
-role             joining: no vote yet; *: accepts commands
-term, leader     differ where nodes cannot hear each other
-commit, applied  log indexes; lag: how far behind the leader's commit
-digests          compared at one log index; unknown: a node has just started
-clock            its clock less the others'
-room             for its log. low: it has left the quorum; reserve: no
-                 majority has room, new orders are refused. Nodes take room
-                 ahead, so it is ample for a while on a full disk
-log from         the first log index of its journal; the rest is archived
-journal          bytes in use
-missing outputs  events that it still fetches from the other nodes
-release          of the node's program; -: an older one
+role             The node's Raft role. A joining node cannot vote yet, and
+                 * marks the node that accepts commands.
+term, leader     The node's Raft term, and the leader that it follows. They
+                 differ between nodes that cannot reach each other.
+commit, applied  The last log indexes that the node has committed and applied.
+lag              The number of committed entries that it has not applied.
+digests          Whether the nodes' states are equal at one log index. The
+                 value is unknown for a node that has just started.
+release          The node's release, or - if it is too old to report one.
+clock            The offset of the node's clock from the other nodes' clocks.
+room             Disk space for the log. With low, the node has left the
+                 quorum. With reserve, no majority has space, and new orders
+                 are rejected. Nodes allocate space in advance, so the value
+                 stays ample for a while after the disk has filled up.
+log from         The first log index in the journal, after archived entries.
+journal          The size of the journal.
+missing outputs  The number of events still to be fetched from other nodes.
 """
 
 
 @app.command(epilog=_COLUMNS)
 def status(data: Data, *, lag_max: LagMax = 1_000, as_json: Json = False) -> None:
-    """Show each node: role, indexes, lag, digest, clock, room.
+    """Show each node's role, lag, digest, clock and disk space.
 
-    Exit code 3 if none accepts orders.
+    The exit code is 3 if no node accepts orders.
     """
     venue = LocalVenue.open(data)
     with NodeRequests(venue.nodes, venue.keys) as requests:
@@ -89,17 +96,28 @@ def health(
     *,
     lag_max: LagMax = 1_000,
     majority: Annotated[
-        bool, typer.Option("--majority", help="A majority that is well is enough.")
+        bool,
+        typer.Option(
+            "--majority", help="Report healthy as long as a majority of the nodes is healthy."
+        ),
     ] = False,
     exit_when_healthy: Annotated[
-        bool, typer.Option("--exit-when-healthy", help="Wait until it is.")
+        bool,
+        typer.Option(
+            "--exit-when-healthy",
+            help="Wait until the cluster is healthy, or --timeout has passed.",
+        ),
     ] = False,
-    timeout: Annotated[float, typer.Option(min=0, help="Seconds to wait at most.")] = 60.0,
+    timeout: Annotated[
+        float,
+        typer.Option(min=0, help="With --exit-when-healthy: the longest time to wait, in seconds."),
+    ] = 60.0,
     as_json: Json = False,
 ) -> None:
-    """Print whether the cluster is well: a word, reasons, an exit code.
+    """Check the health of the cluster, and suggest a remedy.
 
-    0: healthy. 1: digests differ, or a node is fenced. 3: no node accepts orders. 4: degraded.
+    The exit code is 0 if the cluster is healthy, 1 if the nodes' digests differ or a node is
+    fenced, 3 if no node accepts orders, and 4 if the cluster is degraded but accepts orders.
     """
     wanted = Criteria(lag_max=lag_max, is_majority_enough=majority)
     wait_s = timeout if exit_when_healthy else 0.0
@@ -122,7 +140,7 @@ def health(
         for reason in found.reasons + found.remarks:
             say(f"    {reason}")
         if to_do := _what_to_do(venue, found):
-            say(f"do: {to_do}")
+            say(f"hint: {to_do}")
     raise typer.Exit(found.verdict)
 
 
@@ -139,7 +157,7 @@ def _what_to_do(venue: LocalVenue, found: Health) -> str:
         endings=endings(venue),
     )
     if said and is_service(venue.folder.path):
-        said += "; `journalctl -u 'quorate*' -p warning` has what each said last"
+        said += "; `journalctl -u 'quorate*' -p warning` shows the last errors of each process"
     return said
 
 
@@ -211,8 +229,11 @@ def _disks_filling_up(venue: LocalVenue) -> list[str]:
     for names in nodes_on.values():
         disk = shutil.disk_usage(venue.folder.node_settings(names[0]).parent)
         if disk.free < FREE_MIN * disk.total:
-            left = f"{disk.free / disk.total:.0%} left, {disk.free / 1e9:,.1f} GB"
-            remarks.append(f"the disk of {', '.join(names)} has {left}: move old days elsewhere")
+            left = f"{disk.free / disk.total:.0%} free ({disk.free / 1e9:,.1f} GB)"
+            remarks.append(
+                f"the disk of {', '.join(names)} has only {left}; move archived days to another"
+                " disk"
+            )
     return remarks
 
 

@@ -18,17 +18,33 @@ app = typer.Typer()
 def init(
     config: Annotated[
         Path | None,
-        typer.Argument(metavar="VENUE.toml", help="The configuration, unless --from is given."),
+        typer.Argument(
+            metavar="VENUE.toml",
+            help="The configuration file. It is required unless --from is given.",
+        ),
     ] = None,
     *,
     node: Annotated[
-        list[str], typer.Option(metavar="NAME=HOST", help="A node and its machine; one for each.")
+        list[str],
+        typer.Option(
+            metavar="NAME=HOST", help="A node and its host. Repeat the option for each node."
+        ),
     ],
     gateway: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME=HOST", help="The same: g1 speaks OUCH, f1 FIX, h1 HTTP."),
+        typer.Option(
+            metavar="NAME=HOST",
+            help="A gateway and its host. Repeat the option for each gateway. The first letter of"
+            " the name selects the protocol: g (OUCH), f (FIX), h (HTTP), r (gRPC) or i"
+            " (ITCH).",
+        ),
     ] = None,
-    out: Annotated[Path, typer.Option(metavar="SITE", help="A new folder for all of them.")],
+    out: Annotated[
+        Path,
+        typer.Option(
+            metavar="SITE", help="A new or empty directory in which to create the directories."
+        ),
+    ],
     backup: Annotated[
         Path | None,
         typer.Option(
@@ -37,13 +53,18 @@ def init(
     ] = None,
     at: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="With --from: stop at this time of its last day."),
+        typer.Option(
+            metavar="TIME",
+            help="With --from: restore the state at this time of the backup's last trading day"
+            " (default: the end of the backup).",
+        ),
     ] = None,
 ) -> None:
-    """Make the folders of a venue on several machines.
+    """Create the directories for a venue on several hosts.
 
-    One for each process' machine, one for the operator: addresses and public keys in all, secrets
-    in their owner's alone. HOST is a name or an address, and may have a port.
+    The command creates one directory for each host and one for the operator. Every directory
+    contains all addresses and public keys, but only its own secret keys. HOST is a host name or an
+    IP address, optionally followed by :PORT.
 
     Example: oms cluster init venue.toml --node n1=host1 --node n2=host2 --node n3=host3 --gateway
     g1=host4 --out site
@@ -53,7 +74,10 @@ def init(
         from oms.cli.restore import restore_on_hosts
 
         if config is not None:
-            raise typer.BadParameter("the backup has the configuration", param_hint="VENUE.toml")
+            raise typer.BadParameter(
+                "it cannot be used with --from, because the backup contains the configuration",
+                param_hint="VENUE.toml",
+            )
         cluster, units = restore_on_hosts(backup, out, at, *placed), ""
     elif at is not None:
         raise typer.BadParameter("it requires --from", param_hint="--at")
@@ -62,7 +86,7 @@ def init(
     else:
         wanted = load(config, VenueConfig)
         cluster, units = make_site(out, wanted, *placed), lowest_limit(wanted)
-    print(f"made the folders of cluster {cluster.cluster_id} in {out}")
+    print(f"created the directories of cluster {cluster.cluster_id} in {out}")
     warn_if_even(len(cluster.nodes))
     if units:
         print(units)
@@ -73,8 +97,8 @@ def init(
         verbs = [] if name in gateways.get(name, []) else ["`oms node format`"]
         if name in gateways:
             verbs.append(f"`oms gateway format {' '.join(gateways[name])}`")
-        print(f"  {name:9} for {hosts[name]}: there {', '.join(verbs)}")
+        print(f"  {name:9} copy to {hosts[name]}, and run there: {', '.join(verbs)}")
     operators = shlex.quote(str(out / OPERATOR))
     print(f"  {OPERATOR:9} for the operator: export OMS_CLUSTER={operators}")
-    print("each has secrets: leave no copy behind once it is where it belongs")
-    print("the steps in their order: docs/machines.md")
+    print("each directory contains secret keys; delete your copy once it is on its host")
+    print("for the next steps, see docs/machines.md")

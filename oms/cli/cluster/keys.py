@@ -10,7 +10,7 @@ from oms.cli.admin.administrator import administrator
 from oms.cli.cluster import rolling
 from oms.cli.cluster.copies import FOLDER, copies_of_api_secret, copies_of_keys
 from oms.cli.options import Data
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.local import api_secrets
 from oms.local.cluster_file import read_cluster
 from oms.local.folder import DataFolder, open_folder
@@ -40,10 +40,11 @@ def keys(
         ),
     ] = False,
 ) -> None:
-    """Change every key while the venue trades: nodes, gateways, administrators, feeds.
+    """Rotate all keys while the venue trades.
 
-    A running venue must be healthy. Each process is restarted twice: first it accepts both the new
-    and the former keys, and then only the new ones. If the command is interrupted, repeat it.
+    The command changes the keys of nodes, gateways, administrators and feeds. A running venue must
+    be healthy. Each process is restarted twice: first it accepts both the new and the former keys,
+    and then only the new ones. If the command is interrupted, repeat it.
 
     API keys stay valid. After a theft, run the command again with --api-keys.
 
@@ -53,10 +54,10 @@ def keys(
         raise typer.BadParameter("--make, --end and --api-keys cannot be combined")
     folder = open_folder(data)
     if not folder.may_ask:
-        raise SettingsError(
+        raise InvalidArgument(
             what=_UNCHANGED,
             why=f"{folder.path} belongs to one of several hosts",
-            do="name the operator's directory with --cluster DIR",
+            do="specify the operator's directory with --cluster DIR",
             read=READ,
         )
     if api_keys:
@@ -64,7 +65,7 @@ def keys(
     elif folder.is_operators:
         _print_copies(folder, is_end=end)
     elif end:
-        raise typer.BadParameter("on one machine all of it is one command", param_hint="--end")
+        raise typer.BadParameter("it applies only to a venue on several hosts", param_hint="--end")
     else:
         _change_on_this_host(folder, is_make=make)
 
@@ -74,20 +75,23 @@ def _change_on_this_host(folder: DataFolder, *, is_make: bool) -> None:
         running = venue.names if venue.is_running else []
         if running:
             rolling.require_healthy(venue, _UNCHANGED)
-        for step, state in ((change, "takes either key"), (drop_former, "takes its new key alone")):
+        for step, state in (
+            (change, "accepts the new and the former keys"),
+            (drop_former, "accepts only the new keys"),
+        ):
             with up_service.services_files(folder.path):
                 step(folder)
             if is_make:
-                print(f"new keys are made; the public ones for subscribers are in {folder.keys}")
+                print(f"created the new keys; the public keys for subscribers are in {folder.keys}")
                 return
             venue.close()  # The next request uses the keys that are now in the directory.
             for name in rolling.restart_each(venue, running):
                 print(f"{name} {state}", flush=True)
     if api_secrets.numbers_in(folder.keys):
-        print("the processes' keys are new, and the former ones are refused")
+        print("the processes' keys are new, and the former keys are rejected")
         _remind_of_api_keys()
     else:
-        print("every key is new, and the former ones are refused")
+        print("every key is new, and the former keys are rejected")
 
 
 def _remind_of_api_keys() -> None:
@@ -103,14 +107,16 @@ def _print_copies(folder: DataFolder, *, is_end: bool) -> None:
         drop_former(folder)
     staged = None if is_end else change(folder)
     _print_commands(copies_of_keys(folder.path, read_cluster(folder.path), staged))
-    print(f"then start each anew, one after the other: {', '.join(venue.names)}")
-    print("then the former keys are refused" if is_end else "then: oms cluster keys --end")
+    print(f"then restart these processes, one at a time: {', '.join(venue.names)}")
+    print(
+        "after that, the former keys are rejected" if is_end else "then run: oms cluster keys --end"
+    )
     if is_end and api_secrets.numbers_in(folder.keys):
         _remind_of_api_keys()
 
 
 def _print_commands(lines: list[str]) -> None:
-    print(f"now give these, if the folder of each machine is {FOLDER}:")
+    print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
     for line in lines:
         print(f"  {line}")
 

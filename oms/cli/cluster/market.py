@@ -39,7 +39,7 @@ def look_at_market(venue: LocalVenue, requests: NodeRequests, now_ns: int) -> Ma
     if not venue.timetable.exists():
         return Market(line, "")
     if suspension(venue.timetable).exists():
-        return Market(f"{line}; the timetable is suspended", "")
+        return Market(f"{line}; the trading schedule is suspended", "")
     try:
         timetable = read_timetable(venue.timetable, venue.folder.venue.time_zone)
     except SettingsError as error:  # its process reports it, too, and ends
@@ -55,7 +55,9 @@ def look_at_market(venue: LocalVenue, requests: NodeRequests, now_ns: int) -> Ma
         lacks = missing(latest, read_venue_day(session, directory), timetable.time_zone)
     except LookAgain:
         lacks = []
-    return Market(line, f"{_text(latest, timetable)} was due, and is not so" if lacks else "")
+    return Market(
+        line, f"{_text(latest, timetable)} was due, but has not been applied" if lacks else ""
+    )
 
 
 def _phases(by_symbol: Mapping[str, Phase]) -> str:

@@ -42,19 +42,27 @@ app = typer.Typer()
 
 @app.command()
 def replace(
-    old: Annotated[str, typer.Argument(metavar="OLD", help="The node that does not come back.")],
-    new: Annotated[str, typer.Argument(metavar="NEW", help="A name that no node ever had.")],
+    old: Annotated[str, typer.Argument(metavar="OLD", help="The name of the lost node.")],
+    new: Annotated[
+        str,
+        typer.Argument(
+            metavar="NEW",
+            help="The name of the new node. It must never have been used in this venue.",
+        ),
+    ],
     data: Data,
     at: Annotated[
         str | None,
-        typer.Option(metavar="HOST", help="Of several machines: its own, if it is another one."),
+        typer.Option(
+            metavar="HOST", help="On several hosts: the new node's host (default: the host of OLD)."
+        ),
     ] = None,
 ) -> None:
-    """Put a new, empty node in the place of a lost one.
+    """Replace a lost node with a new, empty node.
 
-    On one machine the whole venue must be stopped; interrupted, it is finished by the same command.
-    With an operator's folder the others run, and trade on: they let the new node in, and a folder
-    for its machine is made.
+    On one host, the venue must be stopped. On several hosts, use the operator's directory: trading
+    continues, and the command creates a directory to copy to the new node's host. If the command is
+    interrupted, repeat it.
 
     Example: oms cluster replace n3 n4
     """
@@ -77,11 +85,11 @@ def _replace_from_afar(data: Path, old: str, new: str, at: str | None) -> None:
         made = replace_in_site(
             venue.folder, old, new, placed, statuses, lambda by: _enter_in_log(venue, by)
         )
-    print(f"{new} takes the place of {old}; it has no vote until it has caught up")
-    print(f"now give these, if the folder of each machine is {FOLDER}:")
+    print(f"{new} replaces {old}; it cannot vote until it has caught up")
+    print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
     for command in copies(venue.folder.path, made):
         print(f"  {command}")
-    print(f"then format and start {new} there: docs/machines.md, A machine is lost")
+    print(f"then format and start {new} on its host; see docs/machines.md, Replace a lost host")
 
 
 def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:
@@ -95,7 +103,7 @@ def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:
                 raise refused(
                     f"the release of {node_id} cannot replace a node in a running cluster of"
                     f" {len(venue.nodes)}",
-                    "upgrade all nodes first: docs/operating.md, Restart or upgrade",
+                    "upgrade all nodes first; see docs/upgrades.md",
                 )
         known = [status for status in answers.values() if status is not None]
         if any(by in (status.replaced or ()) for status in known):
@@ -106,12 +114,15 @@ def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:
                     request = link.ReplaceNode(by)
                     venue.requests().ask(leader.node_id, request, link.Status, _ANSWER_S)
                 except RequestRefused as error:
-                    raise refused(str(error), "look at `oms cluster health`, then again") from error
+                    raise refused(
+                        str(error), "check `oms cluster health`, and repeat the command"
+                    ) from error
                 except (NotTheLeader, NoAnswer):
                     continue
         time.sleep(_POLL_S)
     raise refused(
-        "no node said in time that the log has it", "give the same command again: it goes on"
+        "no node confirmed in time that the replacement is in the log",
+        "repeat the command, which resumes the replacement",
     )
 
 
@@ -128,7 +139,10 @@ def _replace_here(data: Path, old: str, new: str) -> None:
     with venue.locked(), contextlib.ExitStack() as locks:
         running = [name for name, pid in venue.pids().items() if pid is not None]
         if running:
-            raise refused(f"the venue runs: {', '.join(running)}", "`oms down` first, then again")
+            raise refused(
+                f"the venue is running: {', '.join(running)}",
+                "stop the venue with `oms down`, and repeat the command",
+            )
         change = Replacement(data, old, new)
         folders = [folder_of(change.settings_of(node_id)) for node_id in change.stayers]
         for folder in folders:
@@ -138,11 +152,11 @@ def _replace_here(data: Path, old: str, new: str) -> None:
             locks.enter_context(stopped(folder_of(former)))
         _check_majority(folders, len(venue.nodes))
         moved = change.run(_skip_orders(folders))
-    print(f"{new} takes the place of {old}; it has no vote until it has caught up")
+    print(f"{new} replaces {old}; it cannot vote until it has caught up")
     for path in moved:
-        say(f"set aside: {path}")
+        say(f"moved aside: {path}")
     if (data / old).exists():
-        say(f"left where it is, a mount point: {data / old}")
+        say(f"not moved, because it is a mount point: {data / old}")
 
 
 def _check_majority(folders: list[NodeFolder], node_count: int) -> None:
@@ -150,10 +164,10 @@ def _check_majority(folders: list[NodeFolder], node_count: int) -> None:
     voters = [folder.node_id for folder in folders if _is_voter(folder)]
     if len(voters) < node_count // 2 + 1:
         raise refused(
-            f"of the {node_count} nodes only {', '.join(voters) or 'none'} "
-            "would have a vote and a journal: no majority could elect a leader",
-            "bring the other nodes back first (`oms up`, `oms cluster health`); a venue that has "
-            "lost a majority comes back from a backup",
+            f"the remaining nodes with a vote and a journal ({', '.join(voters) or 'none'}) are"
+            f" not a majority of {node_count}, so they could not elect a leader",
+            "start the other nodes with `oms up`, and wait for `oms cluster health`; if a"
+            " majority of the disks is lost, see docs/backup.md",
         )
 
 
@@ -170,8 +184,8 @@ def _skip_orders(folders: list[NodeFolder]) -> dict[str, bytes]:
     found = {path.read_bytes() if path.exists() else b"" for path in files}
     if len(found) > 1:
         raise refused(
-            f"{' and '.join(str(path) for path in files)} are not the same",
-            "copy the longer one over the other; every node must leave out the same entries",
+            f"{' and '.join(str(path) for path in files)} differ",
+            "copy the longest file over the others, because every node must skip the same entries",
         )
     content = found.pop()
     return {skip_orders.FILE_NAME: content} if content else {}

@@ -11,6 +11,7 @@ from oms.cli.cluster import rolling
 from oms.cli.options import Data
 from oms.cli.texts import there_are
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.local import releases
 from oms.local.cluster_file import read_cluster
 from oms.local.folder import is_of_several, is_operators
@@ -113,4 +114,4 @@ def _steps(
 
 
 def _rejected(why: str, do: str) -> SettingsError:
-    return SettingsError(what=_NOTHING, why=why, do=do, read=rolling.READ)
+    return InvalidArgument(what=_NOTHING, why=why, do=do, read=rolling.READ)

@@ -14,6 +14,7 @@ from oms.cli.cluster.health import Criteria, look
 from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
+from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local import listening
 from oms.local.health import LAG_MAX, Health, Verdict
 from oms.local.processes import COMPANIONS
@@ -38,12 +39,12 @@ def require_healthy(venue: LocalVenue, what: str) -> Health:
     """
     for name, error in venue.folder.unusable.items():
         why = f"{name} could not start again with its current settings:\n{error}"
-        raise SettingsError(what=what, why=why, do="correct the settings first", read=READ)
+        raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
     deadline = time.monotonic() + SETTLE_S
     while (found := _health(venue)).verdict is not Verdict.HEALTHY:
         if time.monotonic() >= deadline:
             why = f"the venue is not healthy: {'; '.join(found.reasons)}"
-            raise SettingsError(what=what, why=why, do=_ADVICE, read=READ)
+            raise CommandRejected(what=what, why=why, do=_ADVICE, read=READ)
         time.sleep(POLL_S)
     return found
 
@@ -156,7 +157,7 @@ class _Step:
 
     def _stopped(self, why: str) -> SettingsError:
         remaining = f"; not restarted: {', '.join(self._remaining)}" if self._remaining else ""
-        return SettingsError(
+        return VenueUnavailable(
             what=f"the restart stopped at {self._name}{remaining}", why=why, do=_ADVICE, read=READ
         )
 

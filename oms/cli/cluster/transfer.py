@@ -9,7 +9,7 @@ import typer
 from oms.cli.one_machine import check_majority
 from oms.cli.options import Data, Json
 from oms.config import SettingsError
-from oms.errors import OutcomeUnknown
+from oms.errors import CommandRejected, OutcomeUnknown
 from oms.local.health import leader_of
 from oms.local.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.local.venue import LocalVenue
@@ -40,30 +40,35 @@ def transfer(
     node: Annotated[
         str | None,
         typer.Argument(
-            metavar="NODE", help="The next leader (else the node that is furthest ahead)."
+            metavar="NODE", help="The new leader (default: the most up-to-date follower)."
         ),
     ] = None,
     *,
-    timeout: Annotated[float, typer.Option(min=1, help="Seconds to wait for it.")] = 20.0,
+    timeout: Annotated[
+        float, typer.Option(min=1, help="The longest time to wait for the new leader, in seconds.")
+    ] = 20.0,
     as_json: Json = False,
 ) -> None:
-    """Let another node lead, without a gap.
+    """Transfer leadership to another node (planned failover).
 
-    Exit code 1 if the leader refuses, 3 if it is not known which node leads.
+    The exit code is 1 if the leader rejects the transfer, and 3 if the outcome is unknown.
     """
     venue = LocalVenue.open(data)
     known = [node.node_id for node in venue.nodes]
     if node is not None and node not in known:
-        raise _refused(f"the venue has no node {node!r}", f"name one of {', '.join(known)}")
+        raise _refused(f"the venue has no node {node!r}", f"specify one of {', '.join(known)}")
     check_majority(venue)
     with NodeRequests(venue.nodes, venue.keys) as requests:
         done = transfer_leadership(requests, node, time.monotonic() + timeout)
     if as_json:
         print(msgspec.json.encode(done).decode())
     elif done.leader_id == done.former_id:
-        print(f"{done.leader_id} leads already, since term {done.term}")
+        print(f"{done.leader_id} is already the leader, in term {done.term}")
     else:
-        print(f"{done.leader_id} leads, since term {done.term}; before, {done.former_id} did")
+        print(
+            f"{done.leader_id} is now the leader, in term {done.term}; the previous leader was"
+            f" {done.former_id}"
+        )
 
 
 def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float) -> Transferred:
@@ -82,7 +87,9 @@ def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float)
         except NotTheLeader:
             time.sleep(POLL_S)  # the leader has just changed: ask again
         except RequestRefused as error:
-            raise _refused(str(error), "look at `oms cluster status`, then ask again") from error
+            raise _refused(
+                str(error), "check `oms cluster status`, and repeat the command"
+            ) from error
         except NoAnswer as error:
             raise _unknown(str(error)) from error
         else:
@@ -97,18 +104,18 @@ def _wait_for_leader(requests: NodeRequests, deadline: float, min_term: int = 0)
         if found is not None and found.term >= min_term:
             return found
         if time.monotonic() >= deadline:
-            raise _unknown("no node accepts orders: there is no leader that could hand over")
+            raise _unknown("no node accepts orders, so there is no leader to transfer from")
         time.sleep(POLL_S)
 
 
 def _refused(why: str, do: str) -> SettingsError:
-    return SettingsError(what="leadership was not handed over", why=why, do=do, read=_READ)
+    return CommandRejected(what="leadership was not transferred", why=why, do=do, read=_READ)
 
 
 def _unknown(why: str) -> TransferUnknown:
     return TransferUnknown(
-        what="it is not known which node leads",
+        what="the outcome of the leadership transfer is unknown",
         why=why,
-        do="look at `oms cluster status`; asking again does no harm",
+        do="check `oms cluster status`; it is safe to repeat the command",
         read=_READ,
     )

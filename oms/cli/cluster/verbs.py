@@ -11,12 +11,12 @@ add_later(
     app,
     "oms.cli.cluster",
     (
-        ("init", "init", "Make the folders of a venue on several machines."),
-        ("status", "health", "Show each node: role, indexes, lag, digest, clock, room."),
-        ("health", "health", "Print whether the cluster is well: a word, reasons, an exit code."),
-        ("transfer", "transfer", "Let another node lead, without a gap."),
-        ("replace", "replace", "Put a new, empty node in the place of a lost one."),
+        ("init", "init", "Create the directories for a venue on several hosts."),
+        ("status", "health", "Show each node's role, lag, digest, clock and disk space."),
+        ("health", "health", "Check the health of the cluster, and suggest a remedy."),
+        ("transfer", "transfer", "Transfer leadership to another node (planned failover)."),
+        ("replace", "replace", "Replace a lost node with a new, empty node."),
         ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
-        ("keys", "keys", "Change every key while the venue trades."),
+        ("keys", "keys", "Rotate all keys while the venue trades."),
     ),
 )
