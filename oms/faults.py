@@ -97,38 +97,50 @@ def _half(answer: bytes) -> bytes:
     return answer[: len(answer) // 2]
 
 
+_PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST"}
 _FIX: Final = ("fix",)
 FAULTS: Final = {
-    "late": Fault("answer", "the next answer comes {ms:,} ms late, and all behind it"),
-    "lost": Fault("answer", "the next answer is lost with its connection", leaves=_none, ends=True),
-    "half": Fault("answer", "the connection ends in the next answer", leaves=_half, ends=True),
-    "cut": Fault("now", "the connection is cut", ends=True),
-    "stall": Fault("now", "the connection stays, and nothing comes for {ms:,} ms"),
-    "refuse": Fault("order", "the next order is refused: {reason}"),
-    "unknown": Fault("order", "the next order is entered, and answered by 504", ("http",)),
-    "gap": Fault("answer", "the next answer is left out, and its MsgSeqNum", _FIX, _none),
-    "twice": Fault("answer", "the next answer comes twice", _FIX, lambda one: one + one),
-    "again": Fault("answer", "the next answer comes again, with 43=Y", _FIX, _again),
-    "garbled": Fault("answer", "the next answer has a wrong CheckSum (10)", _FIX, _garbled),
-    "pending": Fault("answer", "the next answer has a pending state before it", _FIX, says=b"0"),
-    "logout": Fault("now", "the venue logs out", _FIX, says=b"5"),
-    "none": Fault("now", "nothing happens of what was asked for before"),
+    "late": Fault("answer", "the next response and all after it will be delayed by {ms:,} ms"),
+    "lost": Fault(
+        "answer", "the connection will close before the next response", leaves=_none, ends=True
+    ),
+    "half": Fault(
+        "answer", "the connection will close during the next response", leaves=_half, ends=True
+    ),
+    "cut": Fault("now", "the connection was closed", ends=True),
+    "stall": Fault("now", "the connection will stay open but send nothing for {ms:,} ms"),
+    "refuse": Fault("order", "the next order will be rejected with reason {reason}"),
+    "unknown": Fault("order", "the next order will be entered but return status 504", ("http",)),
+    "gap": Fault("answer", "the next response and its MsgSeqNum will be skipped", _FIX, _none),
+    "twice": Fault("answer", "the next response will be sent twice", _FIX, lambda one: one + one),
+    "again": Fault(
+        "answer", "the next response will be repeated with PossDupFlag (43=Y)", _FIX, _again
+    ),
+    "garbled": Fault("answer", "the next response will have a wrong CheckSum (10)", _FIX, _garbled),
+    "pending": Fault("answer", "a pending report will precede the next response", _FIX, says=b"0"),
+    "logout": Fault("now", "the venue sent a Logout", _FIX, says=b"5"),
+    "none": Fault("now", "all pending faults were canceled"),
 }
 
 
 def read_wish(wish: Wish, protocol: str, reasons: Iterable[str]) -> Wish:
     """Check a request and add its defaults. Raises: ValueError."""
     if wish.fault not in FAULTS:
-        raise ValueError(f"there is no fault {wish.fault!r}; there are {', '.join(FAULTS)}")
+        raise ValueError(f"unknown fault {wish.fault!r}; the faults are {', '.join(FAULTS)}")
     fault = FAULTS[wish.fault]
     if protocol not in fault.protocols:
-        raise ValueError(f"{wish.fault} is for {' and '.join(fault.protocols)} alone")
+        protocols = ", ".join(_PROTOCOL_NAMES[one] for one in fault.protocols)
+        raise ValueError(f"the fault {wish.fault} is available only for {protocols}")
     takes_ms, takes_reason = "{ms" in fault.does, "{reason" in fault.does
-    if not (0 <= wish.ms <= MS_MAX and (takes_ms or not wish.ms)):
-        raise ValueError(f"ms is {wish.ms}: late and stall take 1 to {MS_MAX:,}, others none")
+    if wish.ms and not takes_ms:
+        raise ValueError(f"ms applies only to the faults late and stall, not to {wish.fault}")
+    if not 0 <= wish.ms <= MS_MAX:
+        raise ValueError(f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
     reason = wish.reason.upper()
-    if takes_reason != (reason in reasons) or (reason and not takes_reason):
-        raise ValueError(f"the reason is {reason!r}: refuse needs one of {', '.join(reasons)}")
+    if reason and not takes_reason:
+        raise ValueError(f"reason applies only to the fault refuse, not to {wish.fault}")
+    if takes_reason and reason not in reasons:
+        raise ValueError(f"reason must be one of {', '.join(reasons)}, not {reason!r}")
     ms = wish.ms or SECOND_MS * takes_ms
     return Wish(wish.user.strip().upper(), wish.fault, ms, reason, wish.is_question)
 
@@ -255,7 +267,7 @@ class Wishes:
         fault, theirs = FAULTS[wish.fault], [way for way in ways if way.user == wish.user]
         if not wish.is_question:
             if fault.when == "now" and not theirs and wish.fault != "none":
-                return Reply(why_not=f"{wish.user} is not connected")
+                return Reply(why_not=f"user {wish.user} is not connected")
             self._begin_or_keep(wish, theirs)
         return Reply(does=fault.does.format(ms=wish.ms, reason=wish.reason), is_here=bool(theirs))
 

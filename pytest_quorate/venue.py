@@ -175,7 +175,7 @@ def venue_fix(venue: "LocalVenue", venue_logins: dict[str, str], tmp_path: Path)
 
 def _password_of(logins: dict[str, str], user: str) -> str:
     if user.upper() not in logins:
-        msg = f"the venue has no user {user!r}; there are {', '.join(logins) or 'none'}"
+        msg = f"the venue has no user {user!r}; its users are {', '.join(logins) or 'none'}"
         raise LookupError(msg)
     return logins[user.upper()]
 
@@ -190,7 +190,7 @@ def _read_config(request: pytest.FixtureRequest) -> "VenueConfig":
         if "ScopeMismatch" not in str(error):
             raise
     pytest.fail(
-        "the venue lives for the whole run, and so does what it is made from: write "
-        '@pytest.fixture(scope="session") above your venue_config',
+        "the venue fixture is shared by the whole test run, so venue_config must have session "
+        'scope; decorate it with @pytest.fixture(scope="session")',
         pytrace=False,
     )

@@ -1,4 +1,4 @@
-"""A bot that buys, and knows what it has."""
+"""A minimal trading bot that handles a late acknowledgment correctly."""
 
 from oms.client import Client
 from oms.client.errors import OrderStatusUnknown
@@ -7,13 +7,13 @@ PATIENCE_S = 0.5
 
 
 def buy(client: Client, symbol: str, qty: int, limit: str) -> int:
-    """Take what is offered up to that price; how many shares that were."""
+    """Buy up to `qty` shares at `limit` or better, and return the filled quantity."""
     order = client.enter(symbol, "BUY", qty, limit, tif="IOC")
     while True:
         try:
             order.outcome(timeout=PATIENCE_S)
             break
         except OrderStatusUnknown:
-            continue  # no answer is no refusal: whoever enters it again here buys twice
+            continue  # A timeout is not a rejection. Sending the order again could buy twice.
     order.wait(timeout=PATIENCE_S)
     return order.cum_qty

@@ -1,4 +1,4 @@
-"""The bot in a market, at a venue that loses its leader, and behind a late answer."""
+"""Tests the bot in an in-process market, during a failover, and with a delayed response."""
 
 from bot import buy
 

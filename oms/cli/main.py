@@ -46,7 +46,7 @@ add_later(
         ("status", "status", "Show each process with its role, release and log index."),
         ("down", "up", "Stop the venue or some of its processes, keeping all data."),
         ("demo", "demo", "Run a venue with robot traders; press k to kill its leader."),
-        ("provoke", "provoke", "Have a fault happen to one login of a venue for tests."),
+        ("provoke", "provoke", "Inject a fault into one user's connection (test venues only)."),
         ("run-bot", "run_bot", "Run a trading bot on this venue, and nowhere else."),
         ("replay", "replay", "Send recorded order flow through a venue, and report."),
         ("check", "check", "Compare what clients received with the log, message by message."),

@@ -1,4 +1,4 @@
-"""`oms provoke`: orders a fault for one login of a venue for tests."""
+"""`oms provoke`: injects a fault into one user's connection to a test venue."""
 
 from typing import Annotated
 
@@ -12,16 +12,41 @@ app = typer.Typer()
 @app.command("provoke")
 def provoke(
     data: Folder,
-    user: Annotated[str, typer.Argument(metavar="USER", help="The login that it happens to.")],
-    fault: Annotated[str, typer.Argument(metavar="FAULT", help="late, lost, stall, refuse, ...")],
-    ms: Annotated[int, typer.Option(help="Of late and stall; 0: a second.")] = 0,
-    reason: Annotated[str, typer.Option(help="Of refuse: why, as HALTED.")] = "",
-    at: Annotated[str, typer.Option(help="The gateway, where several could be meant.")] = "",
+    user: Annotated[
+        str, typer.Argument(metavar="USER", help="The user whose connection is affected.")
+    ],
+    fault: Annotated[
+        str,
+        typer.Argument(
+            metavar="FAULT",
+            help="The fault: late, lost, half, cut, stall or refuse. For REST also unknown. For "
+            "FIX also gap, garbled, twice, again, pending or logout. Use none to cancel the "
+            "user's pending faults.",
+        ),
+    ],
+    ms: Annotated[
+        int,
+        typer.Option(
+            help="Duration of a late or stall fault in milliseconds (default: 1000).",
+            show_default=False,
+        ),
+    ] = 0,
+    reason: Annotated[
+        str, typer.Option(help="The reject reason, such as HALTED. Required for a refuse fault.")
+    ] = "",
+    at: Annotated[
+        str,
+        typer.Option(
+            help="The gateway that injects the fault, such as g1 (default: the gateway to which "
+            "the user is connected)."
+        ),
+    ] = "",
 ) -> None:
-    """Have a fault happen to one login of a venue for tests.
+    """Inject a fault into one user's connection (test venues only).
 
-    It happens once, and changes no more than how and when an answer arrives: docs/testing.md has
-    all faults, and how a client finds out. Exit code 1: nothing was provoked.
+    The fault occurs once. It delays, drops or damages a response, or rejects an order, so that you
+    can test how a client recovers. docs/fault-injection.md describes each fault. The exit code is 1
+    if no fault was injected.
 
     Example: oms provoke GUEST late --ms 800
     """

@@ -8,7 +8,7 @@ Address = tuple[str, int] | str
 def read_addresses(wanted: Address | Sequence[Address]) -> list[tuple[str, int]]:
     several: list[object] = [wanted] if _is_one(wanted) else list(wanted)
     if not several:
-        msg = 'no address of a gateway, as "127.0.0.1:9001"; `oms status` shows where they listen'
+        msg = 'a gateway address such as "127.0.0.1:9001" is required; `oms status` lists them'
         raise ValueError(msg)
     return [_read_address(address) for address in several]
 
@@ -33,6 +33,9 @@ def _read_address(address: object) -> tuple[str, int]:
         case [str(host), int() | str() as said]:
             port = str(said)
     if not host or not port.isdecimal():
-        msg = f'{address!r} is no address of a gateway, as "127.0.0.1:9001" or ("127.0.0.1", 9001)'
+        msg = (
+            f"{address!r} is not a valid gateway address; "
+            'use the form "127.0.0.1:9001" or ("127.0.0.1", 9001)'
+        )
         raise ValueError(msg)
     return host.strip("[]"), int(port)

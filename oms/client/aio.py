@@ -230,7 +230,7 @@ class AsyncClient(Requesting[AsyncOrder]):
     def _fail_with_task(self, task: asyncio.Task[None]) -> None:
         error = None if task.cancelled() else task.exception()
         if error is not None:
-            failure = ClientError(f"a fault of the client: {error!r}")
+            failure = ClientError(f"internal error in the client: {error!r}")
             failure.__cause__ = error
             self._fail(failure, str(failure))
 
@@ -242,7 +242,7 @@ class AsyncClient(Requesting[AsyncOrder]):
             transport, wire = await asyncio.wait_for(dial, DIAL_S)
             connection = transport.get_extra_info("socket")
             if connection is None:  # it was reset: uvloop shows it so, asyncio raises OSError
-                return f"{gateway} closed the connection at once"
+                return f"{gateway} closed the connection immediately"
             give_up_early(connection, has_others=len(self._addresses) > 1)
         except (OSError, TimeoutError) as error:
             return f"cannot connect to {address[0]}:{address[1]}: {error}"
@@ -254,7 +254,7 @@ class AsyncClient(Requesting[AsyncOrder]):
                 await asyncio.wait({wire.done}, timeout=TICK_S)
                 now_ns = self._now_ns()
                 if self.session.connection.is_silent(now_ns):
-                    wire.end("the venue was silent for too long")
+                    wire.end("the gateway sent no heartbeat in time")
                 self.session.tick(now_ns)
                 self._flush()
             return wire.done.result()

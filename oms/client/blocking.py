@@ -122,7 +122,7 @@ class Client(Requesting[BlockingOrder]):
         while not self._answers[number]:
             if self.outside.monotonic() >= deadline:
                 del self._answers[number]
-                raise ConnectionLost(f"the account query was not answered within {timeout} s")
+                raise ConnectionLost(f"no response to the account query within {timeout} s")
             if self.session.state is SessionState.CLOSED:
                 raise SessionClosed(self.session.why_closed)
             self.pump(deadline)
@@ -190,7 +190,7 @@ class Client(Requesting[BlockingOrder]):
             self._read_events(line)
         now_ns = self.outside.monotonic_ns()
         if self.session.connection.is_silent(now_ns):
-            self._drop("the venue was silent for too long")
+            self._drop("the gateway sent no heartbeat in time")
             return
         self.session.tick(now_ns)
         self._flush()
@@ -201,7 +201,7 @@ class Client(Requesting[BlockingOrder]):
         is_forgotten = self.session.connection.is_forgotten(self.outside.monotonic_ns())
         if not self._reconnect or not is_forgotten:
             return
-        self._drop("this client was silent for too long")
+        self._drop("the venue logged out this client because it was idle")
         deadline = self.outside.monotonic() + DIAL_S
         while not self.is_live and self.outside.monotonic() < deadline:
             self.pump(deadline)

@@ -160,7 +160,7 @@ class OrderTable:
         else:
             order.state = OrderState.CANCELED
             order.leaves_qty = 0
-            order.why = "nothing was left of it when it came"
+            order.why = "the order had no open quantity when it was accepted"
 
     def _executed(self, message: m.Executed, place: _Place) -> o.Executed:
         order = self._find_or_make(message.user_ref_num)

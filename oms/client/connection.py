@@ -35,8 +35,8 @@ def _encode_credential(text: str, bytes_max: int, what: str) -> bytes:
     """Encode a name or a password, which is never shown. Raises: ValueError if it is too long."""
     if not text.isascii() or len(text) > bytes_max:
         msg = (
-            f"{what} cannot log in by OUCH, which takes at most {bytes_max} letters and digits; "
-            "longer ones are for FIX and HTTP"
+            f"{what} is not valid for OUCH, which allows at most {bytes_max} ASCII characters; "
+            "longer values can be used only with FIX and the REST API"
         )
         raise ValueError(msg)
     return text.encode("ascii")
@@ -56,8 +56,8 @@ class Connection:
         goes_on: bool = False,
     ) -> None:
         """`goes_on`: log in to the next trading day after `begin_day`; else the session ends."""
-        self._user = _encode_credential(user, SOUP_USER_BYTES, f"the name {user!r}")
-        self._password = _encode_credential(password, SOUP_PASSWORD_BYTES, "this password")
+        self._user = _encode_credential(user, SOUP_USER_BYTES, f"the user name {user!r}")
+        self._password = _encode_credential(password, SOUP_PASSWORD_BYTES, "the password")
         self.session = session  # the venue's name for it, which is its trading date
         self.next_seq = next_seq  # number of the next sequenced message
         self.live_seq = 0  # messages with a lower number were sent before this login
@@ -177,7 +177,7 @@ class Connection:
             self._past_end = accepted.sequence if self.wants_past else 0
             return
         if self.next_seq not in (0, accepted.sequence):
-            reason = f"asked for message {self.next_seq}, offered {accepted.sequence}"
+            reason = f"requested sequence number {self.next_seq}, but received {accepted.sequence}"
             raise ProtocolError(11, reason)
         is_sure = self.next_seq == 0 or self._says_past_end or self._past_end > 0
         self.is_in_doubt = self.goes_on and not is_sure

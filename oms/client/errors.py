@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from typing import Final
 
 LOGIN_REJECT_TEXT: Final = {
-    ord("A"): "not authorized (user name or password)",
-    ord("S"): "session not available (ended, or its messages asked for do not exist)",
+    ord("A"): "not authorized (wrong user name or password)",
+    ord("S"): "session not available (it has ended, or the sequence number is too high)",
 }
 
 
@@ -21,7 +21,7 @@ class LoginRejected(ClientError):
     """The venue refused the login; `code` is the protocol's character."""
 
     def __init__(self, code: int) -> None:
-        super().__init__(f"login refused: {LOGIN_REJECT_TEXT.get(code, f'code {code}')}")
+        super().__init__(f"login rejected: {LOGIN_REJECT_TEXT.get(code, f'code {code}')}")
         self.code = code
 
 
@@ -50,8 +50,9 @@ class LoginShared(ClientError):
 
     def __init__(self, user: str) -> None:
         super().__init__(
-            f"another client uses the login {user}: a login is for one client at a time; close the "
-            "other one (a notebook's earlier cell?) and connect again, or give each its own login"
+            f"another client is logged in as {user}, and a session allows only one client at a "
+            "time; close the other client (for example, in an earlier notebook cell) and connect "
+            "again, or create a separate user for each client"
         )
 
 
@@ -76,15 +77,15 @@ class OrderStatusUnknown(ClientError):
 
 def no_login(timeout: float, addresses: Sequence[tuple[str, int]], why: str) -> ConnectionLost:
     places = ", ".join(f"{host}:{port}" for host, port in addresses)
-    why = why or "it did not answer"
+    why = why or "the gateway did not respond"
     return ConnectionLost(
-        f"no login within {timeout} s at {places}: {why}; `oms status` shows where the gateway for "
-        "OUCH listens"
+        f"could not log in at {places} within {timeout} s: {why}; `oms status` shows the addresses "
+        "of the OUCH gateways"
     )
 
 
 def no_answer(user_ref_num: int, timeout: float | None) -> OrderStatusUnknown:
-    why = f"no answer within {timeout} s; ask again with order.outcome()"
+    why = f"no response within {timeout} s; call order.outcome() again to keep waiting"
     return OrderStatusUnknown(user_ref_num, why)
 
 
@@ -97,7 +98,8 @@ class EventsOverrun(ClientError):
 
     def __init__(self, lost: int) -> None:
         super().__init__(
-            f"{lost} events were dropped unread; log in again from_seq the last one you have"
+            f"{lost} unread events were dropped; to receive them, connect again with from_seq set "
+            "to the sequence number after the last event that you read"
         )
         self.lost = lost
 
@@ -106,7 +108,7 @@ class FeedLost(ClientError):
     """These frames belong to an earlier day, and no node has them any more."""
 
     def __init__(self, topic: str, first: int, last: int) -> None:
-        super().__init__(f"{topic} frames {first} to {last} cannot be had from any node")
+        super().__init__(f"messages {first} to {last} of topic {topic} are no longer available")
         self.topic = topic
         self.first = first
         self.last = last

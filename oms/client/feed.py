@@ -122,7 +122,7 @@ class FeedReader:
             ]
         names = read_topics(topics, of_nodes=self._asks_nodes)
         if is_login and len(names) > FOLLOWED_TOPICS_MAX:
-            msg = f"{len(names)} topics: a login's reader has at most {FOLLOWED_TOPICS_MAX}"
+            msg = f"a user's feed key allows at most {FOLLOWED_TOPICS_MAX} topics, not {len(names)}"
             raise ValueError(msg)
         self._streams = {name: TopicStream(name, from_seq) for name in names}
         self._ready: deque[bytes] = deque()
@@ -294,7 +294,8 @@ def read_topics(
                 parse_book(name.decode())
         except ValueError as error:
             known = "md.SYMBOL| and exec.ACCOUNT_ID|" if of_nodes else "itch| and depth.SYMBOL|"
-            raise ValueError(f"{one!r} is no topic: these are {known}, with the |") from error
+            msg = f"{one!r} is not a valid topic; topics have forms such as {known} and end with |"
+            raise ValueError(msg) from error
         names.append(name)
     return names
 

@@ -99,7 +99,7 @@ class FixSession:
         except ProtocolError as error:
             raise BrokenSession(str(error)) from error
         if self._framer.garbled:
-            raise BrokenSession("the venue has sent what is no message")
+            raise BrokenSession("the venue sent a garbled FIX message")
         return [dict(parse(one) or []) for one in whole]
 
     def _take_logon_answer(self, message: Message, now_ns: int) -> bytes:
@@ -121,7 +121,7 @@ class FixSession:
         if number < self.expected and message.get(b"43") == b"Y":
             return False
         if number != self.expected:
-            raise BrokenSession(f"message {number} comes where {self.expected} is due")
+            raise BrokenSession(f"expected MsgSeqNum {self.expected}, but received {number}")
         self.expected = int(message[b"36"]) if message[b"35"] == b"4" else number + 1
         self._pass_logon_answer()
         return True

@@ -31,7 +31,7 @@ class AnswerReader:
         try:
             self._parser.feed_data(data)
         except httptools.HttpParserError as error:
-            raise ConnectionError(f"this is no HTTP: {error}") from error
+            raise ConnectionError(f"invalid HTTP response: {error}") from error
         whole, self._whole = self._whole, []
         return whole
 

@@ -134,7 +134,10 @@ class MarketData:
 
     def _take_or_fail(self, message: FeedMessage | None, timeout_s: float) -> None:
         if message is None:
-            msg = f"no publisher said anything within {timeout_s} s; `oms status` shows them"
+            msg = (
+                f"no market data gateway responded within {timeout_s} s; "
+                "`oms status` shows their addresses"
+            )
             raise ConnectionLost(msg)
         self._update_books(message)
 
@@ -162,7 +165,7 @@ class MarketData:
 
     async def wait(self, timeout: float | None = None) -> Book | None:  # noqa: ASYNC109 - as `next`
         """`next`, for programs on asyncio."""
-        assert isinstance(self._feed, FeedReader), "a market in `oms.lab` has no other time"
+        assert isinstance(self._feed, FeedReader), "use next() with an in-process market"
         while not self._changed:
             message = await self._feed.wait(timeout)
             if message is None:
@@ -179,7 +182,7 @@ class MarketData:
             yield book
 
     def _update_books(self, message: FeedMessage) -> None:
-        assert isinstance(message, ItchPackets), "the topic has nothing else"
+        assert isinstance(message, ItchPackets), "the ITCH topic contains only ITCH packets"
         expected, was_over = self._all.next_number, self._all.is_over
         self._all.next_number = message.number
         try:

@@ -6,10 +6,10 @@ from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, OrderState
 from oms.client.unacknowledged import Unacknowledged
 
-NOT_TAKEN: Final = "the trading day ended before the venue took it; enter it again"
+NOT_TAKEN: Final = "the trading day ended before the venue accepted the order; enter it again"
 AWAY: Final = (
-    "its trading day ended while the client was away; if it was for the day it is over, and the "
-    "operator can say what was executed (`oms log events`)"
+    "the trading day ended while the client was disconnected, so a day order has expired; the "
+    "operator can list the order's fills with `oms log events`"
 )
 
 

@@ -37,16 +37,16 @@ class OrderState(IntEnum):
 
 _CANCEL_TEXT: Final[dict[int, str]] = {
     CancelReason.CLOSED: "the trading day ended",
-    CancelReason.CROSS: "it was for a call that is over",
-    CancelReason.HALTED: "it would have traded outside the band",
-    CancelReason.IOC_REMAINDER: "nobody was there to trade with at once",
-    CancelReason.COLLAR: "the market order came to its collar",
-    CancelReason.POST_ONLY: "post-only, and it would have traded",
-    CancelReason.SELF_TRADE: "it would have traded with its own account",
-    CancelReason.SUPERVISORY: "the venue canceled it",
-    CancelReason.USER: "as asked",
-    CancelReason.SYSTEM: "its replacement was refused, or the connection was lost",
-    CancelReason.TIMEOUT: "its time was over",
+    CancelReason.CROSS: "the order was valid only for an auction that has ended",
+    CancelReason.HALTED: "the order would have traded outside the price band",
+    CancelReason.IOC_REMAINDER: "the order could not be filled immediately",
+    CancelReason.COLLAR: "the market order reached its price collar",
+    CancelReason.POST_ONLY: "the post-only order would have traded on entry",
+    CancelReason.SELF_TRADE: "self-trade prevention canceled the order",
+    CancelReason.SUPERVISORY: "the venue canceled the order",
+    CancelReason.USER: "canceled on request",
+    CancelReason.SYSTEM: "the replacement was rejected, or the session disconnected",
+    CancelReason.TIMEOUT: "the order expired",
 }
 
 
@@ -123,7 +123,7 @@ class Order:
         at = "market" if price == m.PRICE_MARKET else price
         what = f"{self.side.name} {order_qty} {self.symbol.strip()} @ {at}"
         if not self.symbol:  # refused, and entered by an earlier process: its terms are unknown
-            what = "of an earlier process"
+            what = "entered by an earlier client"
         if self.terms != NO_TERMS:
             what += f", {self.terms.shown()}"
         why = f": {self.why}" if self.why and state is self.state else ""

@@ -54,7 +54,7 @@ def whole_number(value: float, what: str) -> int:
     except (TypeError, ValueError, OverflowError):
         number = -1
     if number != value or not 0 <= number <= NUMBER_MAX:
-        raise ValueError(f"{value!r} cannot be {what}, a whole number from 0 to {NUMBER_MAX:,}")
+        raise ValueError(f"{what} must be an integer from 0 to {NUMBER_MAX:,}, not {value!r}")
     return number
 
 
@@ -83,8 +83,9 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
                 _warn_of_whole_number(units, decimals)
     if units >= _MARKET_FROM and units in _MARKET_UNITS:
         msg = (
-            f"{price!r} cannot be a price: in OUCH this number asks for a market order (here: None)"
-            f"; prices are below {Decimal(m.PRICE_MARKET_ROUND).scaleb(-decimals):,f}"
+            f"{price!r} is not a valid price: OUCH reserves this value for market orders; pass "
+            "None for a market order, or a price below "
+            f"{Decimal(m.PRICE_MARKET_ROUND).scaleb(-decimals):,f}"
         )
         raise ValueError(msg)
     return units
@@ -94,7 +95,7 @@ def limit_units(price: Price | None) -> PriceUnits:
     """The price of an order. Raises: ValueError, also below zero."""
     units = price_units(price)
     if not 0 <= units <= _UNITS_MAX:
-        raise ValueError(f"{price!r} cannot be a price: prices are above 0 and below 200,000")
+        raise ValueError(f"{price!r} is not a valid price: it must be above 0 and below 200,000")
     return units
 
 
@@ -104,7 +105,7 @@ def _units_of_text(price: str, decimals: int) -> PriceUnits:
     except InvalidOperation:
         raise ValueError(f"{price!r} is not a decimal number") from None
     if not scaled.is_finite() or scaled != scaled.to_integral_value():
-        raise ValueError(f"{price!r} is not a whole number of {Decimal(1).scaleb(-decimals):f}")
+        raise ValueError(f"{price!r} is not a multiple of {Decimal(1).scaleb(-decimals):f}")
     return PriceUnits(scaled)
 
 
@@ -113,8 +114,9 @@ def _warn_of_whole_number(units: int, decimals: int) -> None:
     _has_warned.append(True)
     meant = f"{Decimal(units).scaleb(-decimals):f}"
     logging.getLogger("oms.client").warning(
-        'the whole number %d as a price means %s, for it counts units. Write "%s" or '
-        'PriceUnits(%d) if that is right, "%d" if not (docs/client.md, Orders; said once)',
+        'the integer price %d is read in price units and means %s. If that is intended, pass "%s" '
+        'or PriceUnits(%d); otherwise pass "%d". This warning is logged only once '
+        "(docs/client.md, Prices and quantities).",
         units, meant, meant, units, units,
     )  # fmt: skip
 

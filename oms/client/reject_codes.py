@@ -48,26 +48,27 @@ class RejectCode(IntEnum):
 # Where to find the values that the order was checked against.
 _WHERE: Final = {
     RejectCode.BAD_ORDER_TYPE: (
-        "what was asked for does not go together, or not in this phase; in a call a market order "
-        "is AT_THE_OPEN or AT_THE_CLOSE"
+        "the order's attributes cannot be combined, or are not allowed in this trading phase; "
+        "during an auction, a market order must be AT_THE_OPEN or AT_THE_CLOSE"
     ),
     RejectCode.BAD_PRICE: (
-        "prices are multiples of the tick, which `oms admin show directory` has; a stop price is "
-        "one that the market has not reached"
+        "a price must be a multiple of the tick size, which `oms admin show directory` shows; "
+        "a stop price must not have been reached already"
     ),
     RejectCode.INSUFFICIENT_CASH: (
-        "`oms admin show account` has what is free, and the limits: open orders hold their part"
+        "the order exceeds the account's available cash or its exposure limit, counting open "
+        "orders; `oms admin show account` shows both"
     ),
     RejectCode.POSITION_LIMIT: (
-        "the account would have more than it may, or sell what it has not; open orders count, and "
-        "`oms admin show account` has all of it"
+        "the order would exceed the account's long or short position limit, counting open orders; "
+        "`oms admin show account` shows the positions and limits"
     ),
     RejectCode.PRICE_COLLAR: (
-        "the limit is too far from the last price, or from the reference price while nothing was "
-        "traded: `oms admin show directory` has both, and the collar"
+        "the limit price is too far from the last price, or from the reference price before the "
+        "first trade; `oms admin show directory` shows both prices and the collar"
     ),
     RejectCode.UNKNOWN_INSTRUMENT: (
-        "`oms admin show directory` has the names; small letters are others"
+        "symbols are case-sensitive; `oms admin show directory` lists them"
     ),
 }
 

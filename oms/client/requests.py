@@ -27,7 +27,7 @@ def enter_packet(order: Order) -> bytes:
     """Enter Order. A fill-or-kill order is an IOC with its whole size as minimum quantity."""
     options: list[Option] = []
     if order.firm:
-        options.append(Option(Tag.FIRM, _ascii_field(order.firm, FIRM_BYTES, "an account")))
+        options.append(Option(Tag.FIRM, _ascii_field(order.firm, FIRM_BYTES, "firm")))
     min_qty = order.order_qty if order.time_in_force == "FOK" else order.terms.min_qty
     if min_qty:
         options.append(Option(Tag.MIN_QTY, whole_number(min_qty, "min_qty")))
@@ -36,12 +36,12 @@ def enter_packet(order: Order) -> bytes:
         user_ref_num=order.urn,
         side=side_code(order.side),
         qty=order.order_qty,
-        symbol=_ascii_field(order.symbol, SYMBOL_BYTES_MAX, "a symbol"),
+        symbol=_ascii_field(order.symbol, SYMBOL_BYTES_MAX, "symbol"),
         price=order.price,
         time_in_force=time_in_force_code(order),
         display=display(order.terms),
         cross_type=CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS),
-        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "a cl_ord_id"),
+        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
         appendage=build_appendage(options),
     )
     return soupbin.unsequenced(ouch.encode(message))
@@ -55,7 +55,7 @@ def replace_packet(order: Order, original: Order) -> bytes:
         price=order.price,
         time_in_force=time_in_force_code(order),
         display=display(order.terms),
-        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "a cl_ord_id"),
+        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
         appendage=build_appendage(term_options(order.terms)),
     )
     return soupbin.unsequenced(ouch.encode(message))
@@ -63,13 +63,13 @@ def replace_packet(order: Order, original: Order) -> bytes:
 
 def cancel_packet(urn: int, qty: int) -> bytes:
     """Cancel Order. `qty` is the order's new total; 0 cancels all that is open."""
-    message = m.CancelRequest(user_ref_num=urn, qty=whole_number(qty, "a quantity"))
+    message = m.CancelRequest(user_ref_num=urn, qty=whole_number(qty, "qty"))
     return soupbin.unsequenced(ouch.encode(message))
 
 
 def _ascii_field(text: str, bytes_max: int, what: str) -> bytes:
     if not text.isascii() or len(text) > bytes_max:
-        msg = f"{text!r} cannot be {what}, at most {bytes_max} letters, digits or signs of ASCII"
+        msg = f"{what} must be at most {bytes_max} ASCII characters, not {text!r}"
         raise ValueError(msg)
     return text.encode("ascii")
 
@@ -81,6 +81,9 @@ def time_in_force_code(order: Order) -> int:
     code = TIME_IN_FORCE_CODE.get(order.time_in_force)
     if code is None:
         known = ", ".join(TIME_IN_FORCE_CODE)
-        msg = f"{order.time_in_force!r} is none of {known}; for longer than a day: Terms(lives_s=)"
+        msg = (
+            f"tif must be one of {known}, not {order.time_in_force!r}; "
+            "for an order that stays open overnight, pass terms=Terms(lives_s=SECONDS)"
+        )
         raise ValueError(msg)
     return code

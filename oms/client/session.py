@@ -42,9 +42,9 @@ from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
 
 CLOSED: Final = "the client was closed"
-DAY_OVER: Final = "the trading day is over"
-MAKING_SURE: Final = "to log in again, and be sure where the past ends"
-SHARED: Final = "another client took the login over"
+DAY_OVER: Final = "the trading day has ended"
+MAKING_SURE: Final = "logging in again to find the end of the replayed messages"
+SHARED: Final = "another client took over the session"
 
 OrderT = TypeVar("OrderT", bound=Order)
 
@@ -137,9 +137,9 @@ class Session(Generic[OrderT]):
             self._out.append(soupbin.LOGOUT_PACKET)
         self.state = SessionState.CLOSED
         self.why_closed = self.why_closed or why
-        advice = "log in again from_seq=1 and read what happened"
+        advice = "connect again with from_seq=1 to receive the outcome"
         self.abandoned.extend(
-            self.unacknowledged.abandon(f"{why} before the answer came; {advice}")
+            self.unacknowledged.abandon(f"{why} before the response arrived; {advice}")
         )
 
     def enter(
@@ -151,7 +151,7 @@ class Session(Generic[OrderT]):
         order = self._make_order(self._next_urn)
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
-        order.order_qty = order.leaves_qty = whole_number(qty, "a quantity")
+        order.order_qty = order.leaves_qty = whole_number(qty, "qty")
         order.price = limit_units(price)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.trail)
@@ -170,7 +170,7 @@ class Session(Generic[OrderT]):
         replacement = self._make_order(self._next_urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
-        replacement.order_qty = whole_number(qty, "a quantity")
+        replacement.order_qty = whole_number(qty, "qty")
         replacement.leaves_qty = replacement.order_qty
         replacement.price = limit_units(price)
         replacement.firm = order.firm
@@ -181,7 +181,7 @@ class Session(Generic[OrderT]):
         if not order.is_open:
             replacement.state = OrderState.IGNORED
             replacement.leaves_qty = 0
-            replacement.why = f"its original is {order.state.name}, there is nothing to replace"
+            replacement.why = f"the original order is {order.state.name} and cannot be replaced"
             replacement.answer = o.Ignored(seq=0, timestamp_ns=0, order=replacement)
             return replacement
         order.replacements.append(replacement)
@@ -214,11 +214,11 @@ class Session(Generic[OrderT]):
 
     def _check_ready(self) -> None:
         if self.state is SessionState.CLOSED:
-            raise SessionClosed(f"{self.why_closed}: connect again")
+            raise SessionClosed(f"{self.why_closed}; connect again")
         if not self._next_urn:
-            raise ConnectionLost("not logged in yet: the next UserRefNum is not known")
+            raise ConnectionLost("the client has not logged in yet")
         if len(self.unacknowledged) >= CLIENT_UNACKNOWLEDGED_MAX:
-            msg = f"{CLIENT_UNACKNOWLEDGED_MAX} requests wait for their outcome"
+            msg = f"{CLIENT_UNACKNOWLEDGED_MAX} requests are unacknowledged; read events first"
             raise TooManyUnacknowledged(msg)
 
     def _submit_order(self, order: OrderT, packet: bytes) -> None:

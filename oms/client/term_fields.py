@@ -53,14 +53,15 @@ def terms_of_message(display_code: int, appendage: bytes) -> Terms:
 def _price_type_code(peg: str) -> int:
     code = PRICE_TYPE_CODE.get(peg.lower())
     if code is None:
-        raise ValueError(f"{peg!r} is none of {', '.join(PRICE_TYPE_CODE)}")
+        raise ValueError(f"peg must be one of {', '.join(PRICE_TYPE_CODE)}, not {peg!r}")
     return code
 
 
 def _self_trade_code(strategy: str) -> int:
     code = SELF_TRADE_CODE.get(strategy.lower(), strategy.upper())
     if len(code) != 1 or not code.isascii():
-        raise ValueError(f"self_trade {strategy!r} is none of {', '.join(SELF_TRADE_CODE)}")
+        known = ", ".join(SELF_TRADE_CODE)
+        raise ValueError(f"self_trade must be one of {known}, not {strategy!r}")
     return ord(code)
 
 

@@ -23,7 +23,7 @@ SIDE_CODE: Final = {  # by OUCH's letter and by name
 def side_code(side: Side | str) -> int:
     code = SIDE_CODE.get(side.upper()) if isinstance(side, str) else _CODE_OF_SIDE.get(side)
     if code is None:
-        raise ValueError(f"{side!r} is no side: BUY, SELL, SELL_SHORT or SELL_SHORT_EXEMPT")
+        raise ValueError(f"side must be BUY, SELL, SELL_SHORT or SELL_SHORT_EXEMPT, not {side!r}")
     return code
 
 

@@ -36,7 +36,7 @@ class FeedForbidden(ClientError):
     """This key's login may not read a topic, or may not any more."""
 
     def __init__(self, topic: str, reason: str) -> None:
-        super().__init__(f"{topic} is not told: {reason}")
+        super().__init__(f"access to topic {topic} is denied: {reason}")
         self.topic = topic
 
 
@@ -192,7 +192,7 @@ class TopicRequests:
                 elif self._follows:
                     request.give_up_at += LOOK_S  # the node has no room, or lacks the frames
             except ValueError as error:
-                raise ProtocolError(0, f"replay answer: {error}") from error
+                raise ProtocolError(0, f"invalid replay response: {error}") from error
 
     def _note_forbidden(self, topic: bytes, request: _Request, reason: str) -> None:
         """Raise when all nodes refuse: one that is behind may not know the login's rights."""

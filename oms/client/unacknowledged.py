@@ -14,8 +14,8 @@ from oms.client import orders as o
 from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, Order, OrderState
 
-PASSED_OVER: Final = "the venue passed over it, its original was not live any more"
-NUMBER_USED: Final = "another client of this login has used its number: one login, one client"
+PASSED_OVER: Final = "the venue ignored the replace because the original order was not open"
+NUMBER_USED: Final = "another client of the same user has already used this order's UserRefNum"
 
 
 @dataclass(slots=True, eq=False)

@@ -5,25 +5,28 @@ from typing import Final
 
 import msgspec
 
-from oms.config import SettingsError
+from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.faults import FAULTS, Reply, Wish
 from oms.local.folder import DataFolder
 from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
-_READ: Final = "docs/testing.md, Faults on demand"
+_READ: Final = "docs/fault-injection.md, Inject a fault"
 
 
 def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
-    """Order a fault; returns what will happen and where. `at`: a gateway. Raises: SettingsError."""
+    """Order a fault; returns what will happen and where. `at`: a gateway. Raises: QuorateError."""
     if not folder.reset.exists():
-        why = "the venue was not made for tests, or is on other machines"
-        do = "write `test_venue = true` into the configuration of a new venue, and ask that one"
+        why = "the venue is not a test venue, or it runs on other hosts"
+        do = "create a venue on this host with `test_venue = true` in its configuration"
         raise refused(wish, why, do)
     gateways, fault = folder.venue.gateways, FAULTS.get(wish.fault)
     if not at and fault is not None:
         gateways = [one for one in gateways if one.protocol in fault.protocols]
     names = [one.name for one in gateways if at in {"", one.name}]
+    if not names:
+        why = f"the venue has no gateway {at or 'that supports this fault'}"
+        raise refused(wish, why, "`oms status` lists the gateways", InvalidArgument)
     asked = msgspec.structs.replace(wish, is_question=True)
     answers = [(name, _ask_gateway(folder, name, asked)) for name in names]
     able = [name for name, reply in answers if not reply.why_not]
@@ -31,13 +34,14 @@ def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
     if wish.fault == "none":
         found = able
     elif len(found) > 1:
-        do = f"name one of them: at={found[0]!r}, or --at {found[0]}"
-        raise refused(wish, f"it could be meant for {' or '.join(found)}", do)
+        do = f"select a gateway with --at {found[0]}, or with at={found[0]!r} in Python"
+        raise refused(wish, f"the gateway is ambiguous: {' or '.join(found)}", do, InvalidArgument)
     if found:
         answers = [(name, _ask_gateway(folder, name, wish)) for name in found]
-    name, reply = answers[0] if answers else (at, Reply(why_not=f"there is no gateway {at}"))
+    name, reply = answers[0]
     if reply.why_not:
-        raise refused(wish, reply.why_not, "`oms status` shows the gateways, and what runs")
+        do = "check the arguments, and check with `oms status` that the gateway is running"
+        raise refused(wish, reply.why_not, do)
     return f"{wish.user.upper()} at {name}: {reply.does}"
 
 
@@ -52,8 +56,10 @@ def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:
             connection.sendall(msgspec.json.encode(wish) + b"\n")
             return msgspec.json.decode(connection.makefile("rb").readline(), type=Reply)
     except (OSError, msgspec.DecodeError):
-        return Reply(why_not=f"{gateway} does not answer, or has no faults on demand")
+        return Reply(why_not=f"gateway {gateway} does not respond, or cannot inject faults")
 
 
-def refused(wish: Wish, why: str, do: str) -> SettingsError:
-    return SettingsError(what=f"{wish.fault} was not provoked", why=why, do=do, read=_READ)
+def refused(
+    wish: Wish, why: str, do: str, kind: type[QuorateError] = CommandRejected
+) -> QuorateError:
+    return kind(what=f"the fault {wish.fault} was not injected", why=why, do=do, read=_READ)

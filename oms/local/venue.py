@@ -188,14 +188,14 @@ class LocalVenue:
                     self._processes.start(self._program(name))
             while self.leader() is None:
                 _raise_if_canceled(is_canceled)
-                self._check_alive(deadline, "no leader accepts commands", spared=spared)
+                self._check_alive(deadline, "no leader was elected in time", spared=spared)
                 time.sleep(POLL_S)
             for gateway in self.folder.venue.gateways:
                 if gateway.name in self.folder.unusable:
                     continue
                 while not self.takes_part(gateway.name):
                     _raise_if_canceled(is_canceled)
-                    complaint = f"gateway {gateway.name} does not listen"
+                    complaint = f"gateway {gateway.name} is not listening"
                     self._check_alive(deadline, complaint, spared=spared)
                     time.sleep(POLL_S)
             if self._processes.pid(ROBOTS) is not None:
@@ -265,8 +265,8 @@ class LocalVenue:
         if unknown:
             raise VenueError(
                 what="nothing was stopped",
-                why=f"the venue has no process {', '.join(map(repr, unknown))}",
-                do=f"name some of {', '.join(self.names)}",
+                why=f"the venue has no process named {', '.join(map(repr, unknown))}",
+                do=f"choose from {', '.join(self.names)}",
                 read="docs/operating.md, Stop a venue",
             )
 
@@ -291,9 +291,9 @@ class LocalVenue:
         while not self.takes_part(name, max(known, default=0)):
             if self._processes.pid(name) is None or time.monotonic() > deadline:
                 raise VenueError(
-                    what=f"{name} does not come back",
+                    what=f"{name} did not restart",
                     why=self.last_lines(name).lstrip(),
-                    do="read the lines above; a node also needs a majority that runs",
+                    do="check the log lines above; a node also requires a running majority of the nodes",
                     read=_READ,
                 )
             time.sleep(POLL_S)
@@ -334,12 +334,12 @@ class LocalVenue:
                     return known
                 why = ", ".join(f"{s.node_id} has {s.digest}" for s in known)
                 raise VenueError(
-                    what=f"the nodes differ at log index {known[0].applied_index}",
+                    what=f"the nodes' digests differ at log index {known[0].applied_index}",
                     why=why,
-                    do="keep the data folder: it shows a fault of this program",
+                    do="this is a bug in Quorate; keep the data directory, and report the bug",
                     read=_READ,
                 )
-            self._check_alive(deadline, "the nodes do not reach one log index")
+            self._check_alive(deadline, "the nodes did not reach the same log index in time")
             time.sleep(POLL_S)
 
     # ---- inside
@@ -360,7 +360,7 @@ class LocalVenue:
         """Wait until robots quote both sides of all trading instruments. Raises: VenueError."""
         quoted: set[int] = set()
         while not self._is_all_quoted(quoted):
-            self._check_alive(deadline, "robots make no market", spared=len(self.nodes))
+            self._check_alive(deadline, "the simulated traders did not quote every instrument in time", spared=len(self.nodes))
             time.sleep(POLL_S)
 
     def _is_all_quoted(self, quoted: set[int]) -> bool:
@@ -400,11 +400,14 @@ class LocalVenue:
             if dead or time.monotonic() >= deadline:
                 break
             time.sleep(POLL_S)
-        name, state = (dead[0], "does not run") if dead else (silent[0], "is not ready")
+        name, state = (dead[0], "is not running") if dead else (silent[0], "is not ready")
         ending = self._processes.ending(name)
-        do = f"wait while it reads a long log; if it hangs: `oms down --now {name}`, `oms up`"
+        do = (
+            "the node may still be replaying a long log, so wait; if it hangs, run "
+            f"`oms down --now {name}` and then `oms up`"
+        )
         if dead:
-            do = "read the lines above; `oms up` tries again, `oms status` shows the others"
+            do = "fix the cause in the log lines above, and run `oms up` again"
         raise VenueError(
             what=f"{name} {state}; the venue accepts orders without it",
             why="".join(map(self.last_lines, dead or silent)),
@@ -419,13 +422,13 @@ class LocalVenue:
         late = {HISTORY, *(self.folder.unusable.keys() - nodes)}
         dead = [name for name, pid in self.pids().items() if pid is None and name not in late]
         if len(dead) > spared or not nodes.issuperset(dead):
-            complaint = f"{dead[0]} ended"
+            complaint = f"{dead[0]} exited"
         elif time.monotonic() < deadline:
             return
         raise VenueError(
-            what=f"the venue in {self.folder.path} does not run as it should",
+            what=f"the venue in {self.folder.path} is not running correctly",
             why=complaint + "".join(map(self.last_lines, dead or self.names)),
-            do="read the lines above; `oms down` ends what still runs, `oms up` tries again",
+            do="fix the cause in the log lines above, then run `oms down` and `oms up`",
             read=_READ,
         )
 
@@ -433,7 +436,7 @@ class LocalVenue:
         if name in self.folder.kept_out:
             return f"\n{self.folder.kept_out[name]}"
         ending = self._processes.ending(name)
-        why = "" if ending is None else f"\n--- {name} ended: {ending.why}"
+        why = "" if ending is None else f"\n--- {name} exited: {ending.why}"
         return f"\n--- last lines of {self.log_file(name)}\n{self._processes.log_tail(name)}{why}"
 
     def locked(self) -> AbstractContextManager[None]:
