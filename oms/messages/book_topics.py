@@ -13,7 +13,16 @@ Level = tuple[int, int, int]  # price, quantity, orders
 
 
 class Best(msgspec.Struct, frozen=True, gc=False):
-    """The best prices and their quantities; an empty side is price 0 and quantity 0."""
+    """The best bid and offer, on the topic ``best.SYMBOL|``. An empty side has zeros.
+
+    Attributes:
+        symbol: The instrument.
+        number: The sequence number of the last ITCH message that is included.
+        bid_price: The best bid, in price units (0.0001).
+        bid_qty: The displayed quantity at the best bid.
+        ask_price: The best offer, in price units.
+        ask_qty: The displayed quantity at the best offer.
+    """
 
     symbol: str
     number: int
@@ -24,7 +33,16 @@ class Best(msgspec.Struct, frozen=True, gc=False):
 
 
 class Depth(msgspec.Struct, frozen=True, gc=False):
-    """Levels, the best first: all of them (`is_whole`), or only those that have changed."""
+    """A snapshot or update of the price levels, on the topic ``depth.SYMBOL|``.
+
+    Attributes:
+        symbol: The instrument.
+        number: The sequence number of the last ITCH message that is included.
+        is_whole: True for a snapshot of all levels, False for only the levels that have changed.
+        bids: The buy levels, best first. Each is a tuple of price in price units (0.0001), quantity
+            and number of orders. A removed level has quantity 0.
+        asks: The sell levels, in the same format.
+    """
 
     symbol: str
     number: int
@@ -34,8 +52,14 @@ class Depth(msgspec.Struct, frozen=True, gc=False):
 
 
 class Trades(msgspec.Struct, frozen=True, gc=False):
-    """New trades: message number, time, match number, price, quantity (below zero: the trade is
-    taken back), and the incoming order's side (BUY, SELL; none: traded in a call).
+    """New trades of an instrument, from a market data gateway.
+
+    Attributes:
+        symbol: The instrument.
+        number: The sequence number of the last ITCH message that is included.
+        trades: One tuple per trade, with the ITCH sequence number, nanoseconds since midnight,
+            match ID, price in price units (0.0001), quantity and side of the incoming order. The
+            quantity is negative for a bust, and an auction trade has no side.
     """
 
     symbol: str
@@ -44,16 +68,33 @@ class Trades(msgspec.Struct, frozen=True, gc=False):
 
 
 class Statistics(msgspec.Struct, frozen=True, gc=False):
-    """The day's prices and volume without busted trades, and the state of the current call."""
+    """The day's statistics of an instrument, from a market data gateway.
+
+    Prices are in price units (0.0001).
+
+    Attributes:
+        symbol: The instrument.
+        number: The sequence number of the last ITCH message that is included.
+        phase: The trading phase, as in the ITCH Stock Trading Action message.
+        last_price: The last trade price.
+        low_price: The day's lowest trade price.
+        high_price: The day's highest trade price.
+        volume: The day's traded quantity, excluding busted trades.
+        value: The sum of quantity times price, excluding busted trades.
+        call_price: The indicative price of the current auction.
+        call_volume: The quantity that would trade in the auction.
+        imbalance: The quantity that would remain unfilled in the auction.
+        imbalance_side: The side of the imbalance.
+    """
 
     symbol: str
     number: int
-    phase: str  # as ITCH has it
+    phase: str
     last_price: int
     low_price: int
     high_price: int
     volume: int
-    value: int  # the sum of quantity times price
+    value: int
     call_price: int
     call_volume: int
     imbalance: int

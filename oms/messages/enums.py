@@ -129,7 +129,14 @@ class EventKind(IntEnum):
 
 @unique
 class Side(IntEnum):
-    """The side of an order (FIX 54)."""
+    """The side of an order. The values are those of FIX Side (54).
+
+    Attributes:
+        BUY: A purchase.
+        SELL: A sale of shares that the account holds.
+        SELL_SHORT: A short sale.
+        SELL_SHORT_EXEMPT: A short sale that is marked as exempt.
+    """
 
     BUY = 1
     SELL = 2

@@ -41,38 +41,73 @@ class Replaced(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """A node's state: published on `status|`, and the answer to GetStatus."""
+    """The state of one node, as the node reports it.
+
+    Attributes:
+        node_id: The node's name, such as "n1".
+        role: "leader", "follower", "candidate" or "fenced".
+        term: The Raft term.
+        leader_id: The name of the leader, or None if the node has none.
+        accepting: Whether the node is the leader and has applied an entry of its own term.
+        commit_index: The index of the last committed log entry.
+        applied_index: The index of the last log entry that the engine has applied.
+        event_seq: The sequence number of the last event.
+        digest: The chain digest at `applied_index`, as 16 hexadecimal digits.
+        timestamp_ns: The time of the status, in nanoseconds since 1970.
+        trading_date: The trading date, as the number YYYYMMDD.
+        durability: Where an entry is stored before it is acknowledged, which is always "disk".
+        journal_bytes: The size of the journal, in bytes.
+        pid: The node's process ID.
+        cluster_id: The ID of the cluster.
+        scrub_index: The log index of the last scrub since the node started, or 0.
+        scrub_digest: The hash of a slice of the state at that scrub, as 16 hexadecimal digits.
+        skip_orders: The number of log entries that an operator has instructed the node to skip.
+        clock_skew_ns: This node's clock minus the nearest other node's clock in nanoseconds, or 0
+            if unknown.
+        may_lead: False if the node cannot lead because its clock differs from the majority's.
+        is_joining: Whether the node is still fetching older entries, and cannot vote yet.
+        room: The free space on the log's disk. It is "ample", "low" (the node has left the quorum)
+            or "reserve" (orders are rejected).
+        base_index: The log index after which the journal begins.
+        events_base: The event sequence number after which the stored events begin.
+        outputs_missing: The number of events that the node must still fetch from other nodes.
+        stale_frames: The number of frames dropped because they were from an older day or term.
+        lines_dropped: The number of log lines that could not be written.
+        rules_known: The highest rule version that the node supports, or 4 if unknown.
+        release: The node's release as ``oms version`` prints it, or "" if unknown.
+        replaced: The node replacements that the log records, or None if the node has seen none.
+    """
 
     node_id: str
-    role: str  # leader, follower, candidate, fenced
+    role: str
     term: int
     leader_id: str | None
-    accepting: bool  # it leads and has applied an entry of its own term
+    accepting: bool
     commit_index: int
     applied_index: int
     event_seq: int
-    digest: str  # chain digest at applied_index, 16 hex digits
+    digest: str
     timestamp_ns: int
     trading_date: int
-    durability: str  # "disk"
+    durability: str
     journal_bytes: int
     pid: int
     cluster_id: int
-    scrub_index: int = 0  # log index of the last scrub since the node's start; 0: none yet
-    scrub_digest: str = ""  # hash of a slice of the state there, 16 hex digits
-    skip_orders: int = 0  # log entries that this node leaves out by an operator's order
-    clock_skew_ns: int = 0  # this clock minus the nearest of the others; 0: not known
-    may_lead: bool = True  # False: its clock differs from a majority's, so it does not lead
-    is_joining: bool = False  # still fetches what was committed before it joined: no vote yet
-    room: str = "ample"  # on the log's disk; or low (left the quorum), reserve (orders refused)
-    base_index: int = 0  # the journal begins after this log index
-    events_base: int = 0  # the kept events begin after this one
-    outputs_missing: int = 0  # events after it that are still to be fetched from other nodes
-    stale_frames: int = 0  # dropped: of an older day or term
-    lines_dropped: int = 0  # log lines that could not be written
-    rules_known: int = 4  # the highest rule version that its engine applies; 4: or not known
-    release: str = ""  # of its program, as `oms version` prints it; "": unknown, older
-    replaced: tuple[Replaced, ...] | None = None  # by entries of the log; None: it knows of none
+    scrub_index: int = 0
+    scrub_digest: str = ""
+    skip_orders: int = 0
+    clock_skew_ns: int = 0
+    may_lead: bool = True
+    is_joining: bool = False
+    room: str = "ample"
+    base_index: int = 0
+    events_base: int = 0
+    outputs_missing: int = 0
+    stale_frames: int = 0
+    lines_dropped: int = 0
+    rules_known: int = 4
+    release: str = ""
+    replaced: tuple[Replaced, ...] | None = None
 
 
 def by_name(status: Status) -> dict[str, object]:

@@ -11,7 +11,14 @@ import msgspec
 
 
 class _Numbered(msgspec.Struct, frozen=True, gc=False):
-    """The first fields of all messages."""
+    """The fields that all messages on an ``md.SYMBOL|`` topic have.
+
+    Attributes:
+        symbol: The instrument.
+        event_seq: The sequence number in the venue's event log.
+        topic_seq: The sequence number within the topic.
+        timestamp_ns: The venue's time, in nanoseconds since 1970.
+    """
 
     symbol: str
     event_seq: int
@@ -20,7 +27,14 @@ class _Numbered(msgspec.Struct, frozen=True, gc=False):
 
 
 class BookTop(_Numbered, frozen=True):
-    """Best bid and offer after a change; an empty side is price 0 and quantity 0."""
+    """The best bid and offer after a change. An empty side has price 0 and quantity 0.
+
+    Attributes:
+        bid_price: The best bid, in price units (0.0001).
+        bid_qty: The displayed quantity at the best bid.
+        ask_price: The best offer, in price units.
+        ask_qty: The displayed quantity at the best offer.
+    """
 
     bid_price: int
     bid_qty: int
@@ -29,25 +43,42 @@ class BookTop(_Numbered, frozen=True):
 
 
 class Trade(_Numbered, frozen=True):
-    """A match. `side` is the incoming order's (BUY, SELL, ...)."""
+    """A trade in continuous trading.
+
+    Attributes:
+        match_id: The ID of the trade.
+        price: The price, in price units (0.0001).
+        qty: The quantity.
+        side: The side of the incoming order, such as "BUY".
+        is_hidden: Whether the resting order was hidden.
+    """
 
     match_id: int
     price: int
     qty: int
     side: str
-    is_hidden: bool = False  # with a hidden order
+    is_hidden: bool = False
 
 
 class PhaseChange(_Numbered, frozen=True):
-    """The instrument has changed to another phase, by name (CONTINUOUS, HALTED, ...)."""
+    """The instrument has entered another trading phase.
+
+    Attributes:
+        phase: The new phase, such as "CONTINUOUS" or "HALTED".
+    """
 
     phase: str
 
 
 class CallState(_Numbered, frozen=True):
-    """What would trade if the call ended now; price and volume 0: nothing.
+    """The indicative result of a running auction.
 
-    `imbalance`: what would be left over at that price, on `imbalance_side` (BUY, SELL, or none).
+    Attributes:
+        phase: The auction's phase, such as "OPENING_AUCTION".
+        price: The indicative price in price units (0.0001), or 0 if nothing would trade.
+        volume: The quantity that would trade.
+        imbalance: The quantity that would remain unfilled at that price.
+        imbalance_side: The side of the imbalance ("BUY" or "SELL"), if there is one.
     """
 
     phase: str
@@ -58,7 +89,14 @@ class CallState(_Numbered, frozen=True):
 
 
 class CallTrade(_Numbered, frozen=True):
-    """All that a call has traded, at its one price. Its single trades are not published."""
+    """The result of an auction. Its individual fills are not published.
+
+    Attributes:
+        phase: The auction's phase, such as "CLOSING_AUCTION".
+        match_id: The match ID of the auction.
+        price: The auction price, in price units (0.0001).
+        volume: The total quantity traded.
+    """
 
     phase: str
     match_id: int
@@ -67,7 +105,13 @@ class CallTrade(_Numbered, frozen=True):
 
 
 class TradeBust(_Numbered, frozen=True):
-    """A trade was taken back: subtract it from the volume."""
+    """A trade was busted. Subtract its quantity from the day's volume.
+
+    Attributes:
+        match_id: The ID of the trade.
+        price: The price of the trade, in price units (0.0001).
+        qty: The quantity of the trade.
+    """
 
     match_id: int
     price: int
