@@ -23,7 +23,13 @@ ROBOTS = 1_000  # orders a second
 
 @pytest.fixture
 def market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market":
-    """A market of your own, ready in milliseconds; `venue_config` decides what is in it."""
+    """A new in-process market for each test, which starts no processes.
+
+    Override the `venue_config` fixture to define its instruments, accounts and users.
+
+    Returns:
+        An `oms.lab.Market`.
+    """
     fail_if_oms_is_not_quorate()
     from oms.lab import Market
 
@@ -32,7 +38,13 @@ def market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market
 
 @pytest.fixture
 def moving_market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market":
-    """A market in which robots trade all the time, so every order finds a counterparty."""
+    """A new in-process market in which simulated traders send 1,000 orders per second.
+
+    Override the `venue_config` fixture to define its instruments, accounts and users.
+
+    Returns:
+        An `oms.lab.Market`, in which an order can always find a counterparty.
+    """
     fail_if_oms_is_not_quorate()
     from oms.lab import Market
 

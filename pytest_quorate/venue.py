@@ -38,32 +38,69 @@ class ClientMaker(Protocol):
     """The type of the fixture `venue_client`."""
 
     def __call__(self, user: str = ..., *, from_seq: int = ...) -> "Client":
-        """A client of the venue, logged in as `user`."""
+        """Connect a client to the venue.
+
+        Args:
+            user: The user name. The default is GUEST.
+            from_seq: The first message to receive. The default, 0, receives only new messages, and
+                1 replays the trading day.
+
+        Returns:
+            The client, logged in.
+
+        Raises:
+            LookupError: The user is not in `venue_logins`.
+        """
 
 
 class FixLoginMaker(Protocol):
     """The type of the fixture `venue_fix`."""
 
     def __call__(self, user: str = ..., version: str = ...) -> "FixLogin":
-        """What a FIX engine needs to log on as `user`, with a settings file for it."""
+        """Write the settings with which a FIX engine can log on.
+
+        Args:
+            user: The user name. The default is GUEST.
+            version: "FIX.4.4" (the default) or "FIX.4.2".
+
+        Returns:
+            The address, CompIDs and credentials, and the path of a QuickFIX settings file.
+
+        Raises:
+            LookupError: The user or the version is unknown.
+        """
 
 
 class Administrator(Protocol):
     """The type of the fixture `venue_admin`."""
 
     def __call__(self, *words: object) -> str:
-        """Run `oms admin` with these words; returns what it prints. Raises: AdminFailed."""
+        """Run an ``oms admin`` command.
+
+        Args:
+            *words: The command-line arguments after ``oms admin``. Each is converted to a string.
+
+        Returns:
+            The output of the command.
+
+        Raises:
+            AdminFailed: The command failed.
+        """
 
 
 class AdminFailed(Exception):
-    """An administrator's command was refused; the text has the command and the reason."""
+    """A command of `venue_admin` failed. The message contains the command and the reason."""
 
 
 @pytest.fixture(scope="session")
 def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
-    """Instruments, accounts and users of the venue: those of `oms demo`, unless overridden.
+    """The configuration of the `venue` and `market` fixtures.
 
-    An override returns the path of a configuration file, its content as a dict, or a VenueConfig.
+    Override this fixture, with session scope, to define your own instruments, accounts and users.
+    An override can return a dict, the path of a configuration file, or a `VenueConfig`.
+
+    Returns:
+        The configuration of ``oms demo``, without simulated traders.
     """
     fail_if_oms_is_not_quorate()
     from oms.local.samples import demo_config
@@ -73,7 +110,15 @@ def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
 
 @pytest.fixture(scope="session")
 def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
-    """A running venue, which is removed after the last test."""
+    """A running three-node test venue, shared by all tests of the run.
+
+    It has two OUCH gateways and one gateway for each other protocol. After each test, killed
+    processes are restarted and pending faults are canceled. Call `venue.reset()` to also reset
+    orders and balances.
+
+    Yields:
+        The `oms.local.LocalVenue`, which is removed after the last test.
+    """
     fail_if_oms_is_not_quorate()
     from oms.local.gateway_kinds import new_venues_others
     from oms.local.venue import LocalVenue
@@ -101,7 +146,11 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 
 @pytest.fixture(scope="session")
 def venue_admin(venue: "LocalVenue") -> Administrator:
-    """Runs administrator's commands: `venue_admin("phase", "ALDER", "CLOSED")`."""
+    """A function that runs ``oms admin``, as in ``venue_admin("phase", "all", "HALTED")``.
+
+    Returns:
+        An `Administrator`, which returns the command's output or raises `AdminFailed`.
+    """
     from oms.cli.admin.administrator import typed
     from oms.config import SettingsError
 
@@ -119,27 +168,41 @@ def venue_admin(venue: "LocalVenue") -> Administrator:
 
 @pytest.fixture(scope="session")
 def venue_logins(request: pytest.FixtureRequest) -> dict[str, str]:
-    """The password of each user, by name in capitals; add those of users that are added."""
+    """The passwords that `venue_client` and `venue_fix` use.
+
+    If a test adds a user to the venue, add the user's password to this dict.
+
+    Returns:
+        The password of each configured user, by user name in upper case.
+    """
     return {user.name.upper(): user.password for user in _read_config(request).users}
 
 
 @pytest.fixture
-def venue_client(venue: "LocalVenue", venue_logins: dict[str, str]) -> Iterator[ClientMaker]:
-    """Makes clients: `venue_client(user="GUEST", from_seq=0)`, logged in.
+def venue_client(
+    venue: "LocalVenue", venue_logins: dict[str, str], request: pytest.FixtureRequest
+) -> Iterator[ClientMaker]:
+    """A function that connects clients, as in ``venue_client("GUEST", from_seq=0)``.
 
-    At the end of the test their open orders are canceled, so that the next one finds none of them.
+    When the test ends, the clients' open orders are canceled and the clients are closed.
+
+    Yields:
+        A `ClientMaker`, which returns a logged-in `oms.client.Client`.
     """
     from oms.client.blocking import Client
     from oms.client.session import SessionState
     from oms.local.samples import GUEST
 
     made: list[tuple[str, Client]] = []
+    instruments = _read_config(request).instruments
+    scales = {one.symbol: one.quantity_scale for one in instruments if one.quantity_scale}
 
     with contextlib.ExitStack() as open_clients:
 
         def make(user: str = GUEST, *, from_seq: int = 0) -> Client:
             password = _password_of(venue_logins, user)
             client = Client.connect(venue.gateway_addresses, user, password, from_seq=from_seq)
+            client.quantity_scales.update(scales)
             made.append((user, open_clients.enter_context(client)))
             return client
 
@@ -154,8 +217,11 @@ def venue_client(venue: "LocalVenue", venue_logins: dict[str, str]) -> Iterator[
 
 @pytest.fixture
 def venue_fix(venue: "LocalVenue", venue_logins: dict[str, str], tmp_path: Path) -> FixLoginMaker:
-    """Makes logins for FIX engines: `venue_fix("MAKE1", "FIX.4.2").settings` is a file for
-    QuickFIX, QuickFIX/J and quickfixgo. Default: the guest, by FIX 4.4.
+    """A function that provides FIX logon settings, as in ``venue_fix("GUEST", "FIX.4.4")``.
+
+    Returns:
+        A `FixLoginMaker`, which returns an `oms.local.FixLogin`. Its `settings` attribute is the
+        path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
     from oms.local.fix_settings import VERSIONS, fix_login
     from oms.local.samples import GUEST

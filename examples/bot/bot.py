@@ -1,7 +1,6 @@
 """A minimal trading bot that handles a late acknowledgment correctly."""
 
-from oms.client import Client
-from oms.client.errors import OrderStatusUnknown
+from oms.client import Client, OrderStatusUnknown
 
 PATIENCE_S = 0.5
 

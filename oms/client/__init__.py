@@ -1,6 +1,9 @@
-"""The client: `AsyncClient` for asyncio, `Client` for scripts, `FeedReader` for the feeds.
+"""The Python clients for order entry and market data.
 
-A file is imported when one of its names is first used, so a program loads only what it needs.
+`Client` (blocking) and `AsyncClient` (asyncio) enter orders over OUCH. `FeedReader` receives market
+data and drop copies, and `MarketData` maintains full order books.
+
+A module is imported when one of its names is first used, so a program loads only what it needs.
 """
 
 from typing import TYPE_CHECKING
@@ -8,42 +11,111 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from oms.client.aio import AsyncClient, AsyncOrder
     from oms.client.blocking import BlockingOrder, Client
-    from oms.client.errors import ClientError, OrderRejected, OrderStatusUnknown, VenueRestored
-    from oms.client.feed import FeedReader
-    from oms.client.market_data import MarketData
-    from oms.client.orders import OrderState
-    from oms.client.prices import PriceUnits
+    from oms.client.errors import (
+        ClientError,
+        ConnectionLost,
+        EventsOverrun,
+        FeedLost,
+        LoginRejected,
+        LoginShared,
+        OrderRejected,
+        OrderStatusUnknown,
+        SessionClosed,
+        TooManyUnacknowledged,
+        VenueRestored,
+    )
+    from oms.client.feed import FeedReader, ItchPackets
+    from oms.client.market_data import Book, MarketData
+    from oms.client.orders import (
+        Accepted,
+        Canceled,
+        CancelRejected,
+        DayBegan,
+        Disconnected,
+        Elected,
+        Event,
+        EventOfOrder,
+        Executed,
+        Ignored,
+        LoggedIn,
+        Order,
+        OrderState,
+        OtherMessage,
+        QueryAnswered,
+        Rejected,
+        Replaced,
+        Restated,
+        SystemEvent,
+        TradeBroken,
+        Unresolved,
+    )
+    from oms.client.prices import PriceUnits, price_units
     from oms.client.reject_codes import RejectCode
     from oms.client.terms import Terms
     from oms.client.topic_requests import FeedForbidden
+    from oms.messages.book_topics import Best, Depth, Statistics, Trades
+    from oms.messages.enums import Side
+    from oms.messages.executions import OrderEvent
+    from oms.messages.market_data import (
+        BookTop,
+        CallState,
+        CallTrade,
+        PhaseChange,
+        Trade,
+        TradeBust,
+    )
+    from oms.wire.errors import ProtocolError
 
 __all__ = [
-    "AsyncClient", "AsyncOrder", "BlockingOrder", "Client", "ClientError",
-    "FeedForbidden", "FeedReader", "MarketData", "OrderRejected", "OrderState",
-    "OrderStatusUnknown", "PriceUnits", "RejectCode", "Terms", "VenueRestored",
+    "Accepted", "AsyncClient", "AsyncOrder", "Best", "BlockingOrder", "Book", "BookTop",
+    "CallState", "CallTrade", "CancelRejected", "Canceled", "Client", "ClientError",
+    "ConnectionLost", "DayBegan", "Depth", "Disconnected", "Elected", "Event", "EventOfOrder",
+    "EventsOverrun", "Executed", "FeedForbidden", "FeedLost", "FeedReader", "Ignored",
+    "ItchPackets", "LoggedIn", "LoginRejected", "LoginShared", "MarketData", "Order", "OrderEvent",
+    "OrderRejected", "OrderState", "OrderStatusUnknown", "OtherMessage", "PhaseChange",
+    "PriceUnits", "ProtocolError", "QueryAnswered", "RejectCode", "Rejected", "Replaced",
+    "Restated", "SessionClosed", "Side", "Statistics", "SystemEvent", "Terms",
+    "TooManyUnacknowledged", "Trade", "TradeBroken", "TradeBust", "Trades", "Unresolved",
+    "VenueRestored", "price_units",
 ]  # fmt: skip
 
-_FILES = {  # of the names above
-    "aio": ("AsyncClient", "AsyncOrder"),
-    "blocking": ("BlockingOrder", "Client"),
-    "errors": ("ClientError", "OrderRejected", "OrderStatusUnknown", "VenueRestored"),
-    "feed": ("FeedReader",),
-    "market_data": ("MarketData",),
-    "orders": ("OrderState",),
-    "prices": ("PriceUnits",),
-    "reject_codes": ("RejectCode",),
-    "terms": ("Terms",),
-    "topic_requests": ("FeedForbidden",),
-}
+_NAMES_BY_MODULE = {
+    "oms.client.aio": ("AsyncClient", "AsyncOrder"),
+    "oms.client.blocking": ("BlockingOrder", "Client"),
+    "oms.client.errors": (
+        "ClientError", "ConnectionLost", "EventsOverrun", "FeedLost", "LoginRejected",
+        "LoginShared", "OrderRejected", "OrderStatusUnknown", "SessionClosed",
+        "TooManyUnacknowledged", "VenueRestored",
+    ),
+    "oms.client.feed": ("FeedReader", "ItchPackets"),
+    "oms.client.market_data": ("Book", "MarketData"),
+    "oms.client.orders": (
+        "Accepted", "CancelRejected", "Canceled", "DayBegan", "Disconnected", "Elected", "Event",
+        "EventOfOrder", "Executed", "Ignored", "LoggedIn", "Order", "OrderState", "OtherMessage",
+        "QueryAnswered", "Rejected", "Replaced", "Restated", "SystemEvent", "TradeBroken",
+        "Unresolved",
+    ),
+    "oms.client.prices": ("PriceUnits", "price_units"),
+    "oms.client.reject_codes": ("RejectCode",),
+    "oms.client.terms": ("Terms",),
+    "oms.client.topic_requests": ("FeedForbidden",),
+    "oms.messages.book_topics": ("Best", "Depth", "Statistics", "Trades"),
+    "oms.messages.enums": ("Side",),
+    "oms.messages.executions": ("OrderEvent",),
+    "oms.messages.market_data": (
+        "BookTop", "CallState", "CallTrade", "PhaseChange", "Trade", "TradeBust",
+    ),
+    "oms.wire.errors": ("ProtocolError",),
+}  # fmt: skip
 
 
 def __getattr__(name: str) -> object:
-    file = next((file for file, names in _FILES.items() if name in names), None)
-    if file is None:
+    module = next((module for module, names in _NAMES_BY_MODULE.items() if name in names), None)
+    if module is None:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     import importlib  # noqa: PLC0415 - see above
 
-    return getattr(importlib.import_module(f"oms.client.{file}"), name)
+    return getattr(importlib.import_module(module), name)
 
 
 def __dir__() -> list[str]:

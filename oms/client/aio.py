@@ -70,7 +70,15 @@ class _Wire(asyncio.Protocol):
 
 
 class AsyncClient(Requesting[AsyncOrder]):
-    """A session and the task that keeps it connected. Made by `connect`."""
+    """An OUCH client for asyncio.
+
+    Create it with ``await AsyncClient.connect(...)``, and use it as an asynchronous context manager
+    or call `close`. A background task receives events, tracks the state of the orders, reconnects
+    automatically, and resends unacknowledged requests without duplicating them.
+
+    The methods that send a request (`enter`, `replace`, `cancel` and `cancel_all`) return
+    immediately and are not awaited.
+    """
 
     def __init__(
         self, addresses: Address | Sequence[Address], user: str, password: str, *, from_seq: int,
@@ -95,12 +103,33 @@ class AsyncClient(Requesting[AsyncOrder]):
         reconnect: bool = True, timeout_s: float = 15.0, silent_s: float = CLIENT_SILENT_S,
         recorder: ConnectionRecorder | None = None, tls: Trust = None,
     ) -> Self:  # fmt: skip
-        """Log in and read the session's messages from `from_seq` on (0: only new ones).
+        """Connect to an OUCH gateway, log in, and replay the session's messages.
 
-        With `reconnect` all addresses are tried until `timeout_s` is over, and the next one
-        whenever a gateway is silent for `silent_s` (it should send something every second). A
-        `recorder` (oms.check.history) gets every byte both ways. `tls`: a context, or the PEM file
-        of the certificates to trust. Raises: LoginRejected, ConnectionLost.
+        Args:
+            addresses: One gateway address or a list of them, each as "host:port" or (host, port).
+                The client fails over between the addresses.
+            user: The user name, up to 6 characters.
+            password: The password, up to 10 characters.
+            from_seq: The sequence number of the first message to receive. The default, 1, replays
+                the trading day and rebuilds the open orders. With 0, only new messages are
+                received.
+            reconnect: Whether to reconnect after a lost connection and on a new trading day.
+            timeout_s: How long to keep trying to log in, in seconds.
+            silent_s: The number of seconds without data after which a connection counts as lost. A
+                gateway sends a heartbeat every second.
+            recorder: An object that receives a copy of all bytes sent and received, such as
+                `oms.check.history.Recorder`.
+            tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
+                to trust the system's certificates. The default is no TLS.
+
+        Returns:
+            The client, logged in.
+
+        Raises:
+            LoginRejected: The venue rejected the user name, password or sequence number.
+            ConnectionLost: No login succeeded within `timeout_s`.
+            ValueError: An address, the user name or the password has an invalid format.
+            OSError: The PEM file cannot be read.
         """
         client = cls(
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s
@@ -120,11 +149,24 @@ class AsyncClient(Requesting[AsyncOrder]):
         return client
 
     async def settle(self) -> None:
-        """Wait until the venue has processed all earlier requests and their events were read."""
+        """Wait until all earlier requests are processed and their events have been received.
+
+        Call this method before you inspect an order that another client may have traded with.
+
+        Raises:
+            ClientError: The client is closed or cannot reconnect.
+        """
         await self.query_account()
 
     async def query_account(self) -> int:
-        """As `settle`; returns the UserRefNum that the venue expects next."""
+        """Wait as `settle` does, and return the next order number.
+
+        Returns:
+            The UserRefNum that the venue expects for the session's next order.
+
+        Raises:
+            ClientError: The client is closed or cannot reconnect.
+        """
         self._be_ready()
         number = self.session.query()
         answer: asyncio.Future[int] = asyncio.get_running_loop().create_future()
@@ -133,8 +175,15 @@ class AsyncClient(Requesting[AsyncOrder]):
         return await answer
 
     async def events(self) -> AsyncIterator[AnyEvent]:
-        """Every event since `connect`, in order; ends when the client is closed. Raises:
-        EventsOverrun when nobody read for CLIENT_EVENTS_MAX events, ConnectionLost.
+        """Iterate over the unread events of the session, in order, until the client is closed.
+
+        Yields:
+            Each `Event`, exactly once.
+
+        Raises:
+            EventsOverrun: Unread events were dropped. The next call continues with the oldest
+                remaining event.
+            ClientError: The client has lost its connection and cannot reconnect.
         """
         while True:
             while self._events:
@@ -147,7 +196,11 @@ class AsyncClient(Requesting[AsyncOrder]):
             await self._reader
 
     async def close(self) -> None:
-        """Log out. Orders without an answer become UNKNOWN."""
+        """Log out and close the connection.
+
+        Orders that have no response yet become UNKNOWN. Open orders stay in the book, unless the
+        session uses cancel-on-disconnect.
+        """
         self.session.close()
         self._flush()
         if self._wire is not None:
@@ -165,6 +218,10 @@ class AsyncClient(Requesting[AsyncOrder]):
         await self.close()
 
     def data_received(self, wire: _Wire, data: bytes) -> None:
+        """Process bytes from the connection.
+
+        :meta private:
+        """
         try:
             events = self.session.receive(data, self._now_ns())
         except ProtocolError as error:

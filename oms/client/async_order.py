@@ -8,7 +8,7 @@ from oms.client.orders import Order, OrderState
 
 
 class AsyncOrder(Order):
-    """An order whose answer can be awaited."""
+    """An `Order` of an `AsyncClient`, with coroutines that wait until the order changes."""
 
     __slots__ = ("waiter",)
 
@@ -20,8 +20,21 @@ class AsyncOrder(Order):
         self,
         timeout: float | None = None,  # noqa: ASYNC109 - the same name as the blocking client's
     ) -> o.Accepted | o.Replaced:
-        """Wait for the venue's answer. May be called again after a time-out. Raises: OrderRejected,
-        OrderStatusUnknown (no answer within `timeout` seconds, or closed).
+        """Wait until the venue has accepted or rejected the order.
+
+        An accepted order is committed by a majority of the nodes. After a timeout, you can call
+        this method again.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The `Accepted` event, or the `Replaced` event if this order is a replacement.
+
+        Raises:
+            OrderRejected: The venue rejected or ignored the order.
+            OrderStatusUnknown: No response arrived in time, or the client was closed first. The
+                order may be open, so do not send it again.
         """
         deadline = _deadline(timeout)
         while (result := self.result()) is None:
@@ -33,13 +46,24 @@ class AsyncOrder(Order):
         self,
         timeout: float | None = None,  # noqa: ASYNC109
     ) -> OrderState:
-        """Wait until the order is done, or for `timeout` seconds. Returns its state."""
+        """Wait until the order is done, for example filled, canceled, rejected or replaced.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The order's state. A timeout raises no exception, and the state is then PENDING or LIVE.
+        """
         deadline = _deadline(timeout)
         while self.is_open and await self._wait_for_change(deadline):
             pass
         return self.state
 
     def wake(self) -> None:
+        """Resume the coroutines that wait for this order.
+
+        :meta private:
+        """
         if self.waiter is not None and not self.waiter.done():
             self.waiter.set_result(None)
 

@@ -23,7 +23,11 @@ from oms.wire.errors import ProtocolError
 
 
 class BlockingOrder(Order):
-    """An order whose answer can be waited for."""
+    """An `Order` of a `Client`, with methods that block until the order changes.
+
+    Attributes:
+        client: The client to which the order belongs.
+    """
 
     __slots__ = ("client",)
 
@@ -32,8 +36,22 @@ class BlockingOrder(Order):
         self.client = client
 
     def outcome(self, timeout: float | None = None) -> o.Accepted | o.Replaced:
-        """Wait for the venue's answer. May be called again after a time-out. Raises: OrderRejected,
-        OrderStatusUnknown (no answer within `timeout` seconds, or closed).
+        """Wait until the venue has accepted or rejected the order.
+
+        An accepted order is committed by a majority of the nodes. After a timeout, you can call
+        this method again.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The `Accepted` event, or the `Replaced` event if this order is a replacement.
+
+        Raises:
+            OrderRejected: The venue rejected or ignored the order.
+            OrderStatusUnknown: No response arrived in time, or the client was closed first. The
+                order may be open, so do not send it again.
+            ClientError: The client has lost its connection and cannot reconnect.
         """
         now = self.client.outside.monotonic
         deadline = None if timeout is None else now() + timeout
@@ -46,7 +64,17 @@ class BlockingOrder(Order):
             self.client.pump(deadline)
 
     def wait(self, timeout: float | None = None) -> OrderState:
-        """Wait until the order is done, or for `timeout` seconds. Returns its state."""
+        """Wait until the order is done, for example filled, canceled, rejected or replaced.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The order's state. A timeout raises no exception, and the state is then PENDING or LIVE.
+
+        Raises:
+            ClientError: The client has lost its connection and cannot reconnect.
+        """
         now = self.client.outside.monotonic
         deadline = None if timeout is None else now() + timeout
         while self.is_open:
@@ -57,7 +85,16 @@ class BlockingOrder(Order):
 
 
 class Client(Requesting[BlockingOrder]):
-    """A session and the socket that carries it. Made by `connect`."""
+    """A blocking OUCH client for scripts, tests and notebooks.
+
+    Create it with `Client.connect`, and use it as a context manager or call `close`. The client
+    tracks the state of its orders, reconnects automatically, and resends unacknowledged requests
+    without duplicating them.
+
+    The client has no background thread, so it receives events only while one of its methods runs.
+    The venue logs it out after 15 idle seconds, and the next call logs in again without missing an
+    event. Use each client from one thread only.
+    """
 
     def __init__(
         self, addresses: Address | Sequence[Address], user: str, password: str, *, from_seq: int,
@@ -80,12 +117,32 @@ class Client(Requesting[BlockingOrder]):
         reconnect: bool = True, timeout_s: float = 15.0, silent_s: float = CLIENT_SILENT_S,
         outside: Outside = SYSTEM, tls: Trust = None,
     ) -> Self:  # fmt: skip
-        """Log in and read the session's messages from `from_seq` on (0: only new ones).
+        """Connect to an OUCH gateway, log in, and replay the session's messages.
 
-        With `reconnect` all addresses are tried until `timeout_s` is over, and the next one
-        whenever a gateway is silent for `silent_s` (it should send something every second). `tls`:
-        a context, the PEM file of the certificates to trust, or True. Raises: LoginRejected,
-        ConnectionLost.
+        Args:
+            addresses: One gateway address or a list of them, each as "host:port" or (host, port).
+                The client fails over between the addresses.
+            user: The user name, up to 6 characters.
+            password: The password, up to 10 characters.
+            from_seq: The sequence number of the first message to receive. The default, 1, replays
+                the trading day and rebuilds the open orders. With 0, only new messages are
+                received.
+            reconnect: Whether to reconnect after a lost connection and on a new trading day.
+            timeout_s: How long to keep trying to log in, in seconds.
+            silent_s: The number of seconds without data after which a connection counts as lost. A
+                gateway sends a heartbeat every second.
+            outside: The clock and network to use. The in-process market supplies its own.
+            tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
+                to trust the system's certificates. The default is no TLS.
+
+        Returns:
+            The client, logged in.
+
+        Raises:
+            LoginRejected: The venue rejected the user name, password or sequence number.
+            ConnectionLost: No login succeeded within `timeout_s`.
+            ValueError: An address, the user name or the password has an invalid format.
+            OSError: The PEM file cannot be read.
         """
         outside = System(tls) if tls else outside
         client = cls(
@@ -107,13 +164,32 @@ class Client(Requesting[BlockingOrder]):
         return client
 
     def settle(self, timeout: float = 15.0) -> None:
-        """Wait until the venue has processed all earlier requests and their events were read.
-        Raises: ConnectionLost when it did not answer within `timeout` seconds.
+        """Wait until all earlier requests are processed and their events have been received.
+
+        Call this method before you inspect an order that another client may have traded with.
+
+        Args:
+            timeout: The maximum time to wait, in seconds.
+
+        Raises:
+            ConnectionLost: No response arrived in time, or the client cannot reconnect.
+            SessionClosed: The client is closed.
         """
         self.query_account(timeout)
 
     def query_account(self, timeout: float = 15.0) -> int:
-        """As `settle`; returns the UserRefNum that the venue expects next."""
+        """Wait as `settle` does, and return the next order number.
+
+        Args:
+            timeout: The maximum time to wait, in seconds.
+
+        Returns:
+            The UserRefNum that the venue expects for the session's next order.
+
+        Raises:
+            ConnectionLost: No response arrived in time, or the client cannot reconnect.
+            SessionClosed: The client is closed.
+        """
         self._be_ready()
         number = self.session.query()
         self._flush()
@@ -129,7 +205,16 @@ class Client(Requesting[BlockingOrder]):
         return self._answers.pop(number)
 
     def sleep(self, seconds: float) -> None:
-        """Wait, and stay logged in. In `oms.lab` it moves the market's time."""
+        """Wait while receiving events and sending heartbeats.
+
+        In an in-process market, this advances the simulated time.
+
+        Args:
+            seconds: The time to wait, in seconds.
+
+        Raises:
+            ClientError: The client has lost its connection and cannot reconnect.
+        """
         deadline = self.outside.monotonic() + seconds
         while (left_s := deadline - self.outside.monotonic()) > 0:
             if self.session.state is SessionState.CLOSED:
@@ -138,8 +223,18 @@ class Client(Requesting[BlockingOrder]):
                 self.pump(deadline)
 
     def poll(self, timeout: float | None = 0.0) -> AnyEvent | None:
-        """The next event, or None when there is none within `timeout` seconds (None: for ever).
-        Raises: EventsOverrun when nobody read for CLIENT_EVENTS_MAX events, ConnectionLost.
+        """Return the next unread event.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The event, or None if none arrives in time or the client is closed.
+
+        Raises:
+            EventsOverrun: Unread events were dropped. The next call continues with the oldest
+                remaining event.
+            ClientError: The client has lost its connection and cannot reconnect.
         """
         deadline = None if timeout is None else self.outside.monotonic() + timeout
         while not self._events:
@@ -151,12 +246,29 @@ class Client(Requesting[BlockingOrder]):
         return self._next_event()
 
     def events(self, timeout: float | None = None) -> Iterator[AnyEvent]:
-        """Events in order, until none comes for `timeout` seconds or the client is closed."""
+        """Iterate over the unread events of the session, in order.
+
+        Args:
+            timeout: The iteration ends when no event arrives for this many seconds. With None, it
+                ends only when the client is closed.
+
+        Yields:
+            Each `Event`, exactly once.
+
+        Raises:
+            EventsOverrun: Unread events were dropped. The next call continues with the oldest
+                remaining event.
+            ClientError: The client has lost its connection and cannot reconnect.
+        """
         while (event := self.poll(timeout)) is not None:
             yield event
 
     def close(self) -> None:
-        """Log out. Orders without an answer become UNKNOWN."""
+        """Log out and close the connection.
+
+        Orders that have no response yet become UNKNOWN. Open orders stay in the book, unless the
+        session uses cancel-on-disconnect.
+        """
         self.session.close()
         with contextlib.suppress(OSError):  # the venue notices the closed connection, too
             self._flush()
@@ -169,8 +281,9 @@ class Client(Requesting[BlockingOrder]):
         self.close()
 
     def pump(self, deadline: float | None = None) -> None:
-        """Read and write once; wait for something to read at most until `deadline` or a tick.
-        Raises: LoginRejected, ConnectionLost when there is no connection and none will be made.
+        """Read and write once, waiting for data until `deadline` or for at most one tick.
+
+        :meta private:
         """
         super()._be_ready()
         if self.session.state is SessionState.CLOSED:

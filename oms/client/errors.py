@@ -14,11 +14,16 @@ LOGIN_REJECT_TEXT: Final = {
 
 
 class ClientError(Exception):
-    """The base of all errors of `oms.client`."""
+    """The base class of the errors that the trading clients and feed readers raise."""
 
 
 class LoginRejected(ClientError):
-    """The venue refused the login; `code` is the protocol's character."""
+    """The venue rejected the login.
+
+    Attributes:
+        code: The SoupBinTCP reject code: ``ord("A")`` for a wrong user name or password, or
+            ``ord("S")`` if the session is not available.
+    """
 
     def __init__(self, code: int) -> None:
         super().__init__(f"login rejected: {LOGIN_REJECT_TEXT.get(code, f'code {code}')}")
@@ -26,7 +31,10 @@ class LoginRejected(ClientError):
 
 
 class VenueRestored(LoginRejected):
-    """The venue was restored from a backup, so the client's orders and trades may be lost."""
+    """The venue was restored from a backup, so recent orders and trades may be lost.
+
+    Connect a new client, and reconcile its orders with your own records.
+    """
 
     def __init__(self) -> None:
         super().__init__(ord("S"))
@@ -38,7 +46,7 @@ class VenueRestored(LoginRejected):
 
 
 class ConnectionLost(ClientError):
-    """No connection, and none could be made again (or reconnect is off)."""
+    """The client could not connect, received no response in time, or may not reconnect."""
 
 
 class SessionClosed(ClientError):
@@ -46,7 +54,10 @@ class SessionClosed(ClientError):
 
 
 class LoginShared(ClientError):
-    """Another client uses this login, and the two would log each other out for ever."""
+    """Another client keeps logging in as the same user, so this client has stopped.
+
+    A session allows one client at a time. Close the other client, or give each client its own user.
+    """
 
     def __init__(self, user: str) -> None:
         super().__init__(
@@ -57,8 +68,12 @@ class LoginShared(ClientError):
 
 
 class OrderRejected(ClientError):
-    """The order was refused. `reason` is OUCH's code, to be compared with a `RejectCode`; 0 when
-    the venue gave none, because the order was never entered.
+    """The venue rejected the order. It is certain that the order had no effect.
+
+    Attributes:
+        user_ref_num: The order's number in its session, as in `Order.urn`.
+        reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. It is 0
+            if the venue ignored the order without a response.
     """
 
     def __init__(self, user_ref_num: int, reason: int, text: str) -> None:
@@ -68,7 +83,14 @@ class OrderRejected(ClientError):
 
 
 class OrderStatusUnknown(ClientError):
-    """The order has no answer yet, or will get none: it may be live, done or never entered."""
+    """No response to the order has arrived. The order may be open, done or never entered.
+
+    Do not send the order again. Call `outcome()` again, or, if the client is closed, connect with
+    `from_seq=1` to receive the outcome.
+
+    Attributes:
+        user_ref_num: The order's number in its session, as in `Order.urn`.
+    """
 
     def __init__(self, user_ref_num: int, why: str) -> None:
         super().__init__(f"the status of order {user_ref_num} is unknown: {why}")
@@ -90,11 +112,17 @@ def no_answer(user_ref_num: int, timeout: float | None) -> OrderStatusUnknown:
 
 
 class TooManyUnacknowledged(ClientError):
-    """CLIENT_UNACKNOWLEDGED_MAX requests have no outcome yet: read events first."""
+    """65,536 requests are unacknowledged, so nothing was sent. Read events or call `settle`."""
 
 
 class EventsOverrun(ClientError):
-    """More than CLIENT_EVENTS_MAX events were not read; the oldest `lost` events were dropped."""
+    """More than 262,144 events were unread, so the oldest were dropped.
+
+    The state of the client's orders is still complete.
+
+    Attributes:
+        lost: The number of dropped events.
+    """
 
     def __init__(self, lost: int) -> None:
         super().__init__(
@@ -105,7 +133,15 @@ class EventsOverrun(ClientError):
 
 
 class FeedLost(ClientError):
-    """These frames belong to an earlier day, and no node has them any more."""
+    """A feed has a gap that cannot be filled, because its messages are from an earlier day.
+
+    The next read continues after the gap.
+
+    Attributes:
+        topic: The topic with the gap.
+        first: The sequence number of the first missing message.
+        last: The sequence number of the last missing message.
+    """
 
     def __init__(self, topic: str, first: int, last: int) -> None:
         super().__init__(f"messages {first} to {last} of topic {topic} are no longer available")

@@ -43,7 +43,12 @@ from oms.wire.frames import FrameKind
 
 
 class ItchPackets(msgspec.Struct, frozen=True, gc=False):
-    """Packets of SoupBinTCP; `number` is that of the first one."""
+    """A batch of raw ITCH messages from the topic ``itch|``.
+
+    Attributes:
+        number: The sequence number of the first message.
+        packets: The messages, as consecutive SoupBinTCP packets.
+    """
 
     number: int
     packets: bytes
@@ -89,7 +94,28 @@ def decode(frame: bytes) -> FeedMessage:
 
 
 class FeedReader:
-    """Subscriptions to all nodes, and the streams of the topics. See the file's header."""
+    """A subscriber to the ZeroMQ feeds of market data and drop copies.
+
+    The reader fetches missed messages automatically, for example after a failover. Within a topic,
+    every message arrives exactly once and in order. Iterating over the reader yields messages
+    indefinitely. Use the reader from one thread, as a context manager or with `close`.
+
+    Args:
+        nodes: The venue's nodes as in `LocalVenue.nodes`, or the addresses of its market data
+            gateways as "host:port".
+        key_folder: A directory created by ``oms admin feed-key``, or the venue's own key directory.
+        topics: One topic or a list of them, at most 64 with a user's key. Nodes serve
+            ``md.SYMBOL|`` and ``exec.ACCOUNT_ID|``. Market data gateways serve ``itch|`` and topics
+            such as ``depth.SYMBOL|``.
+        from_seq: The sequence number of the first message of each topic. 1 starts with the oldest
+            available message. None starts with the first message after the constructor returns, or
+            with the first one received if no node responds within 5 seconds.
+        role: The key to use from the venue's own key directory. The default is the feed key.
+
+    Raises:
+        ValueError: A topic or address is invalid, or there are too many topics.
+        oms.errors.QuorateError: The directory does not contain the required keys.
+    """
 
     def __init__(
         self,
@@ -100,14 +126,7 @@ class FeedReader:
         from_seq: int | None = None,
         role: keys.Role = keys.Role.FEED,
     ) -> None:
-        """Subscribe. `from_seq` None: from now on; 1: everything the nodes still have.
-
-        "Now" is the moment when this returns: by then a node has sent the current number of each
-        topic. If none does within FIND_S, a topic begins with its first frame.
-
-        `key_folder` is the venue's, or one that `oms admin feed-key` made for a login. Raises:
-        ValueError for an unknown topic, SettingsError for a folder without keys.
-        """
+        """Subscribe, and wait until a node has sent the current sequence number of each topic."""
         known = keys.KeyFolder(Path(key_folder))
         is_login = keys.has_login(Path(key_folder))
         pair = known.pair(keys.Role.LOGIN if is_login else role)
@@ -148,11 +167,19 @@ class FeedReader:
             raise
 
     def next(self, timeout: float | None = None) -> FeedMessage | None:
-        """The next message of any topic, or None when there is none for `timeout` seconds.
+        """Return the next message of any subscribed topic.
 
-        Within a topic messages are contiguous. Raises: FeedLost when no node has the missing ones
-        any more (the next call goes on behind them), FeedForbidden when the key is a login's that
-        may not read a topic, ProtocolError.
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The message, such as a `BookTop`, `Trade` or `OrderEvent`, or None after a timeout.
+
+        Raises:
+            FeedLost: Missed messages are no longer available. The next call continues after the
+                gap.
+            FeedForbidden: The key does not permit reading a topic, or was revoked.
+            ProtocolError: A message could not be decoded.
         """
         deadline = None if timeout is None else time.monotonic() + timeout
         while not self._ready:
@@ -164,7 +191,20 @@ class FeedReader:
         self,
         timeout: float | None = None,  # noqa: ASYNC109 - as `next`
     ) -> FeedMessage | None:
-        """`next`, for programs on asyncio."""
+        """Return the next message of any subscribed topic, without blocking the event loop.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The message, or None after a timeout.
+
+        Raises:
+            FeedLost: Missed messages are no longer available. The next call continues after the
+                gap.
+            FeedForbidden: The key does not permit reading a topic, or was revoked.
+            ProtocolError: A message could not be decoded.
+        """
         loop = asyncio.get_running_loop()
         deadline = None if timeout is None else loop.time() + timeout
         while (message := self.next(0)) is None:
@@ -186,18 +226,28 @@ class FeedReader:
 
     @property
     def is_current(self) -> bool:
-        """Whether a publisher is connected and all of its messages were read."""
+        """Whether the reader is connected and has returned every message that is known to exist."""
         streams = self._streams.values()
         is_read = all(stream.last_seq and not stream.is_behind for stream in streams)
         return is_read and not self._ready and self._requests.is_heard
 
     def next_seq(self, topic: str | bytes) -> int:
-        """Number of the topic's next message; 0 before the first one is known."""
+        """Return the sequence number of the next message that the reader expects to receive.
+
+        Args:
+            topic: A subscribed topic.
+
+        Returns:
+            The sequence number, or 0 if it is not known yet.
+
+        Raises:
+            KeyError: The reader does not subscribe to this topic.
+        """
         name = topic.encode("ascii") if isinstance(topic, str) else topic
         return self._streams[name].next_seq
 
     def close(self) -> None:
-        """Close the subscriptions without waiting."""
+        """Close all connections immediately."""
         for socket in self._subscribers:
             self._poller.unregister(socket)
             socket.close(0)

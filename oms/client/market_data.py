@@ -34,28 +34,48 @@ TRADE: Final = np.dtype(
 
 
 class Book(ItchBook):
-    """The book of one instrument. Its tables are numpy records, which `pandas.DataFrame` accepts;
-    `best` is bid price, bid quantity, ask price, ask quantity.
+    """The order book of one instrument, as `MarketData` maintains it.
+
+    Prices are in price units (0.0001), and quantities are in the instrument's smallest unit. The
+    tables are NumPy record arrays, which `pandas.DataFrame` accepts.
+
+    Attributes:
+        symbol: The instrument.
+        best: A tuple of bid price, bid quantity, ask price and ask quantity. An empty side has 0
+            for both values.
+        prices: A tuple of the day's last, lowest and highest trade price, or zeros without trades.
+        volume: The day's traded quantity, excluding busted trades.
+        value: The sum of quantity times price over the day's trades, excluding busted trades.
+        phase: The trading phase, as in the ITCH Stock Trading Action message.
+        call: A tuple of the current auction's price, volume, imbalance and imbalance side.
+        number: The ITCH sequence number of the last message about this instrument.
     """
 
     @property
     def bids(self) -> Records:
-        """Price, qty and orders of each buy level, the best first."""
+        """The buy levels, best first, with the columns `price`, `qty` and `orders`."""
         return np.frombuffer(self.levels_since(False), LEVEL)
 
     @property
     def asks(self) -> Records:
-        """Price, qty and orders of each sell level, the best first."""
+        """The sell levels, best first, with the columns `price`, `qty` and `orders`."""
         return np.frombuffer(self.levels_since(True), LEVEL)
 
     @property
     def orders(self) -> Records:
-        """Number, price, qty and side of each order; orders of one price are in queue order."""
+        """The displayed orders, with the columns `number`, `price`, `qty` and `side`.
+
+        Orders at the same price are listed by time priority.
+        """
         return np.frombuffer(self.standing(), ORDER)
 
     @property
     def trades(self) -> Records:
-        """The day's trades. One that was taken back is repeated with a negative qty."""
+        """The day's trades. A busted trade is repeated with a negative quantity.
+
+        The columns are `number`, `time_ns` (since midnight), `match_id`, `price`, `qty` and `side`
+        (of the incoming order).
+        """
         return np.frombuffer(self.trades_since(0), TRADE)
 
 
@@ -74,7 +94,20 @@ class Feed(Protocol):
 
 
 class MarketData:
-    """The books of the given symbols; by default of all instruments."""
+    """Full-depth order books, built from the venue's ITCH feed.
+
+    Create it with `MarketData.connect`, or with `MarketData.open` under asyncio. ``market[symbol]``
+    returns a `Book`, and raises KeyError for a symbol that was not requested or is not listed.
+    Iterating with ``for`` or ``async for`` yields each book that changes. The books are updated
+    only during iteration and in `next` and `wait`.
+
+    If a gateway fails, another one continues at the same message. A book never shows a partly
+    processed order.
+
+    Args:
+        feed: A reader of the topic ``itch|`` that starts at sequence number 1.
+        symbols: The instruments whose books to build. The default is all instruments.
+    """
 
     def __init__(self, feed: Feed, symbols: Sequence[str] = ()) -> None:
         self._feed = feed
@@ -88,9 +121,22 @@ class MarketData:
         cls, publishers: Address | Sequence[Address], key_folder: Path | str,
         symbols: Sequence[str] = (), *, timeout_s: float = 15.0,
     ) -> Self:  # fmt: skip
-        """Connect, and return when the books are current. `publishers`: addresses of the venue's
-        ITCH gateways; `key_folder`: as for a FeedReader. Raises: ConnectionLost, FeedForbidden
-        (also for an unknown instrument).
+        """Connect, and replay the day's messages to build the books.
+
+        Args:
+            publishers: The address of a market data (ITCH) gateway, or a list of them, each as
+                "host:port" or (host, port).
+            key_folder: A directory created by ``oms admin feed-key``, or the venue's own key
+                directory.
+            symbols: The instruments whose books to build. The default is all instruments.
+            timeout_s: The maximum time to wait for each response, in seconds.
+
+        Returns:
+            The market data, with every book up to date.
+
+        Raises:
+            ConnectionLost: No gateway responded in time.
+            FeedForbidden: The key is not permitted, or a symbol is unknown.
         """
         addresses = read_addresses(publishers)
         market = cls(FeedReader(addresses, key_folder, ITCH, from_seq=1), symbols)
@@ -107,7 +153,23 @@ class MarketData:
         cls, publishers: Address | Sequence[Address], key_folder: Path | str,
         symbols: Sequence[str] = (), *, timeout_s: float = 15.0,
     ) -> Self:  # fmt: skip
-        """`connect`, for programs on asyncio."""
+        """Connect and build the books, without blocking the event loop.
+
+        Args:
+            publishers: The address of a market data (ITCH) gateway, or a list of them, each as
+                "host:port" or (host, port).
+            key_folder: A directory created by ``oms admin feed-key``, or the venue's own key
+                directory.
+            symbols: The instruments whose books to build. The default is all instruments.
+            timeout_s: The maximum time to wait for each response, in seconds.
+
+        Returns:
+            The market data, with every book up to date.
+
+        Raises:
+            ConnectionLost: No gateway responded in time.
+            FeedForbidden: The key is not permitted, or a symbol is unknown.
+        """
         addresses = read_addresses(publishers)
         stream = FeedReader(addresses, key_folder, ITCH, from_seq=1)
         market = cls(stream, symbols)
@@ -147,14 +209,23 @@ class MarketData:
 
     @property
     def is_current(self) -> bool:
-        """Whether the books contain everything that is known to have happened."""
+        """Whether the feed is connected and the books include every message known to exist."""
         return self._feed.is_current
 
     def next(self, timeout: float | None = None) -> Book | None:
-        """The next changed book; None when none changes within `timeout` seconds.
+        """Update the books, and return the next book that has changed.
 
-        Raises: FeedLost when messages are missing and no publisher has them (the next call
-        continues with the new day's books), FeedForbidden, ProtocolError.
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The book, or None after a timeout.
+
+        Raises:
+            FeedLost: Missed messages are no longer available. The next call continues after the
+                gap.
+            FeedForbidden: The key does not permit reading a topic, or was revoked.
+            ProtocolError: A message could not be decoded.
         """
         while not self._changed:
             message = self._feed.next(timeout)
@@ -164,7 +235,20 @@ class MarketData:
         return self._changed.pop(next(iter(self._changed)))
 
     async def wait(self, timeout: float | None = None) -> Book | None:  # noqa: ASYNC109 - as `next`
-        """`next`, for programs on asyncio."""
+        """Return the next book that has changed, without blocking the event loop.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The book, or None after a timeout.
+
+        Raises:
+            FeedLost: Missed messages are no longer available. The next call continues after the
+                gap.
+            FeedForbidden: The key does not permit reading a topic, or was revoked.
+            ProtocolError: A message could not be decoded.
+        """
         assert isinstance(self._feed, FeedReader), "use next() with an in-process market"
         while not self._changed:
             message = await self._feed.wait(timeout)

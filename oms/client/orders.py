@@ -13,7 +13,14 @@ from typing import Final
 import msgspec
 
 from oms.client.errors import OrderRejected, OrderStatusUnknown
-from oms.client.prices import NO_UNITS, PriceUnits, read_in_units
+from oms.client.prices import (
+    NO_UNITS,
+    PriceUnits,
+    field_text,
+    price_text,
+    quantity_text,
+    read_in_units,
+)
 from oms.client.reject_codes import reject_text
 from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Side
@@ -23,16 +30,35 @@ from oms.wire import ouch_messages as m
 
 @unique
 class OrderState(IntEnum):
-    """The state of an order. All but PENDING, LIVE and UNKNOWN are final."""
+    """The state of an order. It is an int, and prints as its name.
 
-    PENDING = 1  # sent, or waiting to be sent; no answer yet
+    Attributes:
+        PENDING: The order was sent or is waiting to be sent, and has no response yet.
+        LIVE: The order was accepted and is open. It may be partially filled.
+        FILLED: The order is completely filled.
+        CANCELED: The open quantity was canceled or has expired. Part of the order may be filled.
+        REPLACED: The order was replaced by `Order.replaced_by`.
+        REJECTED: The venue rejected the order.
+        IGNORED: The order had no effect, for example because it replaces an order that was done.
+        UNKNOWN: The client was closed, or missed the end of the day, before the outcome arrived.
+    """
+
+    PENDING = 1
     LIVE = 2
     FILLED = 3
-    CANCELED = 4  # or the rest of an IOC
-    REPLACED = 5  # `replaced_by` continues it
+    CANCELED = 4
+    REPLACED = 5
     REJECTED = 6
-    IGNORED = 7  # certain: it never took effect (its original was gone, or its number was used)
-    UNKNOWN = 8  # closed, or away at the day's end, before the answer came
+    IGNORED = 7
+    UNKNOWN = 8
+
+    def __str__(self) -> str:
+        return self.name
+
+    def __format__(self, spec: str) -> str:
+        """Format the name, unless `spec` has a numeric type, as in ``f"{state:d}"``."""
+        is_numeric = spec.endswith(tuple("bcdeEfFgGnoxX%"))
+        return format(self.value if is_numeric else self.name, spec)
 
 
 _CANCEL_TEXT: Final[dict[int, str]] = {
@@ -44,7 +70,7 @@ _CANCEL_TEXT: Final[dict[int, str]] = {
     CancelReason.POST_ONLY: "the post-only order would have traded on entry",
     CancelReason.SELF_TRADE: "self-trade prevention canceled the order",
     CancelReason.SUPERVISORY: "the venue canceled the order",
-    CancelReason.USER: "canceled on request",
+    CancelReason.USER: "requested by the user",
     CancelReason.SYSTEM: "the replacement was rejected, or the session disconnected",
     CancelReason.TIMEOUT: "the order expired",
 }
@@ -56,49 +82,90 @@ def cancel_text(code: int) -> str:
 
 @dataclass(slots=True, eq=False, repr=False, weakref_slot=True)
 class Order:
-    """One order, by its UserRefNum (`urn`)."""
+    """An order, in the state that the venue has reported so far.
+
+    The client creates and updates these objects, so treat them as read-only. Prices are in price
+    units (0.0001), and quantities are in the instrument's smallest unit. Printing an order shows
+    both as decimal numbers.
+
+    Attributes:
+        urn: The OUCH UserRefNum, which identifies the order within its session.
+        state: The current `OrderState`.
+        symbol: The instrument.
+        side: The `Side`.
+        order_qty: The total quantity, including the filled quantity.
+        price: The limit price. For a market order, it equals ``price_units(None)``.
+        time_in_force: The time in force, such as "DAY" or "IOC".
+        firm: The account, or "" for the session's default account.
+        terms: The optional attributes, as `Terms`.
+        cl_ord_id: Your own order ID.
+        order_id: The venue's order ID, or 0 until the order is accepted.
+        public_id: The order's ID in market data, or 0 until the order is accepted.
+        cum_qty: The filled quantity, including busted trades.
+        kept_qty: The filled quantity, excluding busted trades.
+        cum_value: The sum of quantity times price over all fills, in 0.0001 of the currency.
+        leaves_qty: The open quantity.
+        reject_reason: The OUCH reject code, or 0 if the order was not rejected.
+        why: A description of why the order ended without being filled, or "".
+        original: The order that this order replaces, or None.
+        replaced_by: The order that has replaced this order, or None.
+        answer: The event that ended the state PENDING, or None.
+        fills: The quantity of each fill that has not been busted, by match ID.
+    """
 
     urn: int
     state: OrderState = OrderState.PENDING
     symbol: str = ""
     side: Side = Side.BUY
-    order_qty: int = 0  # the total, including what was executed
-    price: PriceUnits = NO_UNITS  # PRICE_MARKET: a market order
+    order_qty: int = 0
+    price: PriceUnits = NO_UNITS
     time_in_force: str = "DAY"
     firm: str = ""
     terms: Terms = NO_TERMS
     cl_ord_id: str = ""
-    order_id: int = 0  # 0 until accepted
-    public_id: int = 0  # its number in the market data; 0 until accepted
+    order_id: int = 0
+    public_id: int = 0
     cum_qty: int = 0
-    kept_qty: int = 0  # of `cum_qty`, without trades that were taken back
-    cum_value: int = 0  # sum of quantity times price of the executions
+    kept_qty: int = 0
+    cum_value: int = 0
     leaves_qty: int = 0
     reject_reason: int = 0
-    why: str = ""  # in words, why it ended without being filled
+    why: str = ""
     original: "Order | None" = None
     replaced_by: "Order | None" = None
-    answer: "AnyEvent | None" = None  # the event that ended PENDING
-    fills: dict[int, int] = field(default_factory=dict)  # by match_id: until they are taken back
+    answer: "AnyEvent | None" = None
+    fills: dict[int, int] = field(default_factory=dict)
     # for the session's own use
     request_number: int = 0  # of the request that entered it, until it is answered
     cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
     replacements: "list[Order]" = field(default_factory=list)  # replaces of it without an answer
     is_leaving: bool = False  # the next confirmed cancel removes all that is open
+    quantity_scales: dict[str, int] | None = None  # the client's, by symbol; only for printing
+
+    @property
+    def quantity_scale(self) -> int:
+        """The number of decimals of the instrument's quantities, or 0 if the client lacks it."""
+        return (self.quantity_scales or {}).get(self.symbol.strip(), 0)
 
     @property
     def is_open(self) -> bool:
-        """Whether it may still execute, as far as the client knows."""
+        """Whether the order can still be filled, which means that it is PENDING or LIVE."""
         return self.state in (OrderState.PENDING, OrderState.LIVE)
 
     @property
     def avg_price(self) -> float:
-        """The average price of its executions, in 10^-4; 0 without any."""
+        """The average fill price in price units (0.0001), or 0.0 if there is no fill."""
         return self.cum_value / self.cum_qty if self.cum_qty else 0.0
 
     def result(self) -> "Accepted | Replaced | None":
-        """The venue's answer to the order; None while there is none. Raises: OrderRejected,
-        OrderStatusUnknown (no answer can come any more).
+        """Return the venue's response to the order, without waiting.
+
+        Returns:
+            The `Accepted` or `Replaced` event, or None if no response has arrived yet.
+
+        Raises:
+            OrderRejected: The venue rejected or ignored the order.
+            OrderStatusUnknown: This client can no longer receive a response.
         """
         match self.answer:
             case Accepted() | Replaced():
@@ -119,28 +186,42 @@ class Order:
     def as_it_stood(
         self, state: OrderState, price: int, order_qty: int, cum_qty: int, leaves_qty: int
     ) -> str:
-        """The order as text, with the state and the quantities of one of its events."""
-        at = "market" if price == m.PRICE_MARKET else price
-        what = f"{self.side.name} {order_qty} {self.symbol.strip()} @ {at}"
+        """Format the order with the state and quantities of one of its events.
+
+        :meta private:
+        """
+        scale = self.quantity_scale
+        at = "market" if price == m.PRICE_MARKET else price_text(price, scale)
+        what = f"{self.side.name} {quantity_text(order_qty, scale)} {self.symbol.strip()} @ {at}"
         if not self.symbol:  # refused, and entered by an earlier process: its terms are unknown
             what = "entered by an earlier client"
         if self.terms != NO_TERMS:
-            what += f", {self.terms.shown()}"
+            what += f", {self.terms.shown(scale)}"
         why = f": {self.why}" if self.why and state is self.state else ""
-        done = f"cum={cum_qty}, leaves={leaves_qty}"
+        done = f"cum={quantity_text(cum_qty, scale)}, leaves={quantity_text(leaves_qty, scale)}"
         return f"Order(urn={self.urn}, {what}, {state.name}, {done}{why})"
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
-    """The base of all events. `seq`: the message's number in the stream; 0: it has none."""
+    """The base class of the events that a client's `events` method yields.
+
+    Attributes:
+        seq: The message's sequence number in the session, which starts at 1 each trading day. It is
+            0 for an event that the client itself generates, such as `Disconnected`.
+        timestamp_ns: The venue's time in nanoseconds since midnight, or 0 if `seq` is 0.
+    """
 
     seq: int
     timestamp_ns: int
 
 
 class EventOfOrder(Event, frozen=True, kw_only=True):
-    """An event of an order. `order` continues to change; `state`, `order_qty`, `cum_qty`,
-    `leaves_qty` and `price` of the event keep their values from right after it.
+    """The base class of the events that concern an order.
+
+    The properties of the event keep the values that the order had immediately after the event.
+
+    Attributes:
+        order: The `Order`, which continues to change with later events.
     """
 
     order: Order | None
@@ -154,33 +235,35 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
 
     @property
     def state(self) -> OrderState:
-        """The order's state at the event; UNKNOWN without an order."""
+        """The order's state after the event, or UNKNOWN if `order` is None."""
         return OrderState.UNKNOWN if self.stood is None else self.stood[0]
 
     @property
     def price(self) -> PriceUnits:
-        """The order's limit at the event."""
+        """The order's limit price after the event, in price units (0.0001)."""
         return NO_UNITS if self.stood is None else self.stood[1]
 
     @property
     def order_qty(self) -> int:
-        """The order's total quantity at the event."""
+        """The order's total quantity after the event."""
         return 0 if self.stood is None else self.stood[2]
 
     @property
     def cum_qty(self) -> int:
-        """The executed quantity at the event."""
+        """The order's filled quantity after the event."""
         return 0 if self.stood is None else self.stood[3]
 
     @property
     def leaves_qty(self) -> int:
-        """The open quantity at the event."""
+        """The order's open quantity after the event."""
         return 0 if self.stood is None else self.stood[4]
 
     def __repr__(self) -> str:
         fields = []
+        scale = 0 if self.order is None else self.order.quantity_scale
         for name in self.__struct_fields__:
-            value = repr(getattr(self, name))
+            raw = getattr(self, name)
+            value = repr(raw) if isinstance(raw, str) else field_text(name, raw, scale)
             if name == "order" and self.order is not None and self.stood is not None:
                 value = self.order.as_it_stood(*self.stood)
             if name != "stood":
@@ -195,24 +278,42 @@ class EventOfKnownOrder(EventOfOrder, frozen=True, kw_only=True):
 
 
 class Accepted(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order was accepted, and is committed."""
+    """The venue accepted the order, and a majority of the nodes has committed it."""
 
 
 class Replaced(EventOfKnownOrder, frozen=True, kw_only=True):
-    """`order` has replaced `original`."""
+    """The venue replaced an order. `order` is the replacement.
+
+    Attributes:
+        original: The order that was replaced.
+    """
 
     original: Order
 
 
 class Canceled(EventOfKnownOrder, frozen=True, kw_only=True):
-    """`qty` of the order was canceled; `reason` is OUCH's character."""
+    """All or part of the order's open quantity was canceled.
+
+    Attributes:
+        qty: The canceled quantity.
+        reason: The OUCH cancel reason, such as "U" (requested by the user), "I" (remainder of an
+            IOC order), "T" (expired) or "S" (supervisory).
+    """
 
     qty: int
     reason: str
 
 
 class Executed(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order was executed once."""
+    """The order received a fill.
+
+    Attributes:
+        last_qty: The quantity of this fill.
+        last_price: The price of this fill, in price units (0.0001).
+        liquidity: The OUCH liquidity flag. It is "A" (added), "J" (added by a hidden order), "R"
+            (removed), "O" (opening auction), "C" (closing auction) or "H" (reopening auction).
+        match_id: The ID of the trade, which both sides receive.
+    """
 
     last_qty: int
     last_price: int
@@ -221,83 +322,128 @@ class Executed(EventOfKnownOrder, frozen=True, kw_only=True):
 
 
 class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
-    """The venue took back an execution of the order `urn`: shares, money and fee. The order is not
-    reopened. `kept_qty` of the order is reduced, even if the order is done; `cum_qty` is not.
+    """The venue busted a trade, which reverses its shares, cash and fees.
+
+    The order is not reopened. Its `kept_qty` is reduced, even if the order is done, and its
+    `cum_qty` is unchanged.
+
+    Attributes:
+        urn: The UserRefNum of the order.
+        order: The order, or None if it is no longer open.
+        match_id: The ID of the trade, as in the `Executed` event.
+        reason: The OUCH reason code of the bust, as one character.
     """
 
     urn: int
-    order: Order | None  # None: the order is not open any more
-    match_id: int  # as in `Executed`
+    order: Order | None
+    match_id: int
     reason: str
 
 
 class Restated(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order now shows `display_qty` at `display_price`, last in the queue, as `public_id`.
+    """The venue changed the order without a request.
 
-    A displayed peg reports each new price; 0 and 0 mean that it is not in the book. A very large
-    order shows 0 while smaller ones are handled.
+    This happens when an iceberg order is replenished, a displayed pegged order is repriced, or a
+    stock split adjusts the order.
+
+    Attributes:
+        public_id: The order's ID in market data from now on.
+        display_qty: The displayed quantity. It is 0 while the order is not in the book.
+        display_price: The displayed price in price units (0.0001). It is 0 while a pegged order is
+            suspended.
     """
 
     public_id: int
     display_qty: int
-    display_price: int  # 10^-4
+    display_price: int
 
 
 class Elected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The stop price was reached: the order enters the book, and trades up to its limit."""
+    """A stop order was triggered. It enters the book and trades up to its limit price."""
 
 
 class Rejected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order was refused; `reason` is OUCH's code."""
+    """The venue rejected the order.
+
+    Attributes:
+        reason: The OUCH reject code as an int, which you can compare with a `RejectCode`.
+    """
 
     reason: int
 
 
 class Ignored(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order certainly never took effect; `order.why` has the reason."""
+    """It is certain that the order had no effect. `order.why` contains the reason."""
 
 
 class Unresolved(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order is UNKNOWN for good: its trading day ended while the client was disconnected."""
+    """The order stays UNKNOWN, because its trading day ended while the client was disconnected."""
 
 
 class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """A cancel was refused; the order is unchanged."""
+    """The venue rejected a cancel request. The order is unchanged."""
 
 
 class QueryAnswered(Event, frozen=True, kw_only=True):
-    """The venue's next expected UserRefNum. `number`: the query's; 0: not of this client."""
+    """The response to an account query, which the client sends at login and in `settle`.
+
+    Attributes:
+        number: The client's request number for the query. It is 0 for a query that was sent at
+            login or by another client.
+        next_user_ref_num: The UserRefNum that the venue expects for the next order.
+    """
 
     number: int
     next_user_ref_num: int
 
 
 class SystemEvent(Event, frozen=True, kw_only=True):
-    """Start (`S`) or end (`E`) of the trading day."""
+    """The trading day started or ended.
+
+    Attributes:
+        code: "S" for the start of the day, or "E" for its end.
+    """
 
     code: str
 
 
 class DayBegan(Event, frozen=True, kw_only=True):
-    """The client has logged in to a new trading day; `seq` counts from 1 again."""
+    """The client has logged in to a new trading day. Sequence numbers restart at 1.
 
-    session: str  # the trading date, as yyyymmdd
+    Attributes:
+        session: The name of the OUCH session, which begins with the trading date as YYYYMMDD.
+    """
+
+    session: str
 
 
 class OtherMessage(Event, frozen=True, kw_only=True):
-    """A decoded message that does not change the client's orders."""
+    """An OUCH message that does not change the client's orders.
+
+    Attributes:
+        message: The decoded message.
+    """
 
     message: m.Message
 
 
 class LoggedIn(Event, frozen=True, kw_only=True):
-    """The session is current; `resent` requests were sent again."""
+    """The client has logged in and received all messages that it had missed.
+
+    Attributes:
+        resent: The number of unacknowledged requests that the client sent again.
+    """
 
     resent: int
 
 
 class Disconnected(Event, frozen=True, kw_only=True):
-    """The connection is lost; `unacknowledged` requests wait for the next one."""
+    """The connection was lost, or an attempt to connect failed.
+
+    Attributes:
+        reason: A description of the cause.
+        unacknowledged: The number of requests that wait for the next connection.
+    """
 
     reason: str
     unacknowledged: int

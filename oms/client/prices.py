@@ -25,8 +25,12 @@ _has_warned: list[bool] = []  # has one member after the warning
 
 
 class PriceUnits(int):
-    """A price in units of 0.0001 (larger units where quantities have decimals). Sums, differences
-    and whole quotients of it are PriceUnits, too.
+    """A price as an integer number of price units: ``PriceUnits(900_000)`` is 90.00.
+
+    A unit is 0.0001. For an instrument whose quantities have N decimals, a unit is 10**N times
+    larger. The client returns prices as this subclass of int, and accepts it without the warning
+    that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too. It
+    prints as an integer. Convert it with `int()` before you encode it with msgspec.
     """
 
     __slots__ = ()
@@ -41,6 +45,12 @@ class PriceUnits(int):
 
     def __floordiv__(self, other: int) -> "PriceUnits":
         return _in_units(int.__floordiv__(self, other))
+
+
+class ScaledPrice(PriceUnits):
+    """A result of `price_units` with fewer than four decimals, which reveals a quantity scale."""
+
+    quantity_scale: int
 
 
 _MARKET: Final = PriceUnits(m.PRICE_MARKET)
@@ -64,14 +74,24 @@ def _in_units(result: int) -> PriceUnits:
 
 
 def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
-    """A price for the wire: from a number of units, decimal text, or None for a market order.
+    """Convert a price to price units, without rounding.
 
-    `decimals`: 4 minus those of the instrument's quantities. Raises: ValueError for text with more
-    decimals, and for numbers that mean "no limit" in OUCH; never rounds.
+    Args:
+        price: A string, Decimal or float, such as "90.00". An int is taken as a number of units
+            already. None stands for a market order.
+        decimals: The number of decimals of the instrument's prices, which is 4 minus its
+            `quantity_scale`.
+
+    Returns:
+        The price in units. For None, the result is the value that OUCH uses for a market order.
+
+    Raises:
+        ValueError: The price is not a number, has too many decimals, or equals a value that OUCH
+            reserves for market orders.
     """
     if price is None:
         return _MARKET
-    if type(price) is PriceUnits:
+    if isinstance(price, PriceUnits):
         units = price
     else:
         try:
@@ -106,7 +126,30 @@ def _units_of_text(price: str, decimals: int) -> PriceUnits:
         raise ValueError(f"{price!r} is not a decimal number") from None
     if not scaled.is_finite() or scaled != scaled.to_integral_value():
         raise ValueError(f"{price!r} is not a multiple of {Decimal(1).scaleb(-decimals):f}")
-    return PriceUnits(scaled)
+    if not 0 <= decimals < PRICE_SCALE:
+        return PriceUnits(scaled)
+    units = ScaledPrice(scaled)
+    units.quantity_scale = PRICE_SCALE - decimals
+    return units
+
+
+def price_text(units: int, quantity_scale: int = 0) -> str:
+    """Format a price exactly, with at least two decimals: 900000 is "90.00"."""
+    whole, _, fraction = f"{Decimal(units).scaleb(quantity_scale - PRICE_SCALE):f}".partition(".")
+    return f"{whole}.{fraction.rstrip('0'):0<2}"
+
+
+def quantity_text(units: int, quantity_scale: int = 0) -> str:
+    return f"{Decimal(units).scaleb(-quantity_scale):f}"
+
+
+def field_text(name: str, value: object, quantity_scale: int) -> str:
+    """Format an attribute of an order or event, with prices and quantities as decimal numbers."""
+    if isinstance(value, int) and name.endswith(("price", "trail", "peg_offset")):
+        return price_text(value, quantity_scale)
+    if isinstance(value, int) and name.endswith("qty"):
+        return quantity_text(value, quantity_scale)
+    return str(value)
 
 
 def _warn_of_whole_number(units: int, decimals: int) -> None:

@@ -10,7 +10,43 @@ _CODE: Final = OUCH_REJECT_CODE
 
 
 class RejectCode(IntEnum):
-    """Names for the codes in `OrderRejected.reason` and `Rejected.reason`."""
+    """The OUCH reject codes, for comparison with `OrderRejected.reason` and `Rejected.reason`.
+
+    Some reasons share one OUCH code. Their members compare equal, and `name` is that of the first.
+
+    Attributes:
+        NOT_OFFERED: The venue does not support the requested feature.
+        NOT_ENTITLED: The account is unknown, or the user may not enter orders for it.
+        UNKNOWN_INSTRUMENT: The symbol is not listed.
+        MARKET_CLOSED: No trading day is open, or the instrument is closed.
+        HALTED: The instrument is halted or accepts only cancels.
+        BAD_SIDE: The side is invalid.
+        BAD_ORDER_TYPE: The order type or time in force is invalid, or not allowed in this phase.
+        BAD_QUANTITY: The quantity is zero or not a multiple of the lot size.
+        QUANTITY_ABOVE_MAX: The quantity exceeds the account's maximum.
+        BAD_PRICE: The price is out of range or not a multiple of the tick size.
+        NO_REFERENCE_PRICE: The order requires a reference price, and the instrument has none.
+        PRICE_COLLAR: The limit price is outside the price collar.
+        VALUE_ABOVE_MAX: The order's value exceeds the account's maximum.
+        POSITION_LIMIT: The order would exceed a position limit.
+        INSUFFICIENT_SHARES: The account has too few available shares.
+        INSUFFICIENT_CASH: The account has too little available cash.
+        CAPACITY: A capacity of the engine is exhausted.
+        ORDER_NOT_CANCELABLE: The order cannot be canceled now.
+        STORAGE_FULL: The nodes' disks are full.
+        BAD_MIN_QTY: The minimum quantity is invalid.
+        BAD_EXPIRE_TIME: The expiry time is invalid.
+        ENTRY_OFF: Order entry is disabled, for example by a kill switch.
+        BAD_DISPLAY: The display quantity or hidden flag is invalid for this order.
+        BAD_STOP: The stop price or trailing distance is invalid.
+        BAD_PEG: The peg attributes are invalid.
+        RESTRICTED: A trading restriction forbids the order.
+        DUPLICATE_ORDER: The account entered an identical order a moment ago.
+        RATE_LIMIT: The session or account has exceeded its rate limit.
+        OPEN_ORDERS_LIMIT: The session or account has too many open orders.
+        EXPOSURE_LIMIT: The value of the account's open orders would exceed its limit.
+        SHORT_NOT_ALLOWED: The account may not sell short.
+    """
 
     NOT_OFFERED = _CODE[RejectReason.NOT_OFFERED]
     NOT_ENTITLED = _CODE[RejectReason.NOT_ENTITLED]

@@ -22,7 +22,7 @@ _Order = TypeVar("_Order", bound=Order)
 
 
 class Requesting(ABC, Generic[_Order]):
-    """Requests are written at once; no method waits for the answer. Raises: ClientError."""
+    """The methods that `Client` and `AsyncClient` share. None of them waits for a response."""
 
     def __init__(
         self, addresses: Address | Sequence[Address], user: str, password: str,
@@ -53,7 +53,32 @@ class Requesting(ABC, Generic[_Order]):
         self, symbol: str, side: Side | str, qty: int, price: Price | None, *, tif: str = "DAY",
         firm: str = "", cl_ord_id: str = "", terms: Terms = NO_TERMS,
     ) -> _Order:  # fmt: skip
-        """Enter an order. Its price is text or a Decimal; None is a market order."""
+        """Send a new order, and return it without waiting for the acknowledgment.
+
+        Call `outcome()` on the result to wait for acceptance, or `wait()` to wait until the order
+        is done.
+
+        Args:
+            symbol: The instrument, for example "ALDER".
+            side: "BUY", "SELL", "SELL_SHORT" or "SELL_SHORT_EXEMPT", or a `Side`.
+            qty: The quantity, in the instrument's smallest unit (normally one share).
+            price: The limit price as a string or Decimal, such as "90.00", or None for a market
+                order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
+                rounded.
+            tif: The time in force: "DAY", "IOC", "FOK", "AT_THE_OPEN" or "AT_THE_CLOSE". A market
+                order with "DAY" is sent as "IOC", unless it is a stop order.
+            firm: The account, up to 4 characters. The default is the session's default account.
+            cl_ord_id: Your own order ID, up to 14 ASCII characters.
+            terms: Further attributes, such as a stop price or a display quantity.
+
+        Returns:
+            The order, in state PENDING. The client updates this object as events arrive.
+
+        Raises:
+            ValueError: An argument is invalid. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
         self._be_ready()
         order = self.session.enter(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
@@ -64,32 +89,92 @@ class Requesting(ABC, Generic[_Order]):
     def replace(
         self, order: Order, qty: int, price: Price | None, *, terms: Terms = NO_TERMS
     ) -> _Order:
-        """Replace `order` by a new one. `qty` is the total, including what was executed."""
+        """Send a request to replace an order, without waiting for the acknowledgment.
+
+        The replacement loses the original order's time priority.
+
+        Args:
+            order: The order to replace.
+            qty: The new total quantity, including what has already been filled.
+            price: The limit price as a string or Decimal, such as "90.00", or None for a market
+                order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
+                rounded.
+            terms: The attributes of the replacement. They are not inherited, so pass `order.terms`
+                to keep them.
+
+        Returns:
+            The replacement, which is a new order object. Its state becomes IGNORED if the original
+            order is not open when the venue receives the request.
+
+        Raises:
+            ValueError: An argument is invalid. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
         self._be_ready()
         replacement = self.session.replace(order, qty, price, terms=terms)
         self._flush()
         return replacement
 
     def cancel(self, order: Order, qty: int = 0) -> None:
-        """Cancel the order, or reduce it to the total `qty`."""
+        """Send a request to cancel or reduce an order, without waiting for the acknowledgment.
+
+        Nothing is sent if the order is already done.
+
+        Args:
+            order: The order to cancel.
+            qty: The new total quantity, including what has already been filled. The default, 0,
+                cancels all of the open quantity.
+
+        Raises:
+            ValueError: The quantity is invalid. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
         self._be_ready()
         self.session.cancel(order, qty)
         self._flush()
 
     def cancel_all(self) -> list[_Order]:
-        """Cancel every open order, including those of an earlier process; returns them."""
+        """Send a cancel request for every order in `open_orders()`, without waiting.
+
+        Returns:
+            The orders for which a cancel request was sent.
+
+        Raises:
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
         self._be_ready()
         wanted = self.session.cancel_all()
         self._flush()
         return wanted
 
     def open_orders(self) -> list[_Order]:
-        """Orders that may still execute, oldest first, including those of an earlier process."""
+        """List the orders that can still be filled, according to the events received so far.
+
+        Orders of an earlier client of the same user are included if this client has replayed their
+        events, as it does with `from_seq=1`.
+
+        Returns:
+            The orders in state PENDING or LIVE, oldest first.
+        """
         return self.session.open_orders()
 
     @property
+    def quantity_scales(self) -> dict[str, int]:
+        """The number of decimals of each instrument's quantities, by symbol, for printing.
+
+        OUCH does not transmit an instrument's scale, so orders and events are printed with scale 0
+        unless this dict has their symbol. The client adds a symbol when you send a price from
+        `price_units` with fewer than four decimals. You can also add entries yourself. They do not
+        affect how arguments are read.
+        """
+        return self.session.quantity_scales
+
+    @property
     def is_live(self) -> bool:
-        """Whether the session is logged in, so that requests are sent at once."""
+        """Whether the client is logged in. Otherwise, requests wait until it has reconnected."""
         return self.session.state is SessionState.LIVE
 
     def _lost(self, reason: str, now_ns: int) -> int:

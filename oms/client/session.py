@@ -32,7 +32,7 @@ from oms.client.connection import Connection, Link
 from oms.client.errors import ConnectionLost, LoginRejected, SessionClosed, TooManyUnacknowledged
 from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
-from oms.client.prices import Price, limit_units, whole_number
+from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.queries import LOGIN, Queries
 from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
@@ -79,7 +79,8 @@ class Session(Generic[OrderT]):
             user, password, next_seq=from_seq, silent_ns=silent_ns, goes_on=goes_on
         )
         self.state = SessionState.DOWN
-        self.orders = OrderTable(make_order)
+        self.quantity_scales: dict[str, int] = {}
+        self.orders = OrderTable(self._new_order)
         self.unacknowledged = Unacknowledged(self.orders)
         self.abandoned: list[Order] = []  # orders that became UNKNOWN when the session was closed
         self.why_down = self.why_closed = ""
@@ -148,11 +149,11 @@ class Session(Generic[OrderT]):
     ) -> OrderT:  # fmt: skip
         """Enter an order; price None is a market order. Raises: ClientError, ValueError."""
         self._check_ready()
-        order = self._make_order(self._next_urn)
+        order = self._new_order(self._next_urn)
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = whole_number(qty, "qty")
-        order.price = limit_units(price)
+        order.price = self._read_limit(symbol, price)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.trail)
         order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
@@ -167,12 +168,12 @@ class Session(Generic[OrderT]):
         terms: Terms = NO_TERMS,
     ) -> OrderT:  # fmt: skip
         self._check_ready()
-        replacement = self._make_order(self._next_urn)
+        replacement = self._new_order(self._next_urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
         replacement.order_qty = whole_number(qty, "qty")
         replacement.leaves_qty = replacement.order_qty
-        replacement.price = limit_units(price)
+        replacement.price = self._read_limit(order.symbol, price)
         replacement.firm = order.firm
         replacement.cl_ord_id = cl_ord_id
         replacement.terms = terms
@@ -211,6 +212,17 @@ class Session(Generic[OrderT]):
         request = self.unacknowledged.add(requests.QUERY_PACKET)
         self._submit(request)
         return request.number
+
+    def _new_order(self, urn: int) -> OrderT:
+        order = self._make_order(urn)
+        order.quantity_scales = self.quantity_scales
+        return order
+
+    def _read_limit(self, symbol: str, price: Price | None) -> PriceUnits:
+        """Convert a limit price, and note the instrument's scale if the price reveals it."""
+        if isinstance(price, ScaledPrice):
+            self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
+        return limit_units(price)
 
     def _check_ready(self) -> None:
         if self.state is SessionState.CLOSED:

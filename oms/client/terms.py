@@ -4,6 +4,7 @@ from typing import Final
 
 import msgspec
 
+from oms.client.prices import field_text
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
 
@@ -28,25 +29,52 @@ def side_code(side: Side | str) -> int:
 
 
 class Terms(msgspec.Struct, frozen=True):
-    """Optional terms of an order; none by default."""
+    """The optional attributes of an order, for the `terms` argument of `enter` and `replace`.
 
-    min_qty: int = 0  # executed at once, or the order is canceled
-    display_qty: int = 0  # the visible part of an iceberg; 0: all of it
+    A price is a string such as "95.00", or an int in price units (0.0001). A quantity is in the
+    instrument's smallest unit.
+
+    Attributes:
+        min_qty: The order is canceled if it would trade less than this quantity on entry.
+        display_qty: The display quantity of an iceberg order. 0 displays the full quantity.
+        is_hidden: Whether the order is hidden from market data.
+        is_post_only: Whether the order is canceled instead of trading on entry.
+        lives_s: The number of seconds after acceptance at which the order expires, even on a later
+            trading day. 0 leaves the expiry to the time in force.
+        stop_price: The trade price that triggers a stop order. 0 means no stop price.
+        is_stop_on_best: Whether the opposite side's best price triggers the stop, not a trade.
+        trail: The distance at which the stop price of a trailing stop follows the market.
+        peg: The price that a pegged order follows, up to its limit price. It is "primary", "market"
+            or "midpoint".
+        peg_offset: The offset from the pegged price. A positive offset is more aggressive.
+        self_trade: The self-trade prevention mode. "newest" cancels the newer order, "oldest"
+            cancels the older order, and "decrement" reduces both. The OUCH codes "W", "O" and "D"
+            are also accepted. The default is the account's mode.
+        is_peg_shown: Whether a pegged order is displayed. By default it is hidden.
+    """
+
+    min_qty: int = 0
+    display_qty: int = 0
     is_hidden: bool = False
     is_post_only: bool = False
-    lives_s: int = 0  # seconds from its acceptance; 0: until the day's end
-    stop_price: int | str = 0  # enters after a trade at this price; 0: at once
-    is_stop_on_best: bool = False  # the other side's best price triggers it instead
-    trail: int | str = 0  # the stop price follows the market at this distance
-    peg: str = ""  # primary, market or midpoint: follows that price up to its limit
-    peg_offset: int | str = 0  # added to the peg's price; above 0: more aggressive
-    self_trade: str = ""  # newest, oldest, decrement, or OUCH's W, O, D; default: the account's
-    is_peg_shown: bool = False  # the peg is visible in the book
+    lives_s: int = 0
+    stop_price: int | str = 0
+    is_stop_on_best: bool = False
+    trail: int | str = 0
+    peg: str = ""
+    peg_offset: int | str = 0
+    self_trade: str = ""
+    is_peg_shown: bool = False
 
-    def shown(self) -> str:
-        """The given terms as text."""
+    def shown(self, quantity_scale: int = 0) -> str:
+        """Format the attributes that are set.
+
+        :meta private:
+        """
         asked = [(name, getattr(self, name)) for name in self.__struct_fields__]
-        return ", ".join(f"{name}={value}" for name, value in asked if value)
+        return ", ".join(
+            f"{name}={field_text(name, value, quantity_scale)}" for name, value in asked if value
+        )
 
 
 NO_TERMS: Final = Terms()

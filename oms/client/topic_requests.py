@@ -33,7 +33,11 @@ _REFUSAL: Final = msgspec.msgpack.Decoder(Refusal)
 
 
 class FeedForbidden(ClientError):
-    """This key's login may not read a topic, or may not any more."""
+    """The feed key does not permit reading a topic, or the key or permission was revoked.
+
+    Attributes:
+        topic: The topic that was denied.
+    """
 
     def __init__(self, topic: str, reason: str) -> None:
         super().__init__(f"access to topic {topic} is denied: {reason}")

@@ -1,0 +1,65 @@
+"""Create, start and control a venue on this host.
+
+`LocalVenue` runs the nodes and gateways as processes. `venue_config` loads or builds the
+configuration of a new venue, and `demo_config` returns a sample configuration.
+
+A module is imported when one of its names is first used, so a program loads only what it needs.
+"""
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from oms.config import (
+        AccountConfig,
+        AccountLimitsConfig,
+        CapacityConfig,
+        CurrencyConfig,
+        FeesConfig,
+        InstrumentConfig,
+        NodeAddress,
+        RiskConfig,
+        SessionLimitsConfig,
+        TickTableConfig,
+        UserConfig,
+        VenueConfig,
+        venue_config,
+    )
+    from oms.local.fix_settings import FixLogin
+    from oms.local.folder import Options
+    from oms.local.samples import demo_config
+    from oms.local.venue import LocalVenue, StartCanceled, VenueError
+    from oms.messages.link import Status
+
+__all__ = [
+    "AccountConfig", "AccountLimitsConfig", "CapacityConfig", "CurrencyConfig", "FeesConfig",
+    "FixLogin", "InstrumentConfig", "LocalVenue", "NodeAddress", "Options", "RiskConfig",
+    "SessionLimitsConfig", "StartCanceled", "Status", "TickTableConfig", "UserConfig",
+    "VenueConfig", "VenueError", "demo_config", "venue_config",
+]  # fmt: skip
+
+_NAMES_BY_MODULE = {
+    "oms.config": (
+        "AccountConfig", "AccountLimitsConfig", "CapacityConfig", "CurrencyConfig", "FeesConfig",
+        "InstrumentConfig", "NodeAddress", "RiskConfig", "SessionLimitsConfig", "TickTableConfig",
+        "UserConfig", "VenueConfig", "venue_config",
+    ),
+    "oms.local.fix_settings": ("FixLogin",),
+    "oms.local.folder": ("Options",),
+    "oms.local.samples": ("demo_config",),
+    "oms.local.venue": ("LocalVenue", "StartCanceled", "VenueError"),
+    "oms.messages.link": ("Status",),
+}  # fmt: skip
+
+
+def __getattr__(name: str) -> object:
+    module = next((module for module, names in _NAMES_BY_MODULE.items() if name in names), None)
+    if module is None:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    import importlib  # noqa: PLC0415 - see above
+
+    return getattr(importlib.import_module(module), name)
+
+
+def __dir__() -> list[str]:
+    """Notebooks complete names from it."""
+    return sorted({*globals(), *__all__})

@@ -14,16 +14,16 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final, Self, Unpack
 
-from oms.config import NodeAddress, VenueConfig
+from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
 from oms.local import listening
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
-from oms.local.last_words import Ending
-from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, TIMETABLE, Processes, Program, Release
+from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, Program
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.local.venue_layout import VenueLayout
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
 from oms.messages.views import BookView, Directory
@@ -40,37 +40,71 @@ _READ: Final = "docs/trouble.md, When something does not start"
 
 
 class VenueError(VenueUnavailable):
-    """The venue could not do what was asked; with reason and advice, like each SettingsError."""
+    """A process of the venue did not start, is not running correctly, or does not exist.
+
+    If a process has failed, the message includes the last lines of its log.
+    """
 
 
 class StartCanceled(Exception):
-    """`start` was canceled; the processes that it had started run until `stop`."""
+    """The start was aborted by `is_canceled`. Processes that were started run until `stop`."""
 
 
 def never() -> bool:
     return False
 
 
-class LocalVenue:
-    """See the module's header."""
+class LocalVenue(VenueLayout):
+    """A venue on this host, whose nodes and gateways are processes that share a data directory.
+
+    Use `temporary` for a test venue that removes itself, `format` to create a permanent venue, or
+    `open` to control an existing one. Leaving a ``with`` block stops all of the venue's processes.
+    Use each instance from one thread only.
+
+    Attributes:
+        folder: The data directory. `folder.path` is its path.
+    """
 
     def __init__(self, folder: DataFolder) -> None:
-        self.folder = folder
+        super().__init__(folder)
         self.node_module = ""  # the module that nodes run; "": the product's
         self.enter: dict[str, list[str]] = {}  # by process: a command that runs the process' own
         self.provoked: set[str] = set()  # logins with a fault that may still be due
-        self._processes = Processes(folder.run, folder.logs)
         self._requests: NodeRequests | None = None
 
     @classmethod
     def format(cls, data_dir: Path | str, config: VenueConfig, **wanted: Unpack[Options]) -> Self:
-        """Make a venue in an empty or new folder. Raises: SettingsError."""
+        """Create a venue without starting it.
+
+        Args:
+            data_dir: The data directory, which must be new or empty.
+            config: The instruments, accounts and users, for example from `venue_config` or
+                `demo_config`.
+            **wanted: The `Options`, such as ``gateway_count=2`` or ``others=["fix", "http"]``.
+
+        Returns:
+            The venue. Call `start` to run it.
+
+        Raises:
+            oms.errors.QuorateError: The configuration is invalid, or the directory cannot be used.
+        """
         from oms.local.new_venue import format_folder  # noqa: PLC0415 - loads the engine
 
         return cls(format_folder(Path(data_dir), config, **wanted))
 
     @classmethod
     def open(cls, data_dir: Path | str) -> Self:
+        """Open an existing venue, whether or not it is running.
+
+        Args:
+            data_dir: The data directory, as given to ``oms up --data``.
+
+        Returns:
+            The venue. No process is started.
+
+        Raises:
+            oms.errors.QuorateError: The directory does not contain a usable venue.
+        """
         return cls(open_folder(Path(data_dir)))
 
     @classmethod
@@ -82,9 +116,24 @@ class LocalVenue:
         is_canceled: Callable[[], bool] = never,
         **wanted: Unpack[Options],
     ) -> Iterator[Self]:
-        """A running venue in a temporary folder, for tests (`reset`); removed at the end.
+        """Run a test venue in a temporary directory for the duration of a ``with`` block.
 
-        Raises: VenueError, StartCanceled.
+        The processes and the directory are removed afterwards, even if your process is killed.
+
+        Args:
+            config: The instruments, accounts and users, for example from `venue_config` or
+                `demo_config`.
+            is_canceled: A function that is polled during the start. Return True to abort the start.
+            **wanted: The `Options`, such as ``gateway_count=2`` or ``others=["fix", "http"]``.
+                `is_test` defaults to True.
+
+        Yields:
+            The venue, which accepts orders.
+
+        Raises:
+            VenueError: The venue did not start.
+            StartCanceled: `is_canceled` returned True.
+            oms.errors.QuorateError: The configuration is invalid.
         """
         wanted.setdefault("is_test", True)
         with guarded_folder() as path, cls.format(path / "venue", config, **wanted) as venue:
@@ -97,88 +146,21 @@ class LocalVenue:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    # ---- paths, names, addresses
-
-    @property
-    def nodes(self) -> list[NodeAddress]:
-        return self.folder.venue.nodes
-
-    @property
-    def keys(self) -> Path:
-        return self.folder.keys
-
-    @property
-    def gateway_addresses(self) -> list[tuple[str, int]]:
-        """The addresses of the binary gateways for programs on this machine."""
-        return self.addresses_of("binary")
-
-    def addresses_of(self, protocol: str) -> list[tuple[str, int]]:
-        """The addresses of a protocol's gateways for programs on this machine."""
-        split = [
-            listening.split(gateway.listen)
-            for gateway in self.folder.venue.gateways
-            if gateway.protocol == protocol
-        ]
-        return [(listening.reached_at(host), port) for host, port in split]
-
-    @property
-    def timetable(self) -> Path:
-        """The timetable's file, which exists if the venue has one."""
-        return self.settings_of(TIMETABLE)
-
-    def settings_of(self, name: str) -> Path:
-        """The settings of the timetable's or the history's process, which runs if they exist."""
-        return self.folder.path / f"{name}.toml"
-
-    @property
-    def names(self) -> list[str]:
-        """The names of all processes in the order in which they are ended: nodes last."""
-        others = [name for name in COMPANIONS if self.settings_of(name).exists()]
-        others += [gateway.name for gateway in self.folder.venue.gateways]
-        return [*others, *(node.node_id for node in self.nodes)]
-
-    def pids(self) -> dict[str, int | None]:
-        """The pid of each process, None where it does not run."""
-        return {name: self._processes.pid(name) for name in self.names}
-
-    def recorded_release(self, name: str) -> Release | None:
-        """The release that started a process of this host; None if it predates such records."""
-        return self._processes.recorded_release(name)
-
-    def asked(self) -> list[str]:
-        """The nodes that can answer: those that run here, or all if they run elsewhere."""
-        names, pids = [node.node_id for node in self.nodes], self.pids()
-        return [name for name in names if self.folder.is_operators or pids[name] is not None]
-
-    def silence(self, name: str) -> str:
-        """Why a node does not answer, in a few words."""
-        if self.folder.is_lost(name):
-            return "folder gone"
-        if name in self.asked():
-            return "no answer"
-        return "settings unusable" if name in self.folder.unusable else "not running"
-
-    def endings(self) -> dict[str, Ending]:
-        """Why processes ended, by name, as far as their logs have a reason."""
-        found = {name: self._processes.ending(name) for name in self.names}
-        return {name: ending for name, ending in found.items() if ending is not None}
-
-    @property
-    def is_running(self) -> bool:
-        return any(pid is not None for pid in self.pids().values())
-
-    def log_file(self, name: str) -> Path:
-        return self._processes.log_file(name)
-
     # ---- start, stop, kill
 
     def start(
         self, timeout_s: float = START_TIMEOUT_S, *, is_canceled: Callable[[], bool] = never
     ) -> None:
-        """Start all processes that do not run and wait until orders are accepted.
+        """Start every process that is not running, and wait until the venue accepts orders.
 
-        Raises: VenueError, also when the venue runs but one node refuses to start; StartCanceled
-        soon after `is_canceled` returns True.
+        Args:
+            timeout_s: The maximum time to wait, in seconds.
+            is_canceled: A function that is polled during the start. Return True to abort the start.
+
+        Raises:
+            VenueError: A process exited or was not ready in time. If only one node failed, the
+                venue keeps running without it.
+            StartCanceled: `is_canceled` returned True.
         """
         deadline = time.monotonic() + timeout_s
         spared = (len(self.nodes) - 1) // 2
@@ -205,8 +187,18 @@ class LocalVenue:
     def stop(
         self, grace_s: float = GRACE_S, *, names: Sequence[str] = (), is_killed: bool = False
     ) -> list[str]:
-        """End the named processes, or all; returns the names of those that ran. SIGTERM first,
-        SIGKILL after `grace_s`; or SIGKILL at once. Raises: VenueError for an unknown name.
+        """Stop processes with SIGTERM, and wait until they have exited.
+
+        Args:
+            grace_s: The number of seconds after which a process receives SIGKILL.
+            names: The processes to stop. The default is all of them.
+            is_killed: Whether to send SIGKILL immediately.
+
+        Returns:
+            The names of the processes that were running.
+
+        Raises:
+            VenueError: A name is unknown. Nothing was stopped.
         """
         self._check_names(names)
         wanted = [name for name in self.names if not names or name in names]
@@ -223,14 +215,23 @@ class LocalVenue:
         return ran
 
     def reopen(self) -> None:
-        """Read the folder again, after a node was replaced. Raises: SettingsError."""
+        """Read the data directory again, for example after a node was replaced.
+
+        Raises:
+            oms.errors.QuorateError: The directory does not contain a usable venue.
+        """
         self.close()
         self.folder = open_folder(self.folder.path)
 
     def reset(self) -> None:
-        """Reset a venue for tests to its configuration, so that tests do not affect each other:
-        without orders, with cash, shares, phases and limits as at first (`reset.py` names what
-        stays). It takes some hundredths of a second. Raises: SettingsError.
+        """Reset a test venue to its configuration, so that tests do not affect each other.
+
+        All orders are canceled, and cash, shares, phases and limits return to their initial values.
+        Order IDs, match IDs, realized profits, and users or instruments that were added later are
+        not reset.
+
+        Raises:
+            oms.errors.QuorateError: The venue is not a test venue, or does not accept commands.
         """
         from oms.local import reset  # noqa: PLC0415 - loads numpy
 
@@ -244,8 +245,24 @@ class LocalVenue:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 
     def provoke(self, user: str, fault: str, *, ms: int = 0, reason: str = "", at: str = "") -> str:
-        """Order a fault for one login (docs/testing.md, Faults on demand); returns what happens.
-        `at`: the gateway, if there are several. Raises: SettingsError.
+        """Inject a fault into one user's connection to a test venue. The fault occurs once.
+
+        Args:
+            user: The user whose connection is affected.
+            fault: "late", "lost", "half", "cut", "stall" or "refuse". REST also has "unknown". FIX
+                also has "gap", "garbled", "twice", "again", "pending" and "logout". "none" cancels
+                the user's pending faults.
+            ms: The duration of a "late" or "stall" fault, in milliseconds. 0 means 1000.
+            reason: The reject reason for a "refuse" fault, such as "HALTED".
+            at: The gateway, such as "g1". The default is the one to which the user is connected.
+
+        Returns:
+            A description of the fault, with the user and the gateway.
+
+        Raises:
+            oms.errors.InvalidArgument: The gateway does not exist or is ambiguous.
+            oms.errors.CommandRejected: The venue is not a test venue, or the gateway rejected the
+            request or did not respond.
         """
         from oms.faults import Wish  # noqa: PLC0415 - few venues are asked for any
         from oms.local import provoke  # noqa: PLC0415
@@ -255,7 +272,10 @@ class LocalVenue:
         return does
 
     def close(self) -> None:
-        """Close the connections to the nodes, which go on. A later request opens them again."""
+        """Close this object's connections to the nodes. The venue keeps running.
+
+        A later call that needs the connections opens them again.
+        """
         if self._requests is not None:
             self._requests.close()
             self._requests = None
@@ -271,18 +291,40 @@ class LocalVenue:
             )
 
     def kill(self, name: str, sig: signal.Signals = signal.SIGKILL) -> bool:
-        """Send a signal to a process; SIGKILL returns when it is gone. False: it does not run."""
+        """Send a signal to a process. With SIGKILL, wait until the process has exited.
+
+        Args:
+            name: The name of the process, such as "n1" or "g1".
+            sig: The signal. Use SIGSTOP and SIGCONT to simulate a process that hangs.
+
+        Returns:
+            False if no process with this name was running, and True otherwise.
+        """
         if sig == signal.SIGKILL:
             return bool(self._processes.kill([name]))
         return self._processes.signal(name, sig)
 
     def wait_gone(self, name: str, timeout_s: float) -> bool:
-        """Wait until a killed process has ended. False: it still runs."""
+        """Wait until a process has exited.
+
+        Args:
+            name: The name of the process, such as "n1" or "g1".
+            timeout_s: The maximum time to wait, in seconds.
+
+        Returns:
+            False if the process is still running after the timeout, and True otherwise.
+        """
         return self._processes.wait_gone(name, timeout_s)
 
     def restart(self, name: str, timeout_s: float = START_TIMEOUT_S) -> None:
-        """Start a killed process again, or end and start a running one; returns when it takes part
-        again. The others are not touched. Raises: VenueError.
+        """Stop one process if it is running, start it again, and wait until it is ready.
+
+        Args:
+            name: The name of the process, such as "n1" or "g1".
+            timeout_s: The maximum time to wait for the new process, in seconds.
+
+        Raises:
+            VenueError: The name is unknown, or the process exited or was not ready in time.
         """
         self.stop(names=[name])
         known = [status.applied_index for status in self.statuses().values() if status is not None]
@@ -293,37 +335,66 @@ class LocalVenue:
                 raise VenueError(
                     what=f"{name} did not restart",
                     why=self.last_lines(name).lstrip(),
-                    do="check the log lines above; a node also requires a running majority of the nodes",
+                    do="check the log lines above, and that a majority of the nodes is running",
                     read=_READ,
                 )
             time.sleep(POLL_S)
 
     def start_node(self, name: str) -> int:
-        """Start one node (or another process) that does not run; returns its pid at once."""
+        """Start one node or other process, without waiting until it is ready.
+
+        Args:
+            name: The name of the process, such as "n1" or "g1".
+
+        Returns:
+            The process ID.
+        """
         return self._processes.start(self._program(name))
 
     # ---- the nodes' state
 
     def requests(self) -> NodeRequests:
-        """The connections to the nodes, made at first use; for this thread."""
+        """The connections to the nodes, which are opened at first use.
+
+        :meta private:
+        """
         if self._requests is None:
             self._requests = NodeRequests(self.nodes, self.keys)
         return self._requests
 
     def statuses(self, timeout_s: float = STATUS_TIMEOUT_S) -> dict[str, Status | None]:
-        """The status of every node; None for one that does not run or answer."""
+        """Query the status of every node.
+
+        Args:
+            timeout_s: The maximum time to wait for the responses, in seconds.
+
+        Returns:
+            The `Status` by node name, or None for a node that is not running or did not respond.
+        """
         answers = self.requests().ask_all(GetStatus(), Status, timeout_s, self.asked())
         return {node.node_id: answers.get(node.node_id) for node in self.nodes}
 
     def leader(self) -> str | None:
-        """The node that accepts commands; of several the one with the highest term."""
+        """Find the current leader.
+
+        Returns:
+            The name of the node that accepts commands, or None if there is none, as during an
+            election. If several nodes claim to lead, the one with the highest term is returned.
+        """
         found = leader_of(self.statuses().values())
         return None if found is None else found.node_id
 
     def wait_equal(self, timeout_s: float = START_TIMEOUT_S) -> list[Status]:
-        """Wait until all nodes have the same log index and digest.
+        """Wait until all nodes have applied the same log index, and compare their digests.
 
-        Raises: VenueError when time is up, or digests differ at one index.
+        Args:
+            timeout_s: The maximum time to wait, in seconds.
+
+        Returns:
+            The status of each node.
+
+        Raises:
+            VenueError: The timeout expired, a process exited, or the digests differ.
         """
         deadline = time.monotonic() + timeout_s
         while True:
@@ -360,7 +431,11 @@ class LocalVenue:
         """Wait until robots quote both sides of all trading instruments. Raises: VenueError."""
         quoted: set[int] = set()
         while not self._is_all_quoted(quoted):
-            self._check_alive(deadline, "the simulated traders did not quote every instrument in time", spared=len(self.nodes))
+            self._check_alive(
+                deadline,
+                "the simulated traders did not quote every instrument in time",
+                spared=len(self.nodes),
+            )
             time.sleep(POLL_S)
 
     def _is_all_quoted(self, quoted: set[int]) -> bool:
@@ -379,7 +454,10 @@ class LocalVenue:
         return True
 
     def takes_part(self, name: str, log_index: int = 0) -> bool:
-        """Whether a gateway listens, or a node has applied the log up to `log_index`."""
+        """Whether a gateway is listening, or a node has applied the log up to `log_index`.
+
+        :meta private:
+        """
         pid = self._processes.pid(name)
         for gateway in self.folder.venue.gateways:
             if gateway.name == name:
@@ -433,6 +511,10 @@ class LocalVenue:
         )
 
     def last_lines(self, name: str) -> str:
+        """The end of a process's log, formatted for an error message.
+
+        :meta private:
+        """
         if name in self.folder.kept_out:
             return f"\n{self.folder.kept_out[name]}"
         ending = self._processes.ending(name)
@@ -440,12 +522,18 @@ class LocalVenue:
         return f"\n--- last lines of {self.log_file(name)}\n{self._processes.log_tail(name)}{why}"
 
     def locked(self) -> AbstractContextManager[None]:
-        """A lock for `up` and `down`: one at a time for a folder."""
+        """A lock that allows only one start or stop at a time for a data directory.
+
+        :meta private:
+        """
         return self._processes.locked()
 
     @contextlib.contextmanager
     def restarting(self) -> Iterator[None]:
-        """Exclude a second rolling restart, which could stop another node. Raises: VenueError."""
+        """Exclude a second rolling restart, which could stop another node. Raises: VenueError.
+
+        :meta private:
+        """
         with self._processes.restart_lock() as is_ours:
             if not is_ours:
                 raise VenueError(

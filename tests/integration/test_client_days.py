@@ -89,7 +89,7 @@ def test_the_older_of_two_clients_gives_way(venue, config, price):
         mine = one.enter("ALDER", "BUY", 1, "90.00")
         his = two.enter(SYMBOL, "SELL", 7, price)
         his.outcome(timeout=60)
-        with pytest.raises(OrderRejected, match="another client of this login"):
+        with pytest.raises(OrderRejected, match="another client of the same user"):
             mine.outcome(timeout=60)
         assert (mine.symbol, his.symbol) == ("ALDER", SYMBOL)
         with pytest.raises(LoginShared, match="MAKE3"):

@@ -295,13 +295,15 @@ def test_the_command_says_what_will_happen_or_why_not(venue):
     folder = ("--data", venue.folder.path)
     with Client.connect(venue.gateway_addresses, GUEST, PASSWORDS[GUEST]) as client:
         done = oms("provoke", GUEST, "late", "--ms", 100, *folder)
-        assert done.stdout == "GUEST at g1: the next answer comes 100 ms late, and all behind it\n"
+        assert done.stdout == (
+            "GUEST at g1: the next response and all after it will be delayed by 100 ms\n"
+        )
         assert oms("provoke", GUEST, "none", *folder).returncode == 0
         enter(client).outcome(timeout=60)
     for words, why in (
         (("GEUST", "late"), "there is no login GEUST"),
-        ((GUEST, "late"), "it could be meant for g1 or "),
-        ((GUEST, "late", "--at", "x9"), "there is no gateway x9"),
+        ((GUEST, "late"), "the gateway is ambiguous: g1 or "),
+        ((GUEST, "late", "--at", "x9"), "the venue has no gateway x9"),
         ((OTHER, "cut", "--at", "g1"), "MAKE1 is not connected"),
     ):
         refused = oms("provoke", *words, *folder)
@@ -318,7 +320,7 @@ def test_a_venue_that_was_not_made_for_tests_refuses(venue):
         venue.stop(names=["g1"])
         listens.unlink()
         venue.restart("g1")
-        with pytest.raises(SettingsError, match="was not made for tests"):
+        with pytest.raises(SettingsError, match="is not a test venue"):
             venue.provoke(GUEST, "late")
         assert not listens.exists()
     finally:

@@ -62,7 +62,7 @@ def test_a_user_in_any_case(venue_client, name):
 
 def test_an_unknown_user(venue_client, venue_fix):
     for ask in (venue_client, venue_fix):
-        with pytest.raises(LookupError, match="no user 'GUEST'; there are BOT"):
+        with pytest.raises(LookupError, match="no user 'GUEST'; its users are BOT"):
             ask()
 
 @pytest.mark.parametrize("version", ["FIX.4.4", "FIX.4.2"])
@@ -143,7 +143,7 @@ def test_a_venue_from_a_file_answers_by_name(tmp_path):
 @pytest.mark.parametrize(
     ("conftest", "words"),
     [
-        (WRONG_SCOPE, 'write @pytest.fixture(scope="session") above your venue_config'),
+        (WRONG_SCOPE, 'decorate it with @pytest.fixture(scope="session")'),
         (WRONG_WORD, "instrument OWN: Object contains unknown field `price`"),
     ],
     ids=["scope", "key"],

@@ -170,7 +170,7 @@ def test_unread_events_are_bounded_and_their_loss_is_seen(monkeypatch: pytest.Mo
         async with await connect(server) as client:
             for _ in range(4):
                 await client.enter("ALDER", "BUY", 100, "25.10").outcome(timeout=30)
-            with pytest.raises(EventsOverrun, match="3 events"):
+            with pytest.raises(EventsOverrun, match="3 unread events"):
                 async for _ in client.events():
                     pass
             events = client.events()

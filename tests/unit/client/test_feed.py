@@ -307,14 +307,14 @@ def test_a_logins_reader_is_told_when_every_node_forbids(
 def test_a_logins_reader_has_a_bounded_number_of_topics(login: Path) -> None:
     """Refused at once: the nodes would refuse the topics one by one."""
     many = [f"exec.{number}|" for number in range(1, topics.FOLLOWED_TOPICS_MAX + 2)]
-    with pytest.raises(ValueError, match="65 topics"):
+    with pytest.raises(ValueError, match="at most 64 topics, not 65"):
         FeedReader([], login, many)
 
 
 def test_what_is_no_topic_is_refused_at_once(folder: Path) -> None:
     """With the operator's key a wrong topic can be subscribed to, and nothing would ever come."""
     for wanted in ("md.ELM", "ELM", "status|", "md.É|", ["md.ELM|", "exec.GST|"], b"x"):
-        with pytest.raises(ValueError, match=r"is no topic: these are md\.SYMBOL\|"):
+        with pytest.raises(ValueError, match=r"is not a valid topic; .* such as md\.SYMBOL\|"):
             FeedReader([], folder, wanted)
 
 

@@ -67,7 +67,7 @@ def test_what_came_meanwhile_is_heard_before_what_is_new(session: FixSession) ->
 
 
 def test_a_hole_ends_the_connection(session: FixSession) -> None:
-    with pytest.raises(BrokenSession, match="message 6 comes where 5 is due"):
+    with pytest.raises(BrokenSession, match="expected MsgSeqNum 5, but received 6"):
         session.receive(heard(6, b"8"), NOW_NS)
 
 

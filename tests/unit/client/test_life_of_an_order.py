@@ -33,7 +33,7 @@ def test_an_order_keeps_the_quantity_that_was_asked_for(rig: Rig) -> None:
     rig.exchange()
     assert (order.order_qty, order.cum_qty, order.leaves_qty) == (90, 40, 0)
     assert repr(order) == (
-        "Order(urn=1, BUY 90 ALDER @ 251000, CANCELED, cum=40, leaves=0: as asked)"
+        "Order(urn=1, BUY 90 ALDER @ 25.10, CANCELED, cum=40, leaves=0: requested by the user)"
     )
 
 
@@ -59,7 +59,7 @@ def test_an_order_that_found_nobody_says_so(rig: Rig, tif: str) -> None:
     order = rig.enter(tif=tif)
     rig.exchange()
     assert (order.state, order.order_qty, order.cum_qty) == (OrderState.CANCELED, 100, 0)
-    assert order.why == "nobody was there to trade with at once"
+    assert order.why == "the order could not be filled immediately"
     assert order.why in repr(order)
 
 

@@ -69,7 +69,7 @@ def test_what_the_old_day_did_not_take_is_certainly_no_order(rig: Rig, tomorrow:
     assert order.state is OrderState.PENDING, "it may still have slipped into the new day"
     rig.connect()
     assert rig.venue.entered == []
-    with pytest.raises(OrderRejected, match="the trading day ended before the venue took it"):
+    with pytest.raises(OrderRejected, match="day ended before the venue accepted the order"):
         order.result()
 
 
@@ -105,7 +105,7 @@ def test_who_was_away_at_the_days_end_is_told_that_the_rest_is_unknown(
     for order in (live, waiting, heir):
         assert order.state is OrderState.UNKNOWN
     for order in (waiting, heir):
-        with pytest.raises(OrderStatusUnknown, match="day ended while the client was away"):
+        with pytest.raises(OrderStatusUnknown, match="day ended while the client was disconnected"):
             order.result()
     unresolved = [event.order for event in rig.events if isinstance(event, o.Unresolved)]
     assert sorted(order.urn for order in unresolved) == [live.urn, waiting.urn, heir.urn]
@@ -243,5 +243,5 @@ def test_without_reconnect_the_days_end_is_the_end(tomorrow: Change) -> None:
     ):  # fmt: skip
         roll(server, tomorrow)
         assert list(client.events(timeout=5))[-1].code == "E"  # type: ignore[union-attr]
-        with pytest.raises(SessionClosed, match="the trading day is over: connect again"):
+        with pytest.raises(SessionClosed, match="the trading day has ended; connect again"):
             client.enter("ALDER", "BUY", 100, "25.10")

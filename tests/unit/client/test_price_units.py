@@ -49,8 +49,8 @@ def test_a_bare_whole_number_is_told_once(rig, caplog, way, price) -> None:
     WAYS[way](rig.session, price)
     (said,) = caplog.records
     assert (said.name, said.levelno) == ("oms.client", logging.WARNING)
-    assert "the whole number 100 as a price means 0.0100" in said.getMessage()
-    assert 'Write "0.0100" or PriceUnits(100)' in said.getMessage()
+    assert "the integer price 100 is read in price units and means 0.0100" in said.getMessage()
+    assert 'pass "0.0100" or PriceUnits(100)' in said.getMessage()
 
 
 @pytest.mark.parametrize("way", WAYS)

@@ -66,7 +66,7 @@ def test_a_scale_moves_the_bound() -> None:
 def test_a_float_is_what_was_typed_or_refused() -> None:
     """25.1 is no binary fraction, and nobody means the one beside it."""
     assert price_units(25.1) == 251_000  # type: ignore[arg-type]
-    with pytest.raises(ValueError, match=r"not a whole number of 0\.0001"):
+    with pytest.raises(ValueError, match=r"not a multiple of 0\.0001"):
         price_units(0.1 + 0.2)  # type: ignore[arg-type]
 
 

@@ -64,7 +64,7 @@ def test_an_acceptance_of_something_else_is_not_adopted(rig: Rig, other: m.Enter
     rig.venue.process(other)
     rig.connect()
     assert (mine.state, mine.symbol, mine.order_qty) == (OrderState.IGNORED, "ALDER", 100)
-    with pytest.raises(OrderRejected, match="another client of this login has used its number"):
+    with pytest.raises(OrderRejected, match="has already used this order's UserRefNum"):
         mine.result()
     found = [event.order for event in rig.events if isinstance(event, o.Accepted | o.Rejected)]
     assert [order is mine for order in found] == [False]
@@ -120,7 +120,7 @@ def test_one_of_two_clients_gives_way() -> None:
         Client.connect([server.address], "user", "SECRET", timeout_s=5) as one,
         Client.connect([server.address], "user", "SECRET", timeout_s=5) as two,
     ):
-        with pytest.raises(LoginShared, match="another client uses the login user"):
+        with pytest.raises(LoginShared, match="another client is logged in as user"):
             poll_for_ever(one, two)
         with pytest.raises(LoginShared):
             one.enter("ALDER", "BUY", 100, "25.10")

@@ -76,7 +76,7 @@ def test_another_quantity_is_refused_in_words(rig, qty):
         lambda: rig.session.replace(resting, qty, "90.00"),
         lambda: rig.session.cancel(resting, qty),
     ):
-        with pytest.raises(ValueError, match=r"cannot be a quantity, a whole number from 0 to"):
+        with pytest.raises(ValueError, match=r"qty must be an integer from 0 to"):
             ask()
     assert rig.session.take(0) == b""
     assert rig.session.open_orders() == [resting]
@@ -85,20 +85,20 @@ def test_another_quantity_is_refused_in_words(rig, qty):
 @pytest.mark.parametrize(
     ("asked", "words"),
     [
-        ({"price": "-1"}, "'-1' cannot be a price"),
-        ({"price": "1e30"}, "cannot be a price"),
+        ({"price": "-1"}, "'-1' is not a valid price"),
+        ({"price": "1e30"}, "is not a valid price"),
         ({"price": "270,00"}, "'270,00' is not a decimal number"),
-        ({"symbol": "AVERYLONGNAME"}, "'AVERYLONGNAME' cannot be a symbol, at most 8"),
-        ({"symbol": "É"}, "'É' cannot be a symbol"),
-        ({"firm": "NORTH"}, "'NORTH' cannot be an account, at most 4"),
-        ({"cl_ord_id": "a-name-too-long"}, "cannot be a cl_ord_id, at most 14"),
-        ({"tif": "GTC"}, r"'GTC' is none of DAY, IOC.*lives_s"),
-        ({"terms": Terms(lives_s=1.5)}, "1.5 cannot be lives_s"),
-        ({"terms": Terms(min_qty=-1)}, "-1 cannot be min_qty"),
-        ({"terms": Terms(display_qty="many")}, "'many' cannot be display_qty"),
-        ({"terms": Terms(stop_price="-1")}, "'-1' cannot be a price"),
-        ({"terms": Terms(peg="mid")}, "'mid' is none of primary"),
-        ({"terms": Terms(self_trade="both")}, "'both' is none of newest"),
+        ({"symbol": "AVERYLONGNAME"}, "symbol must be at most 8 .*'AVERYLONGNAME'"),
+        ({"symbol": "É"}, "symbol must be at most 8 ASCII characters, not 'É'"),
+        ({"firm": "NORTH"}, "firm must be at most 4 .*'NORTH'"),
+        ({"cl_ord_id": "a-name-too-long"}, "cl_ord_id must be at most 14"),
+        ({"tif": "GTC"}, r"tif must be one of DAY, IOC.*not 'GTC'.*lives_s"),
+        ({"terms": Terms(lives_s=1.5)}, "lives_s must be .*not 1.5"),
+        ({"terms": Terms(min_qty=-1)}, "min_qty must be .*not -1"),
+        ({"terms": Terms(display_qty="many")}, "display_qty must be .*not 'many'"),
+        ({"terms": Terms(stop_price="-1")}, "'-1' is not a valid price"),
+        ({"terms": Terms(peg="mid")}, "one of primary.*not 'mid'"),
+        ({"terms": Terms(self_trade="both")}, "one of newest.*not 'both'"),
     ],
 )
 def test_what_does_not_fit_is_named(rig, asked, words):
@@ -138,7 +138,7 @@ def test_a_replace_of_what_is_done_says_why_it_is_none(rig):
     rig.session.cancel(order)
     rig.exchange()
     replacement = rig.session.replace(order, 5, "90.00")
-    with pytest.raises(OrderRejected, match="its original is CANCELED"):
+    with pytest.raises(OrderRejected, match="the original order is CANCELED"):
         replacement.result()
     assert (replacement.leaves_qty, rig.session.take(0)) == (0, b"")
 
@@ -148,10 +148,10 @@ def test_an_order_shows_what_it_asks_for():
     earlier process has neither side nor symbol.
     """
     order = Order(3)
-    assert repr(order) == "Order(urn=3, of an earlier process, PENDING, cum=0, leaves=0)"
+    assert repr(order) == "Order(urn=3, entered by an earlier client, PENDING, cum=0, leaves=0)"
     order.symbol, order.order_qty, order.price = "ALDER", 10, 2_470_000
     order.terms = Terms(stop_price="260.00")
-    assert "BUY 10 ALDER @ 2470000, stop_price=260.00, PENDING" in repr(order)
+    assert "BUY 10 ALDER @ 247.00, stop_price=260.00, PENDING" in repr(order)
 
 
 @pytest.mark.parametrize(
@@ -175,7 +175,7 @@ def test_several_addresses_stay_several():
 @pytest.mark.parametrize("none", [[], "127.0.0.1", "9001", [None], ["http://127.0.0.1"], [("a",)]])
 def test_no_address_is_refused_in_words(none):
     """Before anything is dialed."""
-    with pytest.raises(ValueError, match=r'address of a gateway, as "127\.0\.0\.1:9001"'):
+    with pytest.raises(ValueError, match=r'gateway address.* "127\.0\.0\.1:9001"'):
         Client.connect(none, "user", "SECRET")
 
 
@@ -187,9 +187,9 @@ def test_a_login_that_ouch_cannot_have_is_refused_at_once(connect):
         await connect("127.0.0.1:1", user, password)
 
     for user, password, words in (
-        ("STUDENT1", "SECRET", "the name 'STUDENT1' cannot log in by OUCH"),
-        ("ZOË", "SECRET", "at most 6 letters"),
-        ("ANNA", "not-to-be-seen", "^this password cannot log in by OUCH.*at most 10"),
+        ("STUDENT1", "SECRET", "the user name 'STUDENT1' is not valid for OUCH"),
+        ("ZOË", "SECRET", "at most 6 ASCII characters"),
+        ("ANNA", "not-to-be-seen", "^the password is not valid for OUCH.*at most 10"),
     ):
         with pytest.raises(ValueError, match=words):
             asyncio.run(story(user, password))
@@ -199,7 +199,9 @@ def test_a_login_that_never_came_says_why():
     """The port of another gateway, or of nothing: the error has the reason of the last attempt."""
     with FakeServer() as server:
         host, port = server.address
-    with pytest.raises(ConnectionLost, match=rf"{host}:{port}: cannot connect to .*oms status"):
+    with pytest.raises(
+        ConnectionLost, match=rf"{host}:{port} within 0.1 s: cannot connect to .*oms status"
+    ):
         Client.connect(f"{host}:{port}", "user", "SECRET", timeout_s=0.1)
 
 

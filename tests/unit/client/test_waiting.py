@@ -127,7 +127,7 @@ def test_a_closed_client_does_not_wait_for_an_answer() -> None:
     """None will come."""
     with FakeServer() as server, connect(server) as client:
         client.close()
-        with pytest.raises(SessionClosed, match="the client was closed: connect again"):
+        with pytest.raises(SessionClosed, match="the client was closed; connect again"):
             client.settle()
 
 

@@ -108,15 +108,15 @@ def test_the_next_new_order_is_refused_and_nothing_else():
 @pytest.mark.parametrize(
     ("wish", "words"),
     [
-        (Wish("GUEST", "latte"), "there are late, lost, half"),
-        (Wish("GUEST", "gap"), "gap is for fix alone"),
-        (Wish("GUEST", "late", -1), "late and stall take 1 to 600,000"),
-        (Wish("GUEST", "late", faults.MS_MAX + 1), "late and stall take 1 to 600,000"),
-        (Wish("GUEST", "lost", 5), "others none"),
-        (Wish("GUEST", "refuse"), "refuse needs one of NOT_OFFERED"),
-        (Wish("GUEST", "late", reason="HALTED"), "refuse needs one"),
-        (Wish("GUEST", "late", reason="TIRED"), "refuse needs one"),
-        (Wish("GUEST", "refuse", reason="TIRED"), "the reason is 'TIRED'"),
+        (Wish("GUEST", "latte"), "the faults are late, lost, half"),
+        (Wish("GUEST", "gap"), "gap is available only for FIX"),
+        (Wish("GUEST", "late", -1), "ms must be from 1 to 600,000"),
+        (Wish("GUEST", "late", faults.MS_MAX + 1), "ms must be from 1 to 600,000"),
+        (Wish("GUEST", "lost", 5), "ms applies only to the faults late and stall"),
+        (Wish("GUEST", "refuse"), "reason must be one of NOT_OFFERED"),
+        (Wish("GUEST", "late", reason="HALTED"), "reason applies only to the fault refuse"),
+        (Wish("GUEST", "late", reason="TIRED"), "reason applies only to the fault refuse"),
+        (Wish("GUEST", "refuse", reason="TIRED"), "not 'TIRED'"),
     ],
 )
 def test_a_wish_without_sense_is_told_what_there_is(wish, words):
@@ -128,6 +128,9 @@ def test_a_wish_may_be_typed_small_and_without_a_time():
     def told(*words, **more):
         return Wishes("binary").hear(Wish(*words, **more), []).does
 
-    assert told("guest", "refuse", reason="halted") == "the next order is refused: HALTED"
-    assert told(" guest", "late", faults.MS_MAX).startswith("the next answer comes 600,000 ms late")
-    assert told("GUEST", "late").startswith("the next answer comes 1,000 ms late")
+    assert (
+        told("guest", "refuse", reason="halted")
+        == "the next order will be rejected with reason HALTED"
+    )
+    assert told(" guest", "late", faults.MS_MAX).endswith("will be delayed by 600,000 ms")
+    assert told("GUEST", "late").endswith("will be delayed by 1,000 ms")
