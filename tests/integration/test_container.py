@@ -5,13 +5,14 @@ asked. A venue at fixed ports has a network of its own, and ends with its test.
 """
 
 import os
-import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from tests.support.page_examples import code_blocks
 
 pytestmark = [
     pytest.mark.before_merge,
@@ -20,7 +21,7 @@ pytestmark = [
 ]
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs" / "testing.md").read_text(encoding="utf-8")
+COMMANDS = [block for language, block in code_blocks("testing.md") if language == "sh"]
 IMAGE_BYTES_MAX = 200_000_000
 ALONE = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PODMAN = """#!/bin/sh
@@ -145,7 +146,7 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
 )
 def test_the_container_of_the_page_takes_an_order(shell):
     """Small enough to be fetched for each run of a CI."""
-    made, used = re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)
+    made, used = COMMANDS
     *build, start = made.splitlines()
     shell(MAKE_ROOT)
     shell("\n".join(build))
@@ -153,5 +154,5 @@ def test_the_container_of_the_page_takes_an_order(shell):
     assert int(size) <= IMAGE_BYTES_MAX
     said = shell(f"ip link set lo up\n{start}\n{used}\n{FIRST_ORDER}", *ALONE)
     assert '{"token":' in said
-    assert "NORA at g1: the next answer comes 800 ms late" in said
+    assert "NORA at g1: the next response and all after it will be delayed by 800 ms" in said
     assert '"ord_status":"NEW"' in said

@@ -1,32 +1,26 @@
-"""docs/testing.md, run: its files are a project of their own, whose tests pass."""
+"""The files in docs/testing.md and docs/fault-injection.md form a project whose tests pass."""
 
 import os
-import re
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from tests.support.page_examples import code_blocks
+
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
 
 ROOT = Path(__file__).resolve().parents[2]
-TEXT = (ROOT / "docs" / "testing.md").read_text(encoding="utf-8")
-BLOCKS = re.findall(r"```(\w*)\n(.*?)```", TEXT, re.DOTALL)
-MY_ENGINE = """
-import configparser
-from types import SimpleNamespace
-from tests.support.fix_client import FixClient
+BLOCKS = [*code_blocks("testing.md"), *code_blocks("fault-injection.md")]
+COMMAND_TEST = """
+import subprocess
+import sys
 
-def start(settings_file):
-    settings = configparser.ConfigParser()
-    settings.read(settings_file)
-    session = settings["SESSION"]
-    address = session["SocketConnectHost"], int(session["SocketConnectPort"])
-    client = FixClient(address, session["SenderCompID"], session["Password"])
-    answer = client.log_on((b"141", b"Y"))
-    client.close()
-    return SimpleNamespace(is_logged_on=answer[b"35"] == b"A")
+def test_the_command(venue):
+    words = [str(venue.folder.path) if word == "DIR" else word for word in {words!r}]
+    command = [sys.executable, "-m", "oms.cli.main", *words]
+    assert subprocess.check_output(command, text=True) == {output!r}
 """
 
 
@@ -43,7 +37,6 @@ def run_pytest(folder):
 
 def test_the_tests_of_the_page_pass(tmp_path):
     """Every block of Python is a file, named in its first line."""
-    (tmp_path / "my_engine.py").write_text(MY_ENGINE)
     count = 0
     for language, block in BLOCKS:
         if language == "python":
@@ -51,6 +44,14 @@ def test_the_tests_of_the_page_pass(tmp_path):
             assert name.endswith(".py"), name
             (tmp_path / name).write_text(block)
             count += block.count("\ndef test_")
+        elif block.startswith("$ oms "):
+            command, _, output = block.partition("\n")
+            test = COMMAND_TEST.format(words=command.split()[2:], output=output)
+            (tmp_path / "test_the_command.py").write_text(test)
+            count += 1
+        elif block.startswith("$ pytest "):
+            shown = (tmp_path / block.split()[3]).read_text().count("\ndef test_")
+            assert f"\n{shown} passed in " in block
         else:
             assert language == "sh", block  # test_container.py has these
     assert count > 1

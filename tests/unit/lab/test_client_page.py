@@ -3,7 +3,6 @@
 import asyncio
 import re
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -11,15 +10,10 @@ from oms.client import Client, OrderRejected, RejectCode, Terms, feed
 from oms.lab import Market
 from oms.messages.reasons import RejectReason
 from oms.messages.words import REFUSALS
+from tests.support.page_examples import DOCS, python_examples
 
-DOCS = Path(__file__).resolve().parents[3] / "docs"
-TEXT = (DOCS / "client.md").read_text(encoding="utf-8")
-PROCESSES = ("LocalVenue", "urlopen", "def test_", "venue_config")  # what the others need
-BLOCKS = [
-    block
-    for block in re.findall(r"```python\n(.*?)```", TEXT, re.DOTALL)
-    if not any(word in block for word in PROCESSES)
-]
+EXAMPLES = [one for one in python_examples("client.md") if "LocalVenue" not in one[0]]
+BLOCKS = [code for code, _ in EXAMPLES]
 ROWS = re.findall(
     r"^\| \d+ \| ([A-Z_]+) \| .* \| (`.*`) \|$",
     (DOCS / "trading.md").read_text(encoding="utf-8"),
@@ -49,16 +43,9 @@ def test_the_code_of_the_page(capsys, monkeypatch):
     if "pandas" not in sys.modules:
         monkeypatch.setitem(sys.modules, "pandas", type("FewPandas", (), {"DataFrame": list}))
     names = {"addresses": "lab:1", "password": "ANY", "nodes": [], "keys": ""}
-    for number, block in enumerate(BLOCKS, start=1):
-        exec(compile(block, f"client.md, block {number}", "exec"), names)
-    said = capsys.readouterr().out.splitlines()
-    assert said[0].startswith("FILLED Order(urn=1, BUY 100 ALDER @ market, FILLED, cum=100")
-    assert said[1].startswith("LIVE ")
-    assert said[2] == "CANCELED"
-    assert said[3].endswith(" True")
-    assert "bought and sold today: {'ALDER': 100}" in said
-    assert "still open: []" in said
-    assert "['CANCELED', 'CANCELED', 'CANCELED']" in said
-    assert any(line.startswith("BookTop(symbol='ALDER'") for line in said)
+    assert len(EXAMPLES) > 5
+    for number, (code, output) in enumerate(EXAMPLES, start=1):
+        exec(compile(code, f"client.md, block {number}", "exec"), names)
+        assert capsys.readouterr().out == output
     offer.client.settle()
     assert offer.state.name == "FILLED"
