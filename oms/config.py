@@ -325,7 +325,16 @@ class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class NodeAddress(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A node's addresses, each "host:port"."""
+    """The network addresses of one node, each as "host:port".
+
+    Attributes:
+        node_id: The node's name, such as "n1".
+        raft: The address for replication between the nodes.
+        pull: The address to which gateways send commands.
+        pub: The address at which gateways receive events and the node's status.
+        feed: The address of the market data and drop copy feeds.
+        router: The address for requests.
+    """
 
     node_id: str
     raft: str
@@ -488,7 +497,18 @@ def as_its_owner(path: Path) -> str:
 
 
 def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> VenueConfig:
-    """A configuration from a TOML file, or from data like its content. Raises: SettingsError."""
+    """Load or build the configuration of a new venue.
+
+    Args:
+        source: The path of a TOML configuration file, a dict with the same keys, or a `VenueConfig`
+            to validate.
+
+    Returns:
+        The configuration.
+
+    Raises:
+        oms.errors.QuorateError: The file cannot be read, or a key or value is invalid.
+    """
     if isinstance(source, str | Path):
         return load(Path(source), VenueConfig)
     try:

@@ -47,7 +47,17 @@ Password={login.password}
 
 
 class FixLogin(NamedTuple):
-    """What a user needs to log on by FIX. Shape: host and port, five texts, a file."""
+    """The settings with which a FIX engine can log on, as the `venue_fix` fixture returns them.
+
+    Attributes:
+        address: The host and port of the FIX gateway.
+        begin_string: The BeginString (8), such as "FIX.4.4".
+        sender_comp_id: The engine's SenderCompID (49).
+        target_comp_id: The engine's TargetCompID (56).
+        user: The Username (553).
+        password: The Password (554).
+        settings: The path of an initiator's settings file for QuickFIX, QuickFIX/J and quickfixgo.
+    """
 
     address: tuple[str, int]
     begin_string: str
@@ -55,7 +65,7 @@ class FixLogin(NamedTuple):
     target_comp_id: str
     user: str
     password: str
-    settings: Path  # for an initiator
+    settings: Path
 
 
 def fix_login(

@@ -59,15 +59,26 @@ _CLUSTER_ID: Final = pick(CommandKind.GENESIS, "cluster_id")
 
 
 class Options(TypedDict, total=False):
-    """Options of a new venue on one machine."""
+    """The keyword arguments of `LocalVenue.format` and `LocalVenue.temporary`. All are optional.
 
-    node_count: int  # default: three
-    gateway_count: int  # for OUCH; default: one
-    others: Sequence[str]  # protocols of further gateways
-    listen: Mapping[str, str]  # by protocol: the address of its first gateway; default: a free port
-    is_test: bool  # it can be reset, whatever its configuration has
-    now_ns: int  # when its log begins; default: now
-    past: Callable[[bytes], Sequence[bytes]]  # given the genesis, returns the log that it has
+    Attributes:
+        node_count: The number of nodes. The default is 3.
+        gateway_count: The number of OUCH gateways. The default is 1.
+        others: The protocols of further gateways, out of "fix", "http", "grpc" and "itch".
+        listen: The "host:port" of each protocol's first gateway, by protocol. The default is a free
+            port on 127.0.0.1.
+        is_test: Whether to allow `reset` and `provoke`, regardless of the configuration.
+        now_ns: The time at which the log begins, in nanoseconds since 1970. The default is now.
+        past: A function that receives the genesis entry and returns the initial log.
+    """
+
+    node_count: int
+    gateway_count: int
+    others: Sequence[str]
+    listen: Mapping[str, str]
+    is_test: bool
+    now_ns: int
+    past: Callable[[bytes], Sequence[bytes]]
 
 
 class GatewayAddress(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

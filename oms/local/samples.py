@@ -38,9 +38,16 @@ def new_login(name: str, participant: str, accounts: list[str]) -> UserConfig:
 
 
 def demo_config(seed: int) -> VenueConfig:
-    """Eight instruments, five participants, an account and a login for every robot and a guest.
+    """Build the sample configuration of ``oms demo``.
 
-    Accounts trade with themselves: one login is enough to see a fill in a first test.
+    It has eight instruments, five participants, and an account and user for each simulated trader
+    and for GUEST. Self-trade prevention is off, so one user is enough to produce a fill.
+
+    Args:
+        seed: The seed for the reference prices. The passwords are always random.
+
+    Returns:
+        The configuration. The passwords are in its `users`.
     """
     prices = random.Random(seed)  # noqa: S311 - repeatable prices, not a secret
     instruments = [

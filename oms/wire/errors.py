@@ -6,8 +6,11 @@ closes. Decoders raise nothing else because of their input.
 
 
 class ProtocolError(Exception):
-    """Bytes that the protocol does not allow: their place and the reason. Units: `offset` counts
-    bytes from the start of the decoder's input.
+    """Received bytes violate the protocol.
+
+    Attributes:
+        offset: The position of the error, in bytes from the start of the decoder's input.
+        reason: A description of the error.
     """
 
     def __init__(self, offset: int, reason: str) -> None:

@@ -43,7 +43,7 @@ def check_unreadable_settings(data: Path) -> None:
     said = oms("status", "--data", data)
     assert "settings unusable" in said
     assert f"n3 cannot be started:\nerror:  cannot read the settings in {path}" in said
-    with pytest.raises(SettingsError, match="n3 does not run; the venue accepts") as refusal:
+    with pytest.raises(SettingsError, match="n3 is not running; the venue accepts") as refusal:
         oms("up", "--data", data)
     assert str(path) in str(refusal.value)
     assert "g1, n1, n4\n" in oms("down", "--data", data)

@@ -192,7 +192,7 @@ def test_a_venue_starts_without_a_damaged_node_and_says_so(venue, config, seed):
     node_id = random.Random(seed).choice([node.node_id for node in venue.nodes])
     path = segment_path(venue.folder.path / node_id / "journal", 1)
     flip(path, fmt.SEGMENT_HEADER_BYTES + 100, 1)
-    with pytest.raises(VenueError, match=f"{node_id} does not run; .* without it") as refused:
+    with pytest.raises(VenueError, match=f"{node_id} is not running; .* without it") as refused:
         venue.start(PATIENCE_S)
     assert "journal damaged at log index " in str(refused.value)
     password = next(user.password for user in config.users if user.name == GUEST)

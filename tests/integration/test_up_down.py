@@ -176,7 +176,7 @@ def test_port_that_is_taken_is_reported_with_the_log(venue):
     venue.stop(names=["g1"])
     with socket.create_server(venue.gateway_addresses[0]):
         error = oms("up", "--no-projector", "--data", str(venue.folder.path), expect=1).stderr
-    assert "g1 ended" in error
+    assert "g1 exited" in error
     assert "last lines of" in error
 
 

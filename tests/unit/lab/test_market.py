@@ -83,7 +83,7 @@ def test_a_name_that_is_not_there_is_answered_with_those_that_are():
     ):
         with pytest.raises(SettingsError, match=r"there are .*(GUEST|ALDER|GST)"):
             wrong()
-    with pytest.raises(ValueError, match="is no topic"):
+    with pytest.raises(ValueError, match="is not a valid topic"):
         market.feed("ALDER")
     with pytest.raises(ValueError, match="there is no instrument 'NOSUCH'"):
         market.feed("md.NOSUCH|", from_seq=1)

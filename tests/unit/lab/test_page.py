@@ -23,7 +23,7 @@ def test_the_code_of_the_page_runs(capsys, tmp_path, monkeypatch):
     for block in BLOCKS:
         if block not in FILES.values():
             exec(compile(block, PAGE.name, "exec"), names)
-    assert capsys.readouterr().out.startswith("LIVE Order(urn=1, BUY 100 ALDER @ 900000, LIVE")
+    assert capsys.readouterr().out.startswith("LIVE Order(urn=1, BUY 100 ALDER @ 90.00, LIVE")
 
 
 def test_the_chart_of_the_page_is_drawn(tmp_path, monkeypatch):

@@ -34,7 +34,9 @@ def test_the_order_is_there_once_whatever_became_of_its_answer(fault, ms):
 def test_a_refusal_is_chosen():
     market = Market()
     client = market.client("GUEST")
-    assert market.provoke("GUEST", "refuse", reason="HALTED").endswith("is refused: HALTED")
+    assert market.provoke("GUEST", "refuse", reason="HALTED").endswith(
+        "rejected with reason HALTED"
+    )
     with pytest.raises(OrderRejected) as refusal:
         enter(client).outcome(timeout=1)
     assert refusal.value.reason == RejectCode.HALTED
@@ -42,7 +44,7 @@ def test_a_refusal_is_chosen():
 
 
 def test_what_ouch_does_not_have_is_refused():
-    with pytest.raises(SettingsError, match="gap is for fix alone"):
+    with pytest.raises(SettingsError, match="gap is available only for FIX"):
         Market().provoke("GUEST", "gap")
 
 

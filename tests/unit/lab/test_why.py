@@ -36,13 +36,13 @@ def test_an_order_that_was_not_filled(market):
     guest.settle()
     told = market.why(1, user="GUEST")
     assert str(told).startswith(
-        "BUY 100 ALDER at 108.00: 20 traded, canceled (as asked) after 1.5 s\n"
+        "BUY 100 ALDER at 108.00: 20 traded, canceled (requested by the user) after 1.5 s\n"
         "  09:30:01.000  the market is at 108.00 / -\n"
     )
     assert lines(told) == (
         [
             "the market is at 108.00 / -", "stands behind 60", "trades 20 at 108.00, 80 left",
-            "stands first", "canceled (as asked)",
+            "stands first", "canceled (requested by the user)",
         ],
         {
             "at 108.01": "80 of 100, the first after 0.5 s; 60 of others gave way",
@@ -73,7 +73,7 @@ def test_an_order_that_finds_nobody_says_so_once(market):
     order = market.client("GUEST").enter("ALDER", "BUY", 10, "107.00", tif="IOC")
     order.wait(timeout=1)
     assert market.why(order).became == (
-        "not filled, canceled (nobody was there to trade with at once)"
+        "not filled, canceled (the order could not be filled immediately)"
     )
 
 
