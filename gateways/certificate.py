@@ -97,7 +97,15 @@ class Certificate:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.num_tickets = 0  # QuickFIX/J 2.3.1 reads nothing after one
         context.sslobject_class = self._connection_type
-        context.load_cert_chain(certificate, key, refuse_phrase)
+        try:
+            context.load_cert_chain(certificate, key, refuse_phrase)
+        except ssl.SSLError as error:
+            if error.reason not in {"KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED"}:
+                raise
+            raise _UnusableKeyError(
+                f"{key}: the key does not belong to the certificate in {certificate}",
+                "name the key with which the certificate was created",
+            ) from error
         if self._key_types and _key_type(pair[1]) not in self._key_types:
             raise _UnusableKeyError(
                 f"{key}: this gateway only supports the key types {', '.join(self._key_types)}",

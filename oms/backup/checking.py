@@ -1,7 +1,7 @@
 """Checks a backup: its files against their checksums, and its log against the venue's digest."""
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -9,13 +9,13 @@ from typing import Final, NamedTuple
 from oms.backup import followed
 from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.backup.followed import End
-from oms.backup.kept import VENUE, Backup, damaged, files_below, read_backup, sha256_of
+from oms.backup.kept import SETTINGS, VENUE, Backup, damaged, files_below, read_backup, sha256_of
 from oms.bounds import EVENT_BYTES
-from oms.config import SettingsError
+from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import Engine, make_engine
 from oms.node.event_file import ARCHIVE, AllEvents, seq_at
-from oms.node.log_replay import PROGRESS_ENTRIES, LogReplay
+from oms.node.log_replay import PROGRESS_ENTRIES, LogReplay, starts_a_day
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication import snapshot_file
 from oms.replication.journal_reader import JournalReader, OnProgress
@@ -34,6 +34,7 @@ class Verified(NamedTuple):
     kept: Backup
     end: End
     engine: Engine  # It has the state at that end.
+    day_began_ns: int  # The earliest time of the last trading day that can be restored.
 
 
 def verify(backup: Path, on_progress: OnProgress) -> Verified:
@@ -54,26 +55,32 @@ def verify(backup: Path, on_progress: OnProgress) -> Verified:
         for view in snapshot_shelf.load_all(node)[0]:
             if view.fault:
                 raise damaged(backup, f"snapshot {view.file}: {view.fault}")
-        verified = Verified(backup, kept, end, replay.engine)
-        _replay_followed(verified, on_progress)
+        _check_settings(kept.content(backup) / SETTINGS, kept.nodes)
+        verified = Verified(backup, kept, end, replay.engine, replay.day_began_ns)
+        return _replay_followed(verified, on_progress) if kept.is_followed else verified
     except (ArchiveDamaged, CopyDiffers, OSError) as error:
         raise damaged(backup, str(error)) from error
-    return verified
 
 
-def _replay_followed(backup: Verified, on_progress: OnProgress) -> None:
-    path, kept, end, engine = backup
-    if not kept.is_followed:
-        return
+def _check_settings(directory: Path, node_ids: Collection[str]) -> None:
+    """A restore must be able to read each settings file. Raises: SettingsError."""
+    for path in sorted(directory.glob("*.toml")):
+        load(path, NodeSettings if path.stem in node_ids else GatewaySettings)
+
+
+def _replay_followed(backup: Verified, on_progress: OnProgress) -> Verified:
+    path, kept, end, engine, day_began_ns = backup
     followed.check_entries(path, kept, end)
     for entry in followed.read_entries(path, kept, end):
-        if entry.batch:
-            engine.apply(entry.log_index, entry.batch)
+        has_events = entry.batch and engine.apply(entry.log_index, entry.batch)
+        if has_events and starts_a_day(engine.events()):
+            day_began_ns = engine.last_timestamp_ns
         if entry.log_index % PROGRESS_ENTRIES == 0:
             on_progress(entry.log_index - kept.log_index, end.log_index - kept.log_index)
     engine.skip_to(end.log_index)
     if (digest := f"{engine.digest():016x}") != end.digest:
         raise damaged(path, f"the followed entries give the digest {digest}, not {end.digest}")
+    return backup._replace(day_began_ns=day_began_ns)
 
 
 def _compare_files(backup: Path, kept: Backup) -> None:

@@ -154,6 +154,8 @@ def _refuse_overlap(out: Path, data: Path, node: Path) -> None:
     if is_inside or any(map(data.resolve().is_relative_to, parts)):
         why = f"the backup would overlap the venue's own files in {data}"
         raise _unusable(out, why, "give a new directory outside the data directory")
+    if any(parent.name == GENERATIONS and (parent / LOCK).is_file() for parent in real.parents):
+        raise _unusable(out, "it is inside another backup", "give a directory outside that backup")
 
 
 def _refuse_foreign_files(out: Path) -> None:

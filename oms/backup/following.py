@@ -84,7 +84,8 @@ class Follower:
         found = [one for one in answers.values() if one is not None]
         if not found:
             self._status_s = min(2 * self._status_s, STATUS_MAX_S)
-            raise NoAnswer("no node responds; the venue is down, unreachable or has other keys")
+            # A node also ignores a key that was revoked before the connection was made.
+            raise NoAnswer("no node responds; the venue is unreachable, or the key is not valid")
         self._status_s = max(self._status_s / 2, STATUS_S)
         found.sort(key=lambda one: (one.accepting, one.applied_index), reverse=True)
         self._leader = found[0].node_id if found[0].accepting else ""

@@ -11,6 +11,7 @@ from typing import Final
 
 from oms import system
 from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
+from oms.config import GatewaySettings, NodeSettings, load
 from oms.local.folder import VENUE_FILE, DataFolder
 from oms.metrics.companion import TARGETS_FILE
 from oms.node.event_file import ARCHIVE, EVENTS
@@ -84,9 +85,13 @@ class Generation:
                     raise damaged(self._backup, why)
 
     def copy_settings_and_venue(self, folder: DataFolder) -> None:
+        """Raises: SettingsError if a restore could not read one of the settings files."""
         venue = folder.venue
-        settings = {one.node_id: folder.node_settings(one.node_id) for one in venue.nodes}
-        settings |= {one.name: folder.gateway_settings(one.name) for one in venue.gateways}
+        nodes = {one.node_id: folder.node_settings(one.node_id) for one in venue.nodes}
+        settings = nodes | {one.name: folder.gateway_settings(one.name) for one in venue.gateways}
+        for name, file in settings.items():
+            if file.is_file():
+                load(file, NodeSettings if name in nodes else GatewaySettings)
         shared = [*folder.path.iterdir(), *folder.keys.glob(f"{keys.API_KEYS}*")]
         sources = {f"{SETTINGS}/{name}.toml": file for name, file in settings.items()}
         sources |= {

@@ -58,7 +58,8 @@ def restore_to_hosts(
             copy_node(first, node, restored.term)
         for node in (first, *others):
             _keep_only_node_files(node)
-            restored_files.write_list(making / node.node_id, restored.log_index, restored.term)
+            key = restored_files.node_key(cluster, node.node_id)
+            restored_files.write_list(making / node.node_id, key, restored.log_index, restored.term)
         cluster = msgspec.structs.replace(
             cluster, gateways=gateways, retired=retired_names(restored, names), restored=names
         )

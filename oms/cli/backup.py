@@ -18,6 +18,7 @@ from oms.backup.source import current_status, most_advanced
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.cli.texts import utc_text
+from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
 from oms.node.snapshot_shelf import NodeFolder, stopped
 
@@ -123,9 +124,9 @@ def _check_options(given: list[str]) -> None:
 
 def _verify(out: Path) -> None:
     with held_for_reading(out), progress("verifying", "entries") as on_progress:
-        _, kept, end, _ = verify(out, on_progress)
-        describe(out, kept, end)
-    if kept.generation:
+        verified = verify(out, on_progress)
+        describe(out, verified.kept, verified.end)
+    if verified.kept.generation:
         print("the backup is intact")
     else:
         print("the log is intact; format 1 has no checksums for the settings")
@@ -147,6 +148,13 @@ def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
 
 def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Backup:
     node, term = most_advanced(nodes)
+    if node.node_id in venue.asked():
+        raise InvalidArgument(
+            what=f"no offline backup was made, because node {node.node_id} is running",
+            why="--offline copies a stopped node",
+            do="stop the node first, or leave out --offline if the venue still has a leader",
+            read="docs/backup.md, Recover from the surviving disk",
+        )
     with stopped(node), progress(f"{node.node_id} checking", "entries") as on_progress:
         made = copy_venue(venue.folder, node, None, out, on_progress)
     print(f"the log of {node.node_id} ends in term {term} at index {made.log_index:,}")

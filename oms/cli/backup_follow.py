@@ -47,7 +47,7 @@ def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> 
     log = CountedLog("backup", sys.stderr, role="process")
     with backup_key.connect(key, read_backup(out)) as nodes:
         with progress("verifying", "entries") as on_progress:
-            _, kept, end, engine = verify(out, on_progress)
+            _, kept, end, engine, _ = verify(out, on_progress)
         with contextlib.closing(Appender(out, kept, end)) as appender:
             mark_as_followed(out, kept)
             follower = Follower(nodes, appender, engine, log)

@@ -34,6 +34,7 @@ def restore_here(
 ) -> None:
     """`node_count` is the value of --nodes, if that was given. Raises: SettingsError."""
     refuse_content(data)
+    _refuse_inside(backup, data, "--data")
     with _restoring(backup, at, halts=halts, leftover=data) as (verified, options):
         if node_count not in {None, len(verified.kept.nodes)}:
             raise typer.BadParameter(
@@ -43,7 +44,7 @@ def restore_here(
             )
         with progress("restoring", "entries") as on_progress:
             restored = open_backup(verified, data, options, on_progress)
-        print(f"made a venue in {data}: {_state_text(verified, options)}")
+        print(f"created a venue in {data}: {_state_text(verified, options)}")
         _describe(verified, options, restored)
 
 
@@ -52,6 +53,7 @@ def restore_on_hosts(
 ) -> ClusterFile:
     """Raises: SettingsError."""
     checked_places(out, nodes, gateways)  # A mistake must not wait for the verification.
+    _refuse_inside(backup, out, "--out")
     with _restoring(backup, at, halts=True, leftover=None) as (verified, options):
         with progress("restoring", "entries") as on_progress:
             cluster, restored = restore_to_hosts(
@@ -66,6 +68,11 @@ def restore_on_hosts(
     return cluster
 
 
+def _refuse_inside(backup: Path, target: Path, option: str) -> None:
+    if target.resolve().is_relative_to(backup.resolve()):
+        raise typer.BadParameter(f"{target} is inside the backup", param_hint=option)
+
+
 @contextlib.contextmanager
 def _restoring(
     backup: Path, at: str | None, *, halts: bool, leftover: Path | None
@@ -77,7 +84,7 @@ def _restoring(
         until_ns = None
         if at is not None:
             midnight_ns = verified.engine.directory().midnight_ns
-            until_ns = moment_of(at, midnight_ns, (midnight_ns, verified.end.timestamp_ns))
+            until_ns = moment_of(at, midnight_ns, (verified.day_began_ns, verified.end.timestamp_ns))
         try:
             yield verified, RestoreOptions(until_ns, halts)
         except (EventsMissing, OSError) as error:
@@ -111,6 +118,8 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
     kinds = {one.kind for user in restored.before.users for one in user.credentials}
     if CredentialKind.API_KEY in kinds and not api_keys:
         print("warning: the backup has no api-keys file, so all API keys must be created again")
+    if CredentialKind.BACKUP_KEY in kinds:
+        print("backup keys are still valid; revoke unused ones with `oms admin user keys ADMIN`")
     if options.halts:
         _describe_halt(restored, has_schedule=TIMETABLE_FILE in files)
 
@@ -127,6 +136,8 @@ def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:
             more = len(names) - _SYMBOLS_SHOWN
             shown = ", ".join(names[:_SYMBOLS_SHOWN]) + (f" and {more:,} more" if more > 0 else "")
             print(f"  {phase.name}: {shown}")
+        if symbols.keys() - {Phase.CONTINUOUS}:
+            print("return each instrument to that phase; CONTINUOUS would match collected orders")
     if has_schedule:
         print("the trading schedule is suspended until `oms admin timetable resume`")
 

@@ -125,6 +125,9 @@ def up(
                 "it cannot be used with --from, because the backup contains the configuration",
                 param_hint="--config",
             )
+        if past or robots:
+            option = "--past" if past else "--robots"
+            raise typer.BadParameter("it cannot be used with --from", param_hint=option)
         restore_here(backup, data, at, halts=halted, node_count=node_count)
     elif at is not None or halted:
         raise typer.BadParameter("it requires --from", param_hint="--halted" if halted else "--at")

@@ -18,8 +18,11 @@ from typing import Final
 import msgspec
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.errors import StorageError
+from oms.local.cluster_file import ClusterFile, read_cluster
 from oms.local.folder import JOURNAL, sync_folder, to_toml, write_whole
 from oms.replication.vote_file import VoteFile
+from oms.transport import keys
 
 RESTORED: Final = "restored"
 # These settings contain addresses and paths, of which a restored venue has its own.
@@ -37,6 +40,7 @@ class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class RestoredLog(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The fields of `files.toml`. The count reveals a list that is itself incomplete."""
 
+    node_key: str  # The node's public key, which is new with each restore.
     log_index: int
     term: int
     file_count: int
@@ -47,11 +51,16 @@ def node_in(host: Path) -> Path:
     return host / RESTORED / "node"
 
 
-def write_list(host: Path, log_index: int, term: int) -> None:
+def write_list(host: Path, node_key: str, log_index: int, term: int) -> None:
     node = node_in(host)
     paths = sorted(path for path in node.rglob("*") if path.is_file())
     files = [_File(str(path.relative_to(node)), _sha256_of(path)) for path in paths]
-    write_whole(host / RESTORED / _LIST, to_toml(RestoredLog(log_index, term, len(files), files)))
+    listed = RestoredLog(node_key, log_index, term, len(files), files)
+    write_whole(host / RESTORED / _LIST, to_toml(listed))
+
+
+def node_key(cluster: ClusterFile, node_id: str) -> str:
+    return next(one.key for one in cluster.keys if one.name == keys.node_name(node_id))
 
 
 def read_list(host: Path) -> RestoredLog:
@@ -70,6 +79,8 @@ def install_node(host: Path, settings: NodeSettings, *, is_joining: bool) -> Non
     node, home, listed = node_in(host), Path(settings.data), read_list(host)
     if home.exists():  # An interrupted run has already renamed it.
         return
+    if listed.node_key != node_key(read_cluster(host), settings.node_id):
+        raise _incomplete(host, f"{node.parent} belongs to another node or to another restore")
     for file in listed.files:
         path = node / file.path
         if not path.is_file():
@@ -115,7 +126,7 @@ def _sha256_of(path: Path) -> str:
 
 
 def _incomplete(host: Path, why: str) -> SettingsError:
-    return SettingsError(
+    return StorageError(
         what=f"the restored files in {host} are incomplete or damaged",
         why=why,
         do="copy this host's directory again from the output of `oms cluster init --from`",

@@ -52,6 +52,11 @@ class ReplayReport:
     differences: list[Difference] = field(default_factory=list)
 
 
+def starts_a_day(events: bytes) -> bool:
+    """Whether the events of an entry include the start of a trading day."""
+    return _DAY_STARTED in events[::EVENT_BYTES]
+
+
 class EntrySource(Protocol):
     """A log with the entries from `base_index + 1` to `last_index`, such as a `JournalReader`."""
 
@@ -94,6 +99,7 @@ class LogReplay:
         self._events_crc = 0
         self._is_day_known = False  # a trading day was started before
         self._is_event_differing = False
+        self.day_began_ns = 0  # Of the last day, or the snapshot's time if the replay began later.
         self.report = ReplayReport()
 
     def run(
@@ -152,6 +158,7 @@ class LogReplay:
             is_whole_day = snapshot.event_seq == snapshot.events_base
             self._events_base = snapshot.events_base if is_whole_day else None
             self._is_day_known = True
+            self.day_began_ns = self.engine.last_timestamp_ns
             return True
         text = f"it begins behind log index {base_index}, and no snapshot there is whole"
         self.report.differences.append(Difference("journal", f"log index {base_index}", text))
@@ -199,7 +206,8 @@ class LogReplay:
 
     def _follow_day(self, data: bytes) -> None:
         """Restart the checksum of the outputs with every day but the first, as the node does."""
-        if _DAY_STARTED in data[::EVENT_BYTES]:
+        if starts_a_day(data):
+            self.day_began_ns = self.engine.last_timestamp_ns
             if self._is_day_known:
                 self._events_base = self.engine.event_seq - len(data) // EVENT_BYTES
                 self._events_crc = 0

@@ -76,7 +76,7 @@ def nodes(stopped):
 def follow(out, nodes):
     """Run one round as a new process would, and return the follower."""
     with held_for_following(out), open(os.devnull, "w") as sink:  # noqa: PTH123
-        _, kept, end, engine = verify(out, no_progress)
+        _, kept, end, engine, _ = verify(out, no_progress)
         with closing(Appender(out, kept, end)) as appender:
             mark_as_followed(out, kept)
             follower = Follower(nodes, appender, engine, Log("backup", sink))

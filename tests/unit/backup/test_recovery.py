@@ -111,6 +111,34 @@ def test_an_incomplete_copy_is_not_formatted(stopped, out, tmp_path, damage):
     assert not (host / "m2").exists()
 
 
+@pytest.mark.parametrize("source", ["site/m1", "again/m2"])
+def test_the_files_of_another_node_or_restore_are_not_formatted(stopped, out, tmp_path, source):
+    stopped.back_up(out)
+    for site in ("site", "again"):
+        init_from(out, tmp_path / site)
+    host = tmp_path / "site/m2"
+    shutil.rmtree(host / "restored")
+    shutil.copytree(tmp_path / source / "restored", host / "restored")
+    assert "another node or to another restore" in run("node", "format", "--data", host, code=1)
+
+
+def test_settings_that_a_restore_could_not_read_do_not_replace_a_good_backup(stopped, out):
+    good = stopped.back_up(out)
+    settings = stopped.folder.gateway_settings("g1")
+    settings.write_text('tls_certificate = "/x.pem"\n' + settings.read_text())
+    with pytest.raises(SettingsError) as error:
+        stopped.back_up(out)
+    assert str(settings) in error.value.what
+    assert "The key appears twice" in error.value.why
+    assert verify(out, no_progress).kept == good
+
+
+def test_a_backup_is_not_written_into_the_generations_of_another(stopped, out):
+    stopped.back_up(out)
+    with pytest.raises(SettingsError, match="inside another backup"):
+        stopped.back_up(out / "generations/7")
+
+
 def test_names_in_old_membership_changes_are_retired(stopped, out, tmp_path):
     change = Replaced("n2", "n7", *["127.0.0.1:1"] * 5, "key")
     journal = stopped.journal()
@@ -142,6 +170,10 @@ def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message
         ("backup B --data D --key K", "requires --follow"),
         ("backup B --verify --offline", "cannot be used with --verify"),
         ("up --data D --halted", "requires --from"),
+        ("up --data D --from B --past 2", "cannot be used with --from"),
+        ("up --data D --from B --robots", "cannot be used with --from"),
+        ("up --data B/new --from B", "inside the backup"),
+        ("cluster init --from B --node n1=localhost --out B/site", "inside the backup"),
         ("cluster init --node n1=localhost --out S", "unless --from is given"),
         ("cluster init V --from B --node n1=localhost --out S", "backup has the configuration"),
         ("cluster init V --at 10:00 --node n1=localhost --out S", "requires --from"),

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.config import SettingsError, VenueConfig, load, venue_config
+from oms.config import NodeSettings, SettingsError, VenueConfig, load, venue_config
 from oms.local.folder import VenueFile, open_folder, to_toml
 from oms.local.new_venue import format_folder
 
@@ -71,7 +71,7 @@ def test_file_in_another_encoding_is_refused_by_place(tmp_path: Path) -> None:
         why = refusal(path, b"# one\n# Gr\xf6\xdfe\n" + TEXT.encode())[1]
         assert "line 2, byte 5: 0xf6 is not UTF-8" in why, encoding
         assert why.endswith("save it as UTF-8")
-    assert "saved as UTF-16" in refusal(path, TEXT.encode("utf-16"))[1]
+    assert "is in UTF-16" in refusal(path, TEXT.encode("utf-16"))[1]
 
 
 @pytest.mark.parametrize(
@@ -103,6 +103,14 @@ def test_mistake_is_named_as_the_file_names_things(
     """By symbol or firm; a table without a name has its number, from 1 on."""
     assert TEXT.count(before) == 1
     assert why in refusal(tmp_path / "venue.toml", TEXT.replace(before, after).encode())[1]
+
+
+def test_a_durability_that_does_not_exist_is_rejected(tmp_path):
+    path = tmp_path / "node.toml"
+    settings = NodeSettings("n1", "0" * 16, [], "data", "keys", "genesis")
+    path.write_text(to_toml(settings).replace('"disk"', '"memory"'))
+    with pytest.raises(SettingsError, match="durability"):
+        load(path, NodeSettings)
 
 
 def test_missing_quote_is_shown(tmp_path: Path) -> None:
@@ -142,7 +150,7 @@ def test_folder_with_an_accent_opens_in_any_case(tmp_path: Path) -> None:
         path.write_bytes(b"\xef\xbb\xbf" + path.read_bytes())
     assert open_folder(made.path).venue == made.venue
     (made.path / "venue.toml").write_text(to_toml(made.venue), "utf-16")
-    with pytest.raises(SettingsError, match="saved as UTF-16") as refused:
+    with pytest.raises(SettingsError, match="is in UTF-16") as refused:
         open_folder(made.path)
     assert "When something does not start" in str(refused.value)
     assert isinstance(made.venue, VenueFile)

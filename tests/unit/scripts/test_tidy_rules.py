@@ -192,3 +192,10 @@ def test_comments_that_have_to_be_guessed_are_found(text: str, count: int) -> No
     """Data that says something, *who* as a noun, and classes whose names name nothing."""
     source = Source("oms/client/aio.py", text)
     assert [found.rule for found in wording.check_wording(source)] == ["wording"] * count
+
+
+def test_nonstandard_words_are_found_in_pages_and_in_messages():
+    page = "A time-out.\nSee `oms/cli/verbs.py`, and use --verbose.\nThe timeout is amended."
+    assert [one.line for one in wording.check_page_terms("docs/a.md", page)] == [1]
+    code = '"""Each verb."""\nMODULE = "verbs"\nHINT = f"make {MODULE} anew"\n'
+    assert [one.line for one in wording.check_message_terms(Source("oms/a.py", code))] == [3]
