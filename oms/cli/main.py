@@ -14,8 +14,10 @@ from oms.cli.later import add_later
 from oms.errors import StorageError
 
 _EPILOG: Final = """\
-To get started, run `oms demo`. To start a venue that keeps its data, run `oms up --data DIR`. To
-run that venue as a service, see `oms install-systemd --help`.
+\b
+To get started:                 oms demo
+To start a permanent venue:     oms up --data DIR
+To run that venue as a service: oms install-systemd --help
 
 \b
 Exit codes:
@@ -45,12 +47,12 @@ add_later(
         ("up", "up", "Start a venue, and create it if it does not exist."),
         ("status", "status", "Show each process with its role, release and log index."),
         ("down", "up", "Stop the venue or some of its processes, keeping all data."),
-        ("demo", "demo", "Run a venue with robot traders; press k to kill its leader."),
+        ("demo", "demo", "Run a temporary three-node venue with simulated traders."),
         ("provoke", "provoke", "Inject a fault into one user's connection (test venues only)."),
-        ("run-bot", "run_bot", "Run a trading bot on this venue, and nowhere else."),
-        ("replay", "replay", "Send recorded order flow through a venue, and report."),
+        ("run-bot", "run_bot", "Run a Binance or Alpaca bot against this venue only."),
+        ("replay", "replay", "Replay recorded order flow through a venue."),
         ("check", "check", "Compare what clients received with the log, message by message."),
-        ("chaos", "chaos", "Do real faults to a venue while robots trade."),
+        ("chaos", "chaos", "Inject real faults into a temporary venue under load."),
     ),
 )
 
@@ -91,23 +93,23 @@ add_later(
     app,
     "oms.cli",
     (
-        ("admin", "admin.verbs", "Change and show accounts, instruments, limits, phases, the day."),
-        ("at", "past", "Show the venue as it was at a time of its last day."),
+        ("admin", "admin.verbs", "Manage accounts, users, instruments, limits and trading days."),
+        ("at", "past", "Show the venue's state at an earlier time of its last day."),
         ("backup", "backup", "Back up a venue, verify a backup, or keep one up to date."),
-        ("book", "book", "Show an instrument's book and last trades as they change."),
+        ("book", "book", "Show an instrument's live order book and latest trades."),
         (
             "cluster",
             "cluster.verbs",
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
-        ("fix", "fix.verbs", "Messages of FIX sessions."),
+        ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
         ("gateway", "gateway_add", "Add, initialize or run a gateway."),
-        ("lab", "lab", "A market in memory: find where a trading program loses count."),
-        ("log", "log.verbs", "Read, check and export a node's log."),
+        ("lab", "lab", "Test a trading program in a simulated market."),
+        ("log", "log.verbs", "Inspect, verify and export a node's log."),
         ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
-        ("report", "report.verbs", "Yesterday's fills, an order's ticket, a statement."),
+        ("report", "report.verbs", "Report fills, orders, trades and account statements."),
         ("snapshot", "snapshot", "List, verify, create or restore snapshots."),
-        ("why", "past", "Tell why an order was refused, or did not trade."),
+        ("why", "past", "Explain why an order was rejected or not filled."),
     ),
 )
 add_later(

@@ -191,11 +191,9 @@ def _wait_until_ready(venue: LocalVenue, units: Sequence[str]) -> None:
             return
         are_lost = accepts and all(states[unit] == "failed" for unit in late)
         if are_lost or time.monotonic() > deadline:
-            what = f"could not start {', '.join(late)}" if late else "no leader accepts commands"
+            what = f"could not start {', '.join(late)}" if late else "no leader was elected in time"
             ended = endings(venue)
-            why = [f"{unit} is {states[unit]}" for unit in late] or [
-                "the nodes have not elected a leader"
-            ]
+            why = [f"{unit} is {states[unit]}" for unit in late] or ["no node accepts commands"]
             why += [f"{name}: {one.why}" for name, one in ended.items()]
             do = next((one.do for one in ended.values() if one.do), _LOOK)
             raise _refused(what, "; ".join(why), do)

@@ -61,7 +61,7 @@ def test_known_failure_is_four_lines_and_no_trace(tmp_path: Path) -> None:
     done = run("status", "--data", str(tmp_path))
     assert done.returncode == 1
     lines = done.stderr.strip().splitlines()
-    assert [line.partition(":")[0] for line in lines] == ["what", "why", "do", "read"]
+    assert [line.partition(":")[0] for line in lines] == ["error", "detail", "hint", "see"]
 
 
 def test_an_output_that_does_not_fit_is_a_known_failure() -> None:
@@ -75,10 +75,15 @@ def test_an_output_that_does_not_fit_is_a_known_failure() -> None:
             check=False,
         )
     assert done.returncode == 1
-    assert done.stderr.startswith(
-        "error:  not all of the output was written\ndetail: No space left"
-    )
+    assert done.stderr.startswith("error:  the output is incomplete\ndetail: No space left")
     assert len(done.stderr.splitlines()) == 4
+
+
+def test_help_lists_the_exit_codes_and_names_the_reference() -> None:
+    """The manual sends its readers here for the exit codes."""
+    text = CliRunner().invoke(command_line.app, ["--help"]).stdout.partition("Exit codes:")[2]
+    assert re.findall(r"^ +(\d)  \w", text, re.MULTILINE) == list("01234")
+    assert "docs/reference/cli.md" in text
 
 
 def test_wrong_usage_is_exit_code_2() -> None:
