@@ -54,7 +54,7 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     venue, _ = machines
     first, second, _survivor = venue.nodes
     write_config(venue.last.root / "srv/venue.toml", chaos_config(1))
-    venue.follow("Three machines")
+    venue.follow("Set up three hosts")
     start_traders(venue)
     program = venue.last.root / "opt/quorate/bin/oms"  # An installation has this file.
     program.write_text(f'#!/bin/sh\nexec {PYTHON} -m oms.cli.main "$@"\n')

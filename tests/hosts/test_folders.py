@@ -78,7 +78,7 @@ def check_backup(machine: Path, free: Path) -> None:
     """One machine's copy has the whole venue, which starts on this one."""
     copy, data = free / "copy", free / "restored"
     assert "n2 up to log index" in oms("backup", copy, "--data", machine)
-    with pytest.raises(SettingsError, match="each node has its own on its machine"):
+    with pytest.raises(SettingsError, match="each node's files are on its own host"):
         oms("backup", copy, "--data", machine.parent / "operator")
     try:
         oms("up", "--from", copy, "--data", data)
@@ -105,7 +105,7 @@ def test_three_folders_trade_and_their_operator_sees_it(tmp_path: Path) -> None:
     for name in ports:
         oms("node", "format", "--data", site / name)
     for verb, folder in (("up", "n1"), ("up", "operator"), ("down", "operator")):
-        with pytest.raises(SettingsError, match=r"several machines|operator's folder"):
+        with pytest.raises(SettingsError, match=r"several hosts|operator's directory"):
             oms(verb, "--data", site / folder)
     commands = {name: ["node", "run", "--data", str(site / name)] for name in ports}
     commands["g1"] = ["gateway", "run", "--data", str(site / "n1")]  # on the machine of n1
@@ -127,7 +127,7 @@ def test_three_folders_trade_and_their_operator_sees_it(tmp_path: Path) -> None:
             assert "WEST WIND" in oms("admin", "show", "directory", "--cluster", folder)
         leader = next(node["id"] for node in found["nodes"] if node["accepting"])
         other = next(name for name in ports if name != leader)
-        assert f"{other} leads" in oms("cluster", "transfer", other, *venue)
+        assert f"{other} is now the leader" in oms("cluster", "transfer", other, *venue)
         assert "log index" in oms("snapshot", "create", *venue)
         said = oms("gateway", "add", "--at", f"127.0.0.1:{door + 1}", *venue)
         assert "sessions for NORA, SVEN\nf1 (FIX" in said
@@ -149,8 +149,8 @@ def test_three_folders_trade_and_their_operator_sees_it(tmp_path: Path) -> None:
         processes[leader].terminate()
         processes[leader].wait(END_S)
         said = oms("cluster", "health", *venue, code=4)
-        assert f"{leader}: does not answer" in said
-        assert f"look at the machine of {leader}" in said
+        assert f"{leader}: does not respond" in said
+        assert f"check that the host of {leader}" in said
         assert "entries" in oms("log", "inspect", "--data", site / leader)
 
 
@@ -170,7 +170,7 @@ def test_a_replaced_node_that_comes_back_says_who_has_its_place(tmp_path: Path) 
         with running({"n3": commands["n3"]}):
             assert oms("cluster", "health", *venue, *wait) == "healthy\n"
         said = oms("cluster", "replace", "n3", "n4", "--at", f"127.0.0.1:{door}", *venue)
-        assert "n4 takes the place of n3" in said
+        assert "n4 replaces n3" in said
         shutil.copy(site / "n1/keys/cluster.key", site / "n4/keys/cluster.key")
         oms("node", "format", "--data", site / "n4")
         with running({"n4": ["node", "run", "--data", str(site / "n4")]}):

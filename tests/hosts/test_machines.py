@@ -28,7 +28,7 @@ from oms.config import VenueConfig
 from tests.hosts.machines import PATIENCE_S, HostMachine, NameServer, Wiretap, copy
 from tests.hosts.traders import FIX_PORT, OUCH_PORT
 from tests.support.booted_machine import PYTHON, SOURCE
-from tests.support.procedures import ROOT, console_blocks
+from tests.support.procedures import ROOT, console_blocks, is_as_shown
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 ORDERS: Final = 100  # that have to be accepted while something is broken
@@ -141,8 +141,8 @@ def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
         said = machine.type(command)
         if command == "oms node format" and machine.name == "host1":
             machine.type("oms gateway format g2 f2")
-        if printed.strip() not in {"", "..."}:
-            assert said.strip() == printed.strip(), (machine.name, command)
+        if printed.strip():
+            assert is_as_shown(printed, said), (machine.name, command, said)
 
 
 def write_config(path: Path, config: VenueConfig) -> None:
@@ -195,7 +195,7 @@ def test_three_machines_trade_whatever_breaks(
     config = chaos_config(1)
     write_config(venue.last.root / "srv/venue.toml", config)
     with contextlib.closing(Wiretap({OUCH_PORT, FIX_PORT})) as wire:
-        venue.follow("Three machines")
+        venue.follow("Set up three hosts")
         print(f"set up and healthy after {time.monotonic() - begun_s:.0f} s")
         venue.traded.mkdir()
         venue.last.call(
@@ -236,7 +236,7 @@ def test_three_machines_trade_whatever_breaks(
     with venue.broken("a disk lost"):
         lost = venue.nodes[2]
         lost.call("systemctl stop quorate.target; rm -r /var/lib/quorate")
-        venue.follow("A machine is lost")
+        venue.follow("Replace a lost host")
         venue.until_traded("another node in the place of a lost one")
         venue.last.call(f"cd /srv; oms cluster transfer n4 {OPERATOR}")
         assert venue.leader() is lost

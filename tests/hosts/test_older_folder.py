@@ -69,7 +69,7 @@ def test_a_released_folder_trades_and_is_looked_after(tmp_path: Path) -> None:
             assert "version 7" in oms("admin", "rules", "7", "--data", data)
             oms("down", "--data", data)
             said = oms("cluster", "replace", "n2", "n4", "--data", data)
-            assert "n4 takes the place of n2" in said
+            assert "n4 replaces n2" in said
             oms("up", "--data", data)
             wait = ("--exit-when-healthy", "--timeout", "150")
             assert oms("cluster", "health", *wait, "--data", data) == "healthy\n"

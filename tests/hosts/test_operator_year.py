@@ -19,7 +19,6 @@ from tests.hosts.test_machines import (
     machines,  # noqa: F401  # the fixture
     write_config,
 )
-from tests.support.procedures import PAGES
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(900)]
 SITE = Path("srv/site/operator")
@@ -31,7 +30,7 @@ def test_another_address_and_a_boot_stop_nobody(
     """The files of a service stay its own, and the day goes on by itself."""
     venue, _ = machines
     write_config(venue.last.root / "srv/venue.toml", chaos_config(1))
-    venue.follow("Three machines")
+    venue.follow("Set up three hosts")
     for number, machine in enumerate([*venue.nodes, venue.last], 1):
         cluster = machine.root / "var/lib/quorate/cluster.toml"
         moved = cluster.read_text().replace('"host1"', '"10.77.1.2"')
@@ -64,11 +63,7 @@ def test_another_address_and_a_boot_stop_nobody(
     (venue.last.root / "srv/day.toml").write_text(f"weekdays = {days}\n[day]\n{plan}")
     said = venue.last.type(f"oms admin timetable set day.toml {OPERATOR}")
     assert "oms install-systemd --data /srv/site/operator" in said
-    page = PAGES[0].read_text(encoding="utf-8")
-    steps = page.partition("with the operator's folder:\n\n```\n")[2].partition("```")[0]
-    for step in steps.splitlines():
-        venue.last.type(step)
-    assert "quorate-timetable" in steps
+    venue.follow("Run the trading schedule and the reporting process")
     healthy(venue)
     places = json.loads((venue.last.root / SITE / "metrics.json").read_text())
     assert {one["labels"]["process"] for one in places} >= {"timetable"}

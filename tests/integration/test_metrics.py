@@ -30,7 +30,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
 PATIENCE_S = 30.0
 MONITORING = Path(__file__).parents[2] / "config" / "monitoring"
-PAGE = MONITORING.parents[1] / "docs" / "operating.md"
+PAGE = MONITORING.parents[1] / "docs" / "monitoring.md"
 NAMES = {one.name for one in named(("binary", *new_venues_others()))}
 NAMES |= {"n1", "n2", "n3", "history", "timetable"}
 ALWAYS = 'weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]\n'

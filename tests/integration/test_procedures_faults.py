@@ -1,4 +1,4 @@
-"""Full disks, wrong clocks and an entry that kills: docs/operating.md, typed as it stands."""
+"""Full disks, wrong clocks and an entry that kills: docs/trouble.md, typed as it stands."""
 
 import json
 import re
@@ -25,7 +25,7 @@ def venue(tmp_path_factory):
 def lead(venue, node_id):
     """Let this node lead."""
     if venue.leader() != node_id:
-        venue.terminal.follow("Fail over on purpose", {"n2": node_id})
+        venue.terminal.follow("Transfer leadership", {"n2": node_id})
 
 
 def says(venue, words, times=1):
@@ -45,7 +45,7 @@ def test_a_wrong_clock_does_not_lead(venue, *, is_leader):
     with venue.unchanged():
         set_skew(path, 400_000_000 if is_leader else -400_000_000)
         # Measured between busy processes; that it may not lead follows a moment later.
-        says(venue, r"its clock is [345]\d\d ms .*: it does not lead")
+        says(venue, r"its clock is [345]\d\d ms .*, so it cannot be the leader")
         venue.wait_accepting(without="n2")
         venue.terminal.follow(
             "A clock is wrong", meanwhile={"oms cluster status": lambda: set_skew(path, 0)}
@@ -55,7 +55,8 @@ def test_a_wrong_clock_does_not_lead(venue, *, is_leader):
 
 def test_a_full_disk_leaves_the_quorum_until_there_is_room(venue, tmp_path):
     """The others go on; room is made by moving an old day away."""
-    venue.terminal.follow("End a day, begin the next", {"DATE": DATE})
+    for words in ("day end", f"day start --date {DATE}", "phase all CONTINUOUS"):
+        assert venue.terminal.run(f"oms admin {words}").returncode == 0
     assert venue.terminal.run("oms admin day end").returncode == 0
     full = venue.data / "n2" / FULL
     assert venue.terminal.run("oms admin day start --date 20310101").returncode == 0
@@ -64,7 +65,7 @@ def test_a_full_disk_leaves_the_quorum_until_there_is_room(venue, tmp_path):
     lead(venue, "n2")
     with venue.unchanged():
         full.touch()
-        says(venue, "n2: its disk is full: it has left the quorum")
+        says(venue, "n2: its disk is full, so it has left the quorum")
         venue.wait_accepting(without="n2")
         venue.trade_and_cancel()
         venue.terminal.follow(
@@ -82,7 +83,7 @@ def test_full_disks_let_cancels_pass(venue):
         resting.outcome(timeout=ANSWER_S)
         for node_id in NODES:
             (venue.data / node_id / FULL).touch()
-        says(venue, "new orders are refused, cancels pass", times=len(NODES))
+        says(venue, "new orders are rejected and cancels are accepted", times=len(NODES))
         with pytest.raises(OrderRejected, match="STORAGE_FULL"):
             client.enter(SYMBOL, "BUY", 1, venue.low_price).outcome(timeout=ANSWER_S)
         client.session.cancel(resting)
@@ -105,7 +106,9 @@ def test_an_entry_that_kills_nodes_is_left_out(venue, tmp_path):
         said = venue.terminal.run("oms up").stdout
         if len(set(re.findall(r"logs/(n\d)\.log(?:(?!---).)*oms log skip", said, re.DOTALL))) > 1:
             break
-    words = venue.terminal.follow("An entry that kills nodes", {"EVIDENCE": str(tmp_path / "kept")})
+    words = venue.terminal.follow(
+        "A log entry crashes the nodes", {"EVIDENCE": str(tmp_path / "kept")}
+    )
     assert venue.facts() == before
     status = json.loads(venue.terminal.run("oms status --json").stdout)
     assert {node["skip_orders"] for node in status["nodes"]} == {1}

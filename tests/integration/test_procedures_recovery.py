@@ -1,4 +1,4 @@
-"""Nodes that died, and files that were lost or damaged: docs/operating.md, typed as it stands."""
+"""Nodes that died, and files that were lost or damaged: docs/trouble.md, typed as it stands."""
 
 import json
 import shutil
@@ -33,7 +33,7 @@ def test_a_node_that_died_or_hangs_comes_back(venue, sent, *, is_leader):
     with venue.unchanged():
         venue.strike(node_id, sent)
         venue.wait_accepting(without=node_id)
-        venue.terminal.follow("A node does not run, or hangs", {"n2": node_id})
+        venue.terminal.follow("A node is down or hangs", {"n2": node_id})
     venue.check_files()
 
 
@@ -42,7 +42,7 @@ def test_all_nodes_are_killed(venue):
     with venue.unchanged():
         for node_id in ("n1", "n2", "n3"):
             venue.strike(node_id, signal.SIGKILL)
-        venue.terminal.follow("No node runs")
+        venue.terminal.follow("No node accepts orders")
     venue.check_files()
 
 
@@ -71,7 +71,7 @@ def test_a_damaged_event_log_is_made_again(venue):
     """Byte for byte."""
     with venue.unchanged():
         flip(venue.data / "n2" / "events.log", 128 * 9 + 32)
-        venue.terminal.follow("The events.log of a node is lost or damaged")
+        venue.terminal.follow("The event log of a node is lost or damaged")
     events = [(venue.data / node / "events.log").read_bytes() for node in ("n1", "n2", "n3")]
     longest = min(len(data.rstrip(b"\0")) for data in events)
     assert len({data[:longest] for data in events}) == 1

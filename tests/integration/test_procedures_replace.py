@@ -36,7 +36,7 @@ def test_a_node_that_lost_its_journal_refuses_and_is_replaced(venue):
         assert "the journal of n1 is gone" in done.stdout
         refused = venue.terminal.run("oms cluster replace n1 n4")
         assert refused.returncode == 1
-        assert re.search("the venue runs: history, g1, .*, n2, n3", refused.stdout)
+        assert re.search("the venue is running: history, g1, .*, n2, n3", refused.stdout)
 
         venue.terminal.follow("Replace a node")
     assert nodes(venue) == ["n4", "n2", "n3"]
@@ -78,7 +78,7 @@ def test_no_second_node_is_replaced_before_the_first_has_a_vote(venue):
         assert venue.terminal.run("oms cluster replace n6 n7").returncode == 0
         done = venue.terminal.run("oms cluster replace n5 n8")
         assert done.returncode == 1
-        assert "no majority could elect" in done.stdout
+        assert "are not a majority of 3" in done.stdout
         # n4 and n7 alone are no majority that votes: nobody may lead.
         running = LocalVenue.open(venue.data)
         running.start_node("n4")

@@ -1,16 +1,16 @@
-"""A venue as a service, by a real systemd: docs/operating.md, As a service, word for word."""
+"""A venue as a service, by a real systemd: the steps of docs/operating.md, word for word."""
 
 import pytest
 
 from oms.local.gateway_kinds import named, new_venues_others
 from oms.release import installed_version
 from tests.support.booted_machine import PYTHON, booted_machine
-from tests.support.procedures import PAGES, in_text
+from tests.support.procedures import in_text, read_page
 from tests.support.timetables import EXCHANGE as TIMETABLE
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
 DATA = "/srv/a venue"
-PAGE = PAGES[0].read_text(encoding="utf-8")
+PAGE = read_page("operating.md")
 UNITS = {
     "quorate-node@n1", "quorate-node@n2", "quorate-node@n3",
     "quorate-timetable", "quorate-history",
@@ -38,14 +38,17 @@ def test_systemd_runs_a_venue(tmp_path):
     """Installed, started, killed, hanging, stopped by either hand, with settings that are wrong."""
     with booted_machine(tmp_path) as machine:
         made = machine.call(f"oms up --data '{DATA}' && oms install-systemd --data '{DATA}'")
-        assert "now give, as root:" in made, made
-        steps = [line.strip() for line in made.partition("now give, as root:\n")[2].splitlines()]
+        assert "now run these commands as root:" in made, made
+        steps = [
+            line.strip()
+            for line in made.partition("now run these commands as root:\n")[2].splitlines()
+        ]
         assert steps == [line.replace("/var/lib/quorate", f"'{DATA}'") for line in page_steps()]
         for command in steps:
             machine.call(command)
         assert active(machine) == UNITS, machine.words()
         machine.until(lambda: is_well(machine), "a venue that is well")
-        assert f"the venue in {DATA} is running already" in machine.call(f"oms up --data '{DATA}'")
+        assert f"the venue in {DATA} is already running" in machine.call(f"oms up --data '{DATA}'")
         states = [show(machine, unit, "StatusText") for unit in sorted(UNITS)]
         assert states[: len(GATEWAYS)] == ["serves clients"] * len(GATEWAYS)
         assert sum("leader of term" in state for state in states) == 1
@@ -64,13 +67,9 @@ def test_systemd_runs_a_venue(tmp_path):
 
 
 def page_steps():
-    """What follows `oms install-systemd` under As a service."""
-    block = (
-        PAGE.partition("## As a service")[2]
-        .partition("\noms install-systemd ")[2]
-        .partition("```")[0]
-    )
-    return [line.partition(" #")[0].strip() for line in block.splitlines()[1:]]
+    """The commands that the page lists after `oms install-systemd`."""
+    block = PAGE.partition("Run the commands that it prints")[2].partition("```sh\n")[2]
+    return [line.strip() for line in block.partition("```")[0].strip().splitlines()]
 
 
 def type_the_page(machine):
@@ -110,7 +109,7 @@ def restart(machine):
 def change_keys(machine):
     """Root makes them, and each service can read its own."""
     said = machine.call(f"oms cluster keys --data '{DATA}'")
-    assert said.endswith("every key is new, and the former ones are refused\n"), said
+    assert said.endswith("every key is new, and the former keys are rejected\n"), said
     assert machine.call(f"find '{DATA}/keys' '{DATA}/cluster.toml' -user root") == ""
 
 
@@ -138,7 +137,7 @@ def stop_and_start(machine):
     )
     assert "as root: `systemctl stop quorate-gateway@f1.service`" in refusal, refusal
     machine.until(lambda: active(machine) == UNITS, "the return of f1")
-    back = "it starts again with the machine, or by `oms up`\n"
+    back = "systemd starts the venue again at the next boot; `oms up` starts it now\n"
     assert machine.call(f"oms down --now f1 --data '{DATA}'") == f"stopped f1\n{back}"
     assert show(machine, "quorate-gateway@f1", "ActiveState") in {"inactive", "failed"}
     assert machine.call(f"oms down --data '{DATA}'").endswith(back)

@@ -1,4 +1,4 @@
-"""The procedures of operating.md, trouble.md and backup.md, read there and typed into a shell.
+"""Reads the procedures of the manual, and types them into a shell.
 
 Used by tests/integration/test_procedures_*.py. A procedure is a `###` heading under `## Procedures`
 with `console` blocks: a line with `$` is a command, `# exit code N` behind it what it must end
@@ -20,7 +20,6 @@ from typing import Final
 from tests.support.oms_command import NODE_MODULE, oms_here
 
 ROOT: Final = Path(__file__).resolve().parents[2]
-PAGES: Final = tuple(ROOT / "docs" / name for name in ("operating.md", "trouble.md", "backup.md"))
 COMMAND_S: Final = 240  # a line of the page may start fifteen programs, on a busy machine
 _UNKNOWN: Final = re.compile(r"\b(?:FILE|N|HASH|DATE|BACKUP|EVIDENCE|ELSEWHERE)\b")
 _OF_A_SHELL: Final = frozenset("|<>;&*`(")
@@ -37,6 +36,11 @@ class Step:
     command: str
     exit_code: int
     prints: tuple[str, ...]
+
+
+def read_page(name: str) -> str:
+    """The text of a page in docs/."""
+    return (ROOT / "docs" / name).read_text(encoding="utf-8")
 
 
 def all_procedures() -> dict[str, list[Step]]:
@@ -155,6 +159,12 @@ class Terminal:
         assert done.returncode == step.exit_code, report
         assert found is not None, report
         known |= found.groupdict()
+
+
+def is_as_shown(shown: str, output: str) -> bool:
+    """Whether a command's output matches the lines that a page shows, with their `...`."""
+    pattern = _pattern(tuple(shown.strip().splitlines()), {})
+    return re.fullmatch(pattern, f"{output.strip()}\n") is not None
 
 
 def _put_in(text: str, known: Mapping[str, str]) -> str:
