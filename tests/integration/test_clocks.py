@@ -37,7 +37,7 @@ def test_an_operators_clock_may_be_anything(venue):
     assert max(status.commit_index for status in venue.statuses().values()) < before + 40
     said = typed(venue, "cluster", "health", clock="-3s")
     assert (said.returncode, said.stdout) == (0, "healthy\n")
-    assert "this machine's clock is 3." in said.stderr
+    assert "this host's clock is 3." in said.stderr
     assert "s behind the venue's" in said.stderr
     # The next day has the date that it has for the venue, not for the operator's machine.
     [today] = {status.trading_date for status in venue.statuses().values()}

@@ -262,10 +262,10 @@ def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
             for line in re.findall("^  (.+)$", said, re.MULTILINE):
                 machines.type(line)
             if not words:
-                assert "n1, n2, n3: no answer" in oms(
+                assert "no response from n1, n2, n3" in oms(
                     "cluster", "keys", "--end", *machines.operator, code=1
                 )
-            for name in re.search("one after the other: (.+)", said)[1].split(", "):
+            for name in re.search("one at a time: (.+)", said)[1].split(", "):
                 machines.start(name)
                 machines.wait_healthy()
         check_orders(trader, machines.doors, "NORTHWIND", "NORA")

@@ -121,7 +121,7 @@ def test_health_says_what_is_missing(venue):
     assert venue.wait_gone(first, 20)
     done = oms("cluster", "health", expect=4)
     assert done.stdout.strip() == "degraded"
-    assert f"{first}: does not answer" in done.stderr
+    assert f"{first}: does not respond" in done.stderr
     oms("cluster", "health", "--majority")
     oms("cluster", "status")
     assert venue.kill(second, signal.SIGKILL)
@@ -130,15 +130,15 @@ def test_health_says_what_is_missing(venue):
     wait_for(lambda: venue.leader() is None)
     done = oms("cluster", "health", "--majority", expect=3)
     assert done.stdout.strip() == "not accepting"
-    assert f"{second}: does not answer" in done.stderr
+    assert f"{second}: does not respond" in done.stderr
     oms("up", "--no-projector")
     oms("cluster", "health", "--exit-when-healthy", "--timeout", "20")
     venue.stop()
-    assert "start what does not run: `oms up`" in oms("cluster", "health", expect=3).stderr
+    assert "start the stopped processes with `oms up`" in oms("cluster", "health", expect=3).stderr
     oms("cluster", "status", expect=3)
     for words in (("admin", "show", "directory"), ("cluster", "transfer")):
-        assert "no node runs" in oms(*words, expect=3).stderr
-    assert "no node answers" in oms("snapshot", "create", expect=1).stderr
+        assert "no node is running" in oms(*words, expect=3).stderr
+    assert "no node responds" in oms("snapshot", "create", expect=1).stderr
 
 
 def test_damage_is_found_and_a_snapshot_of_another_node_is_restored(oms, tmp_path):
@@ -174,7 +174,7 @@ def test_damage_is_found_and_a_snapshot_of_another_node_is_restored(oms, tmp_pat
 
     done = oms("snapshot", "restore", str(backup), "--node", "n1").stdout
     assert f"log index {log_index}" in done
-    assert "events.log did not fit" in done
+    assert "events.log did not match" in done
     assert {path.name for path in (oms.data / "n1" / "set-aside").iterdir()} == {
         "events.log.1",
         f"{own.name}.1",

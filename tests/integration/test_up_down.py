@@ -66,7 +66,7 @@ def test_venue_keeps_its_state_over_down_and_up(data):
     address = LocalVenue.open(data).gateway_addresses
     [fix_address] = LocalVenue.open(data).addresses_of("fix")
     assert f"fix gateway f1 (FIX 4.4 and 4.2) at 127.0.0.1:{fix_address[1]}" in said
-    assert "log on to f1: SenderCompID a user's name, TargetCompID QUORATE, Password its" in said
+    assert "log on to f1: set SenderCompID to a user name, TargetCompID to QUORATE, and" in said
     password = password_of(data, "GUEST")
     fix = FixClient(fix_address, "GUEST", password)
     assert fix.log_on()[b"35"] == b"A"
@@ -77,7 +77,10 @@ def test_venue_keeps_its_state_over_down_and_up(data):
     applied = oms("admin", "deposit", "GST", "123.45", "--data", str(data)).stdout
     assert "123.45 into account GST" in applied
     before = show_account(data)
-    assert "running already" in oms("up", "--data", str(data)).stdout
+    assert "--nodes" not in said
+    again = oms("up", "--nodes", "5", "--data", str(data)).stdout
+    assert "already running" in again
+    assert "--nodes is ignored" in again
 
     gateways = ", ".join(one.name for one in LocalVenue.open(data).folder.venue.gateways)
     assert gateways.startswith("g1, f1, h1")
@@ -120,7 +123,7 @@ def test_admin_goes_on_without_the_leader_and_up_brings_it_back(venue):
     oms("admin", "deposit", "GST", "1.5", "--data", str(data))
     assert show_account(data)["cash"] == before + 15_000
     assert venue.pids()[leader] is None
-    oms("up", "--no-projector", "--data", str(data))
+    oms("up", "--no-history", "--data", str(data))
     assert all(venue.pids().values())
     venue.wait_equal()
 
@@ -133,7 +136,7 @@ def test_wrong_folders_are_refused_in_four_lines(tmp_path):
     for verb in ("up", "status", "down"):
         error = oms(verb, "--data", wrong, expect=1).stderr
         labels = [line.split(":")[0] for line in error.strip().splitlines()]
-        assert labels == ["what", "why", "do", "read"]
+        assert labels == ["error", "detail", "hint", "see"]
     assert [path.name for path in (tmp_path / "other").iterdir()] == ["letter.txt"]
 
 
@@ -147,11 +150,13 @@ def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, re
     with (folder / "n3" / "lock").open("r+b") as held:
         if refuses:
             fcntl.flock(held, fcntl.LOCK_EX)
-            with pytest.raises(VenueError, match=r"holds its lock(?s:.*)\ndo:   stop that process"):
+            with pytest.raises(
+                VenueError, match=r"holds its lock(?s:.*)\nhint:   stop that process"
+            ):
                 venue.start()
             health = oms("cluster", "health", "--data", str(folder), expect=4).stderr
-            assert "n3: does not answer: the data folder" in health
-            assert "do: n3: stop that process first" in health
+            assert "n3: does not respond: the data folder" in health
+            assert "hint: n3: stop that process first" in health
         else:
             venue.start()
             assert None not in venue.statuses(20).values()
@@ -204,7 +209,7 @@ def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
         candles = json.load(answer)
     assert len(candles) == 300
     assert all(int(volume) for _, _, _, _, _, volume, *_ in candles[:-2])
-    assert "--past is not used" in oms("up", "--past", "1", "--data", str(data)).stdout
+    assert "--past is ignored" in oms("up", "--past", "1", "--data", str(data)).stdout
 
 
 @pytest.mark.before_merge
@@ -253,7 +258,7 @@ def test_gateway_moves_while_the_venue_runs(data):
     assert fix.log_on()[b"35"] == b"A"
     fix.close()
     oms("down", "f1", "--data", str(data))
-    assert "f1: this process" in oms("cluster", "health", "--data", str(data), expect=4).stderr
+    assert "f1: is not running" in oms("cluster", "health", "--data", str(data), expect=4).stderr
     with Client.connect([("127.0.0.2", port)], "ALICE", "CHANGE-ME1") as client:
         client.enter("ALDER", "BUY", 1, "57.25").outcome(20)
     refused = oms("admin", "reset", "--data", str(data), expect=1).stderr
@@ -269,7 +274,7 @@ def test_a_venue_that_exists_gets_a_gateway_for_fix():
         for name in ("f1", "f2"):
             said = oms("gateway", "add", "--data", str(venue.folder.path)).stdout
             assert f"fix gateway {name} (FIX 4.4 and 4.2) at " in said
-            assert f"log on to {name}: SenderCompID " in said
+            assert f"log on to {name}: set SenderCompID " in said
         venue.reopen()
         for address in venue.addresses_of("fix"):
             client = FixClient(address, GUEST, password)

@@ -175,7 +175,10 @@ def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message
         ("up --data B/new --from B", "inside the backup"),
         ("cluster init --from B --node n1=localhost --out B/site", "inside the backup"),
         ("cluster init --node n1=localhost --out S", "unless --from is given"),
-        ("cluster init V --from B --node n1=localhost --out S", "backup has the configuration"),
+        (
+            "cluster init V --from B --node n1=localhost --out S",
+            "backup contains the configuration",
+        ),
         ("cluster init V --at 10:00 --node n1=localhost --out S", "requires --from"),
     ],
 )

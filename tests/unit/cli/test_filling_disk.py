@@ -21,5 +21,5 @@ def test_a_disk_that_fills_up_is_named_once(
     disk = SimpleNamespace(free=free * 10**9, total=10**12)
     monkeypatch.setattr(shutil, "disk_usage", lambda _: disk)
     remarks = health._disks_filling_up(venue)
-    line = "the disk of n1, n2 has 5% left, 49.0 GB: move old days elsewhere"
+    line = "the disk of n1, n2 has only 5% free (49.0 GB); move archived days to another disk"
     assert remarks == [line] * said

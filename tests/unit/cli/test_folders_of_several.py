@@ -42,21 +42,21 @@ def files(folder: Path) -> dict[Path, bytes]:
 @pytest.mark.parametrize(
     ("words", "why"),
     [
-        ("up", "several machines"),
-        ("down", "on other machines"),
-        ("gateway add", "none is named"),
-        ("gateway add --protocol smoke --at 127.0.0.1", "there are binary, fix"),
-        ("gateway add --protocol binary --at 0.0.0.0", "no machine's address"),
-        ("gateway add --protocol binary --at a:b:c", "names no process"),
-        ("log events", "each node has its own on its machine"),
-        ("log inspect", "each node has its own on its machine"),
-        ("log verify", "each node has its own on its machine"),
-        ("log export --out -", "each node has its own on its machine"),
-        (f"log skip --index 3 --hash {HASH}", "each node has its own on its machine"),
-        ("fix log NORA", "each node has its own on its machine"),
-        ("snapshot list", "each node has its own on its machine"),
-        ("snapshot verify", "each node has its own on its machine"),
-        ("snapshot restore FILE --node n1", "each node has its own on its machine"),
+        ("up", "several hosts"),
+        ("down", "on other hosts"),
+        ("gateway add", "--at is required"),
+        ("gateway add --protocol smoke --at 127.0.0.1", "the protocols are binary, fix"),
+        ("gateway add --protocol binary --at 0.0.0.0", "is a wildcard address"),
+        ("gateway add --protocol binary --at a:b:c", "is not of the form NAME=HOST"),
+        ("log events", "each node's files are on its own host"),
+        ("log inspect", "each node's files are on its own host"),
+        ("log verify", "each node's files are on its own host"),
+        ("log export --out -", "each node's files are on its own host"),
+        (f"log skip --index 3 --hash {HASH}", "each node's files are on its own host"),
+        ("fix log NORA", "each node's files are on its own host"),
+        ("snapshot list", "each node's files are on its own host"),
+        ("snapshot verify", "each node's files are on its own host"),
+        ("snapshot restore FILE --node n1", "each node's files are on its own host"),
         ("node format", "no node's secret"),
         ("node run", "no node's secret"),
         ("gateway format g1", "each machine has its own secrets alone"),
@@ -91,7 +91,7 @@ def test_a_gateway_comes_to_a_machine_of_the_venue(site: Path, tmp_path: Path) -
     shutil.copytree(site / "n2", there)
     (port,) = free_ports(1)
     words = f"gateway add --protocol binary --at 127.0.0.1:{port}"
-    with pytest.raises(SettingsError, match="name the operator's folder"):
+    with pytest.raises(SettingsError, match="specify the operator's directory"):
         oms(words, OMS_CLUSTER=there)
     said = oms(words, OMS_CLUSTER=operators)
     assert f"scp {operators}/cluster.toml root@127.0.0.1:/var/lib/quorate/cluster.toml" in said
@@ -109,13 +109,17 @@ def test_who_names_the_operators_folder_alone_is_told_where_logs_are(
     site: Path, words: str
 ) -> None:
     """Not that an option is missing, which would be filled with the folder that is at hand."""
-    with pytest.raises(SettingsError, match="each node has its own on its machine"):
+    with pytest.raises(SettingsError, match="each node's files are on its own host"):
         oms(words, OMS_CLUSTER=site / "operator")
 
 
 @pytest.mark.parametrize(
     ("folder", "why"),
-    [(".", "name the one that you mean"), ("nothing", "no such folder"), ("n1/keys", "it has no")],
+    [
+        (".", "specify one of those directories"),
+        ("nothing", "the directory does not exist"),
+        ("n1/keys", "it has no"),
+    ],
 )
 def test_a_folder_beside_the_right_one_is_answered_with_it(
     site: Path, folder: str, why: str

@@ -179,7 +179,7 @@ def test_a_machine_is_told_what_it_needs_and_no_more(
     ]
     for _ in range(2):
         printed = install(folder, "--root", str(tmp_path / "root"))
-        said = printed.partition("now give, as root:\n")[2]
+        said = printed.partition("now run these commands as root:\n")[2]
         assert [line.removeprefix("  ") for line in said.splitlines()] == wanted
 
 
@@ -207,7 +207,7 @@ def test_a_disk_that_is_not_mounted_is_tried_again(tmp_path: Path) -> None:
 @pytest.mark.parametrize("place", ["/home/anna/venue", "/root/venue", "/tmp/venue", '/srv/"a"'])
 def test_a_place_that_no_service_can_use_is_refused(place: str) -> None:
     """Otherwise systemd would say so at each start, in its own words."""
-    with pytest.raises(SettingsError, match="no service can use the venue's folder"):
+    with pytest.raises(SettingsError, match="service cannot use the data directory"):
         work.check_places(Path(place))
 
 

@@ -18,8 +18,14 @@ def test_a_majority_has_to_run() -> None:
     venue = Venue()
     check_majority(cast("LocalVenue", venue))
     for pids, said in (
-        ({"n1": 5, "n2": None, "n3": None, "g1": 6}, "n1 alone runs, and 2 are a majority"),
-        ({"n1": None, "n2": None, "n3": None, "g1": None}, "no node runs, and 2 are a majority"),
+        (
+            {"n1": 5, "n2": None, "n3": None, "g1": 6},
+            "only n1 is running, but a majority requires 2",
+        ),
+        (
+            {"n1": None, "n2": None, "n3": None, "g1": None},
+            "no node is running, but a majority requires 2",
+        ),
     ):
         venue.pids = lambda pids=pids: pids
         with pytest.raises(AdminUnavailable, match=said):
@@ -44,6 +50,6 @@ def test_from_afar_a_majority_has_to_answer(answering: int) -> None:
         if answering > 1:
             check_majority(cast("LocalVenue", venue))
             return
-        said = "n1 alone answers" if answering else "no node answers"
-        with pytest.raises(AdminUnavailable, match=f"{said}, and 2 are a majority"):
+        said = "only n1 is responding" if answering else "no node is responding"
+        with pytest.raises(AdminUnavailable, match=f"{said}, but a majority requires 2"):
             check_majority(cast("LocalVenue", venue))

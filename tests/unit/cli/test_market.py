@@ -39,7 +39,9 @@ def test_a_change_that_nobody_gave_is_late(path: Path) -> None:
     line, late = look(nodes, path, *MONDAY, 17)
     assert (line.partition(" CONTINUOUS; next ")[2], late) == (closing, "")
     assert look(nodes, path, *MONDAY, 17, 30, 29)[1] == ""
-    assert look(nodes, path, *MONDAY, 17, 30, 30)[1] == f"{closing} was due, and is not so"
+    assert (
+        look(nodes, path, *MONDAY, 17, 30, 30)[1] == f"{closing} was due, but has not been applied"
+    )
     session(nodes).execute(SetPhase(0, 0, 0, 0, 0, Phase.HALTED))
     line, late = look(nodes, path, *MONDAY, 17, 31)
     assert (" HALTED; next CLOSED at " in line, late) == (True, "")
@@ -53,7 +55,7 @@ def test_who_has_no_timetable_is_told_day_and_phases(path: Path) -> None:
     session(nodes).execute(SetPhase(0, 0, 0, 0, 2, Phase.CONTINUOUS))
     suspension(path).touch()
     line, late = look(nodes, path, *MONDAY, 17, 31)
-    assert (line.endswith("CONTINUOUS; the timetable is suspended"), late) == (True, "")
+    assert (line.endswith("CONTINUOUS; the trading schedule is suspended"), late) == (True, "")
     path.unlink()
     line, late = look(nodes, path, *MONDAY, 17, 31)
     assert line.startswith("day 2026-09-21 is open; instruments: ")

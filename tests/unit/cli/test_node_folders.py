@@ -20,7 +20,7 @@ def test_a_node_that_is_gone_hides_nobody_else(tmp_path: Path) -> None:
     assert one_node(data, None).node_id == "n2"
     assert one_node(data, "n3").node_id == "n3"
     for look, node_id in ((one_node, "n1"), (chosen_nodes, None)):
-        with pytest.raises(SettingsError, match="the folder of n1 is gone"):
+        with pytest.raises(SettingsError, match="the directory of n1 is missing"):
             look(data, node_id)
 
 
@@ -29,5 +29,5 @@ def test_an_operators_folder_has_no_log_to_read(tmp_path: Path) -> None:
     nodes = [parse(f"n{number}=10.0.0.{number}") for number in (1, 2, 3)]
     make_site(tmp_path / "site", VenueConfig([], [], [], []), nodes, [])
     for look in (one_node, chosen_nodes):
-        with pytest.raises(SettingsError, match="each node has its own on its machine"):
+        with pytest.raises(SettingsError, match="each node's files are on its own host"):
             look(tmp_path / "site/operator", None)

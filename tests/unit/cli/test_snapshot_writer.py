@@ -36,7 +36,7 @@ def test_a_follower_writes_it_unless_another_one_is_named(
 
 @pytest.mark.parametrize(
     ("named", "why"),
-    [("n2", "n2 does not answer"), ("n9", "has no node 'n9'"), (None, "no node answers")],
+    [("n2", "n2 does not respond"), ("n9", "has no node 'n9'"), (None, "no node responds")],
 )
 def test_who_cannot_write_one_is_named_at_once(named: str | None, why: str) -> None:
     """The refusal does not wait for the time that a snapshot may take."""

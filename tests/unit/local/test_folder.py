@@ -51,7 +51,7 @@ def refusal(path: Path) -> str:
 def four_lines(error: SettingsError) -> str:
     """A refusal's text, which has four lines."""
     text = str(error)
-    assert [line[:6].strip() for line in text.splitlines()] == ["what:", "why:", "do:", "read:"]
+    assert [line.split()[0] for line in text.splitlines()] == ["error:", "detail:", "hint:", "see:"]
     return text
 
 
@@ -130,7 +130,7 @@ def test_formatting_refuses_a_venue_that_is_there(folder: DataFolder) -> None:
 def test_formatting_refuses_a_file(tmp_path: Path) -> None:
     """The data folder must be a folder."""
     (tmp_path / "file").write_text("")
-    with pytest.raises(SettingsError, match="not a folder"):
+    with pytest.raises(SettingsError, match="not a directory"):
         format_folder(tmp_path / "file", CONFIG, node_count=3, gateway_count=1)
 
 
@@ -149,7 +149,7 @@ def test_foreign_folder_is_refused(tmp_path: Path) -> None:
 def test_half_made_folder_is_refused(folder: DataFolder) -> None:
     """Formatting was interrupted: some keys or settings may be missing."""
     (folder.path / VENUE_FILE).rename(folder.path / UNFINISHED_FILE)
-    assert "half-made" in refusal(folder.path)
+    assert "is incomplete" in refusal(folder.path)
 
 
 def test_other_format_version_is_refused(folder: DataFolder) -> None:
@@ -169,7 +169,7 @@ def test_node_folder_of_another_cluster_is_refused(folder: DataFolder, tmp_path:
 def test_node_folders_that_changed_places_are_refused(folder: DataFolder) -> None:
     """A node that runs under another's name votes twice."""
     shutil.copy(folder.node_settings("n1"), folder.node_settings("n2"))
-    assert "it is n1 of cluster" in left_out(folder.path, "n2")
+    assert "it belongs to n1 of cluster" in left_out(folder.path, "n2")
 
 
 def test_genesis_of_another_cluster_is_refused(folder: DataFolder, tmp_path: Path) -> None:

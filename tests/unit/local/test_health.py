@@ -89,7 +89,7 @@ def test_a_gateway_that_does_not_run_is_a_degradation() -> None:
     assert enough.verdict is Verdict.HEALTHY
     found = judge(statuses, {}, compared_at=90, ended={"f1": ENDED})
     assert (found.verdict, found.ended) == (Verdict.DEGRADED, ["f1"])
-    assert found.reasons == ["f1: this process does not run"]
+    assert found.reasons == ["f1: is not running"]
     assert "`oms up`" in advice(found, running=["n1", "n2", "n3"], lost=[])
 
 
@@ -119,7 +119,7 @@ def test_of_two_that_claim_to_lead_the_newer_term_holds() -> None:
 def test_different_digests_are_the_worst_and_the_odd_one_is_named() -> None:
     found = look(cluster(status("n2"), status("n3")), ("a", "b", "a"))
     assert found.verdict is Verdict.DIFFERENT
-    assert found.reasons == ["n2: digest b, others have a"]
+    assert found.reasons == ["n2: has digest b, but the other nodes have a"]
     majority = look(cluster(status("n2"), status("n3")), ("b", "a", "a"), is_majority_enough=True)
     assert majority.verdict is Verdict.DIFFERENT
 
@@ -150,8 +150,8 @@ def test_digests_are_compared_where_all_have_been() -> None:
         ({"may_lead": False, "clock_skew_ns": -120_000_000}, "120 ms behind the others'"),
         ({"may_lead": False, "clock_skew_ns": 120_000_000}, "120 ms ahead of the others'"),
         ({"room": "low"}, "disk is full"),
-        ({"room": "reserve"}, "new orders are refused"),
-        ({"outputs_missing": 1_234}, "1,234 outputs"),
+        ({"room": "reserve"}, "new orders are rejected"),
+        ({"outputs_missing": 1_234}, "1,234 events"),
     ],
 )
 def test_what_a_node_lacks_is_a_degradation(change: dict[str, object], complaint: str) -> None:
@@ -169,7 +169,7 @@ def test_who_refused_to_start_is_quoted() -> None:
     """With the advice `oms up` alone the node would only refuse again."""
     statuses, endings = cluster(status("n2")), {"n3": Ending("journal damaged", "delete nothing")}
     found = judge(statuses, {}, compared_at=90, endings=endings)
-    assert found.reasons == ["n3: does not answer: journal damaged"]
+    assert found.reasons == ["n3: does not respond: journal damaged"]
     assert advice(found, running=["n1", "n2"], lost=[], endings=endings) == "n3: delete nothing"
 
 
@@ -186,8 +186,8 @@ def test_clocks_that_all_differ_are_a_degradation() -> None:
     [
         (100.5, 100.5, []),
         (99.5, 99.5, []),  # the answer took from 100 to 101
-        (104, 0, ["this machine's clock is 3.0 s behind the venue's"]),
-        (40, 0, ["this machine's clock is 60.0 s ahead of the venue's"]),
+        (104, 0, ["this host's clock is 3.0 s behind the venue's"]),
+        (40, 0, ["this host's clock is 60.0 s ahead of the venue's"]),
         (100, 3_700, ["the log's time is 1:00:00 ahead of the leader's clock"]),
     ],
 )
@@ -196,7 +196,7 @@ def test_clocks_that_are_apart_are_remarked(
 ) -> None:
     """By no less than they surely are: an answer may take its time."""
     said = clocks_apart(round(leader_s * 1e9), 100 * 10**9, 101 * 10**9, round(log_s * 1e9))
-    assert [text.partition(", and")[0] for text in said] == remarks
+    assert [text.partition(";")[0] for text in said] == remarks
 
 
 def test_a_node_that_has_just_started_is_well() -> None:
@@ -210,16 +210,21 @@ def test_a_node_that_has_just_started_is_well() -> None:
     [
         (cluster(status("n2"), status("n3")), "n1 n2 n3", "", ""),
         (dict.fromkeys(("n1", "n2", "n3")), "", "", "`oms up`"),
-        (cluster(status("n2")), "n1 n2", "", "start what does not run: `oms up`"),
+        (cluster(status("n2")), "n1 n2", "", "start the stopped processes with `oms up`"),
         (cluster(status("n2")), "n1 n2 n3", "", "`oms down --now n3`, then `oms up`"),
-        (cluster(status("n2")), "n1 n2", "n3", "folder of n3 is gone: .* cluster replace`"),
-        (cluster(status("n2"), status("n3", applied=1)), "n1 n2 n3", "", "wait: "),
-        (cluster(status("n2"), status("n3", role="fenced")), "n1 n2 n3", "", "keep every folder"),
+        (cluster(status("n2")), "n1 n2", "n3", "directory of n3 is missing; .* cluster replace`"),
+        (cluster(status("n2"), status("n3", applied=1)), "n1 n2 n3", "", "wait with "),
+        (
+            cluster(status("n2"), status("n3", role="fenced")),
+            "n1 n2 n3",
+            "",
+            "keep every node's directory",
+        ),
         (
             cluster(status("n2"), msgspec.structs.replace(status("n3"), room="low")),
             "n1 n2 n3",
             "",
-            "make room on the disk of n3",
+            "free space on the disk of n3",
         ),
         (
             cluster(
@@ -228,7 +233,7 @@ def test_a_node_that_has_just_started_is_well() -> None:
             ),
             "n1 n2 n3",
             "",
-            "set the clock of n3",
+            "correct the clock on the host of n3",
         ),
     ],
 )

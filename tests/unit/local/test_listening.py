@@ -89,14 +89,14 @@ def test_two_gateways_never_share_a_port(tmp_path: Path) -> None:
     """While neither runs the system would give it to both; on two addresses both may have it."""
     one, other = free_ports(2)
     wanted = {"binary": f"127.0.0.1:{one}", "fix": f"0.0.0.0:{one}"}
-    with pytest.raises(SettingsError, match=f"another gateway of this venue has 127.0.0.1:{one}"):
+    with pytest.raises(SettingsError, match=f"another gateway of this venue uses 127.0.0.1:{one}"):
         listening.places(wanted)
     assert listening.places(wanted | {"fix": f"127.0.0.2:{one}"})["fix"] == f"127.0.0.2:{one}"
     made = format_folder(
         tmp_path / "both", venue_config(EMPTY), node_count=1, gateway_count=1, others=("fix",),
         listen=listening.places(wanted | {"fix": f"127.0.0.1:{other}"}),
     )  # fmt: skip
-    with pytest.raises(SettingsError, match=f"another gateway of this venue has 127.0.0.1:{one}"):
+    with pytest.raises(SettingsError, match=f"another gateway of this venue uses 127.0.0.1:{one}"):
         listening.move(made, {"fix": f"127.0.0.1:{one}"})
     assert listening.move(made, {"fix": f"127.0.0.2:{one}"}) == ["f1"]
     assert LocalVenue.open(made.path).addresses_of("fix") == [("127.0.0.2", one)]

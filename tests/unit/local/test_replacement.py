@@ -50,7 +50,7 @@ def refusal(folder: DataFolder, old: str, new: str) -> str:
         Replacement(folder.path, old, new)
     assert contents(folder.path) == before
     text = str(raised.value)
-    assert [line[:6].strip() for line in text.splitlines()] == ["what:", "why:", "do:", "read:"]
+    assert [line.split()[0] for line in text.splitlines()] == ["error:", "detail:", "hint:", "see:"]
     return text
 
 
@@ -117,7 +117,7 @@ def test_two_lost_nodes_of_five_are_replaced_one_after_the_other(tmp_path: Path)
         done = oms_here("cluster", "replace", old, new, f"--data={folder.path}", environment={})
         assert done.returncode == 0, done.stderr
     third = oms_here("cluster", "replace", "n1", "n8", f"--data={folder.path}", environment={})
-    assert "of the 5 nodes only n3, n5 would have a vote" in third.stderr
+    assert "a journal (n3, n5) are not a majority of 5" in third.stderr
     after, names = open_folder(folder.path), ["n1", "n6", "n3", "n7", "n5"]
     for name in names:
         assert [node.node_id for node in load_node(after, name).nodes] == names
@@ -209,7 +209,7 @@ def finish(folder: DataFolder) -> None:
     if (folder.path / REPLACING_FILE).exists():
         with pytest.raises(SettingsError, match="oms cluster replace n2 n4"):
             open_folder(folder.path)
-        with pytest.raises(SettingsError, match="half-done"):
+        with pytest.raises(SettingsError, match="is incomplete"):
             Replacement(folder.path, "n1", "n5")
         replace(folder, "n2", "n4")
     elif "n4" not in [node.node_id for node in open_folder(folder.path).venue.nodes]:

@@ -40,12 +40,12 @@ tests:
         alertname: NobodyAccepts
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c}
-            exp_annotations: {summary: No node of c takes orders., do: oms cluster health}
+            exp_annotations: {summary: No node of c accepts orders., do: oms cluster health}
       - eval_time: 18m
         alertname: ProcessAway
         exp_alerts:
           - exp_labels: {severity: critical, job: quorate, cluster: c, process: n2}
-            exp_annotations: {summary: n2 does not answer., do: oms cluster health}
+            exp_annotations: {summary: n2 does not respond., do: oms cluster health}
 
   - interval: 5s
     name: troubles of a node
@@ -76,7 +76,7 @@ tests:
         alertname: NotReady
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: g1}
-            exp_annotations: {summary: g1 runs and is of no use., do: "ask its /readyz, which says why"}
+            exp_annotations: {summary: g1 is running but not ready., do: "request its /readyz for the reason"}
       - eval_time: 5m
         alertname: ErrorsLogged
         exp_alerts:
@@ -89,57 +89,57 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c, process: timetable}
             exp_annotations:
-              summary: The market of c lacks a change that was due 5m 0s ago.
+              summary: The market of c has missed a scheduled change that was due 5m 0s ago.
               do: oms cluster health
       - eval_time: 5m
         alertname: StateDiffers
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c, process: n1}
             exp_annotations:
-              summary: n1 and other nodes have not the same state.
-              do: keep the node's folder, then docs/trouble.md, Replace a node
+              summary: n1 and the other nodes have different states.
+              do: keep the node's directory, and see docs/trouble.md, Replace a node
       - eval_time: 5m
         alertname: NodeBehind
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
               summary: n2 is 1001 entries behind.
-              do: look at logs/ of that node, its disk and its network
+              do: check the node's process log, disk and network
       - eval_time: 5m
         alertname: SlowSyncs
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
               summary: The disk of n2 takes 95ms to sync.
-              do: see who else writes to that disk
+              do: check whether another program writes to that disk
       - eval_time: 5m
         alertname: LeaderChanges
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
               summary: c has changed its leader 4 times in an hour.
-              do: look at the lines `role` in logs/ of the nodes
+              do: read the `role` entries in the nodes' process logs
       - eval_time: 5m
         alertname: DiskFillsUp
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
-              summary: The disk of n2 has 14% left.
-              do: move old days out of its archive (docs/trouble.md, A disk is full)
+              summary: The disk of n2 has 14% free.
+              do: move archived days to another disk (docs/trouble.md, A disk is full)
       - eval_time: 5m
         alertname: NoCapacity
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
-              summary: "c refuses orders: as many live as it has places for."
-              do: have members cancel what they forgot; docs/configuration.md, Capacity
+              summary: "c rejects orders because a capacity limit is reached."
+              do: ask participants to cancel unneeded orders; see docs/configuration.md, Capacity
       - eval_time: 5m
         alertname: KeysRefused
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
-              summary: Somebody without a valid key has tried n2.
-              do: find the program with an old key, or none (docs/operating.md, The data folder)
+              summary: A program without a valid key has tried to connect to n2.
+              do: find the program that uses an old or unknown key (docs/security.md, Keys)
       - eval_time: 5m
         alertname: ClockOff
         exp_alerts:
@@ -152,7 +152,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, process: h1}
             exp_annotations:
-              summary: The TLS certificate of h1 ends in 1d 0h 0m 0s.
+              summary: The TLS certificate of h1 expires in 1d 0h 0m 0s.
               do: replace the certificate files; the gateway loads them without a restart
       - eval_time: 5m
         alertname: CertificateNotLoaded

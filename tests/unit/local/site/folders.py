@@ -22,8 +22,8 @@ def make(out: Path, nodes: tuple[str, ...] = NODES, gateways: tuple[str, ...] = 
 def check_words(text: str) -> None:
     """Always four lines, each with something to say."""
     lines = text.splitlines()
-    assert [line[:6].strip() for line in lines] == ["what:", "why:", "do:", "read:"], text
-    assert all(line[6:].strip() for line in lines), text
+    assert [line.split()[0] for line in lines] == ["error:", "detail:", "hint:", "see:"], text
+    assert all(line[8:].strip() for line in lines), text
 
 
 def format_node(site: Path, name: str = "n1") -> bool:

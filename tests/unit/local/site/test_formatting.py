@@ -88,10 +88,10 @@ def _no_folder(site: Path) -> None:
         (_readable, "others on this machine can read it"),
         (_readable_cluster_key, "others on this machine can read it"),
         (_without_key, "each machine has its own secrets alone"),
-        (_gateways_folder, "it has no node's secret"),
-        (_retired, "another node took its place"),
+        (_gateways_folder, "it contains no node's secret key"),
+        (_retired, "it has been replaced"),
         (_no_folder, "it has no cluster.toml"),
-        (_too_deep, "was there before the copy"),
+        (_too_deep, "already existed"),
     ],
 )
 def test_a_wrong_folder_is_refused_and_nothing_is_made(
@@ -110,9 +110,9 @@ def test_a_wrong_folder_is_refused_and_nothing_is_made(
 @pytest.mark.parametrize(
     ("number", "why"),
     [
-        (errno.EADDRNOTAVAIL, "is this the folder of another host?"),
+        (errno.EADDRNOTAVAIL, "may belong to another host"),
         (errno.EADDRINUSE, "Address already in use"),
-        (socket.EAI_NONAME, "name one with --listen"),
+        (socket.EAI_NONAME, "another one with --listen"),
     ],
 )
 def test_an_address_that_cannot_be_had_is_refused(
@@ -133,7 +133,7 @@ def test_an_address_that_cannot_be_had_is_refused(
 def test_a_node_listens_at_a_host_and_the_ports_that_others_know(site: Path) -> None:
     """Brackets are no part of an address."""
     host = Host(site / "n3")
-    with pytest.raises(SettingsError, match="its ports are 7001 to 7005"):
+    with pytest.raises(SettingsError, match="on ports 7001 to 7005"):
         host.format_node(host.node(None), "0.0.0.0:7001", is_joining=False)
     assert not (site / "n3/n3").exists()
     host.format_node(host.node(None), "[::]", is_joining=False)

@@ -58,22 +58,22 @@ def test_addresses_are_as_they_were_said(site: Path) -> None:
 @pytest.mark.parametrize(
     ("nodes", "gateways", "why"),
     [
-        ((), (), "it has no node"),
-        (("n1",), (), "names no process and its host"),
-        (("n1=",), (), "names no process and its host"),
-        (("n1=a:b:c",), (), "names no process and its host"),
+        ((), (), "no node was specified"),
+        (("n1",), (), "is not of the form NAME=HOST"),
+        (("n1=",), (), "is not of the form NAME=HOST"),
+        (("n1=a:b:c",), (), "is not of the form NAME=HOST"),
         (("n1=10.0.0.1:70000",), (), "no port between"),
-        (("n1=10.0.0.1:65533",), (), "none is above"),
-        (("N1=10.0.0.1",), (), "cannot be a node's name"),
-        (("operator=10.0.0.1",), (), "cannot be a node's name"),
-        (("n1=10.0.0.1", "n1=10.0.0.2"), (), "n1 is named twice"),
-        (("n1=10.0.0.1", "n2=10.0.0.1"), (), "n1 and n2 would both have"),
-        (("n1=10.0.0.1", "n2=10.0.0.1:7005"), (), "n1 and n2 would both have"),
-        (("n1=10.0.0.1",), ("g1=10.0.0.1:7003",), "n1 and g1 would both have"),
-        (("n1=10.0.0.1", "n2=127.0.0.1"), (), "some nodes are on 127.0.0.1"),
-        (("n1=0.0.0.0",), (), "is no machine's address"),
-        (("n1=no.such.machine.invalid",), (), "nobody here knows a machine no.such"),
-        (("n1=10.0.0.1",), ("x1=10.0.0.2",), "cannot be a gateway's name"),
+        (("n1=10.0.0.1:65533",), (), "the highest port is"),
+        (("N1=10.0.0.1",), (), "is not a valid node name"),
+        (("operator=10.0.0.1",), (), "is not a valid node name"),
+        (("n1=10.0.0.1", "n1=10.0.0.2"), (), "n1 is used twice"),
+        (("n1=10.0.0.1", "n2=10.0.0.1"), (), "n1 and n2 would both listen on"),
+        (("n1=10.0.0.1", "n2=10.0.0.1:7005"), (), "n1 and n2 would both listen on"),
+        (("n1=10.0.0.1",), ("g1=10.0.0.1:7003",), "n1 and g1 would both listen on"),
+        (("n1=10.0.0.1", "n2=127.0.0.1"), (), "some nodes have a loopback address"),
+        (("n1=0.0.0.0",), (), "is a wildcard address"),
+        (("n1=no.such.machine.invalid",), (), "cannot resolve no.such"),
+        (("n1=10.0.0.1",), ("x1=10.0.0.2",), "is not a valid gateway name"),
     ],
     ids=str,
 )
@@ -91,6 +91,6 @@ def test_what_cannot_be_is_refused_and_nothing_is_made(
 def test_folders_that_are_there_stay(site: Path) -> None:
     """They may have the only copies of their secrets."""
     before = (site / "n1/cluster.toml").read_bytes()
-    with pytest.raises(SettingsError, match="is there already"):
+    with pytest.raises(SettingsError, match="already exists"):
         make(site)
     assert (site / "n1/cluster.toml").read_bytes() == before

@@ -113,6 +113,6 @@ def test_an_address_of_another_machine_is_refused_later_too(
     before = (site / "n1/n1/node.toml").read_bytes()
     trouble = OSError(errno.EADDRNOTAVAIL, "")
     monkeypatch.setattr(host_module, "bind_error", lambda _host, _port: trouble)
-    with pytest.raises(SettingsError, match=r"10\.0\.1\.12 is no address of this machine"):
+    with pytest.raises(SettingsError, match=r"10\.0\.1\.12 is not an address of this host"):
         format_node(site)
     assert (site / "n1/n1/node.toml").read_bytes() == before

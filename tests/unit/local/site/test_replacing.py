@@ -127,7 +127,7 @@ def test_another_node_takes_a_lost_ones_place(site: Path) -> None:
     for name in ("n1", "n3"):
         shutil.copy(out / "cluster.toml", site / name)
     assert format_node(site, "n1")
-    with pytest.raises(SettingsError, match="n3 cannot come back"):
+    with pytest.raises(SettingsError, match="n3 cannot rejoin"):
         format_node(site, "n3")
 
 
@@ -157,10 +157,10 @@ def test_a_lost_machines_gateways_come_back_with_its_node(
     [
         ("n9", "n4", standing(n1=False, n2=False, n3=None), "has no node 'n9'"),
         ("n3", "n2", standing(n1=False, n2=False, n3=None), "is or was a node"),
-        ("n3", "N4", standing(n1=False, n2=False, n3=None), "cannot be a node's name"),
+        ("n3", "N4", standing(n1=False, n2=False, n3=None), "is not a valid node name"),
         ("n3", "g1", standing(n1=False, n2=False, n3=None), "g1 already"),
-        ("n3", "n4", standing(n1=False, n2=None, n3=None), "only n1 would have a vote"),
-        ("n3", "n4", standing(n1=False, n2=True, n3=False), "only n1 would have a vote"),
+        ("n3", "n4", standing(n1=False, n2=None, n3=None), "the voters are: n1\n"),
+        ("n3", "n4", standing(n1=False, n2=True, n3=False), "the voters are: n1\n"),
     ],
 )
 def test_a_replacement_that_cannot_be_changes_nothing(
@@ -178,10 +178,10 @@ def test_a_replacement_that_cannot_be_changes_nothing(
 @pytest.mark.parametrize(
     ("at", "why"),
     [
-        ("10.0.1.11", "n1 and n4 would both have"),
-        ("0.0.0.0", "is no machine's address"),
-        ("127.0.0.1", "some nodes are on 127.0.0.1"),
-        ("no.such.machine.invalid", "nobody here knows a machine no.such"),
+        ("10.0.1.11", "n1 and n4 would both listen on"),
+        ("0.0.0.0", "is a wildcard address"),
+        ("127.0.0.1", "some nodes have a loopback address"),
+        ("no.such.machine.invalid", "cannot resolve no.such"),
     ],
 )
 def test_a_replacement_is_not_put_where_no_node_can_be(site: Path, at: str, why: str) -> None:
