@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime
 
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 
 _FORMS = ("%Y-%m-%d", "%Y%m%d")
 _DIGITS = 8
@@ -17,10 +17,10 @@ def trading_date(text: str) -> int:
             continue
         if len(text.replace("-", "")) == _DIGITS:  # strptime takes 2026-1-2 and 202612 1, too
             return int(f"{day:%Y%m%d}")
-    raise SettingsError(
-        what=f"{text!r} is no date",
-        why="a date is a day of the calendar, as 2026-12-22 or 20261222",
-        do="write it so; nothing was done",
+    raise InvalidArgument(
+        what=f"{text!r} is not a valid date",
+        why="a date must be a calendar day in the form 2026-12-22 or 20261222",
+        do="correct the date; nothing was changed",
         read="docs/operating.md, End a day, begin the next",
     )
 

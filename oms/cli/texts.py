@@ -44,4 +44,6 @@ def there_are(names: Iterable[str], wanted: str) -> str:
     listed = ", ".join(known[:_NAMES_SHOWN]) + (f" and {more:,} others" if more > 0 else "")
     by_capitals = {name.upper(): name for name in known}
     alike = get_close_matches(wanted.upper(), by_capitals, n=1)
-    return f"there are {listed or 'none'}" + "".join(f"; is {by_capitals[x]} meant?" for x in alike)
+    return f"available: {listed or 'none'}" + "".join(
+        f"; did you mean {by_capitals[x]}?" for x in alike
+    )

@@ -16,9 +16,9 @@ account || ', ' || {_WHAT} || ', '
 || CASE trading_date WHEN 0 THEN 'the last day' ELSE 'trading date ' || trading_date END
 """
 
-AS_WRITTEN: Final = "each table is as it was written"
+AS_WRITTEN: Final = "every table is intact"
 CHECKS: Final = {
-    "all accounts together have the cash and the shares that were issued": f"""
+    "the accounts hold exactly the cash and shares that were issued": f"""
       SELECT {_WHAT} FROM (
         SELECT currency_id, instrument_id, closing_e4 AS amount_e4 FROM holdings
           WHERE trading_date = 0
@@ -26,7 +26,7 @@ CHECKS: Final = {
       ) LEFT JOIN currencies USING (currency_id) LEFT JOIN instruments USING (instrument_id)
       GROUP BY currency_id, instrument_id HAVING sum(amount_e4) <> 0
     """,
-    "a day opens with what the day before closed with": f"""
+    "each day's opening balances equal the previous day's closing balances": f"""
       SELECT {_WHOSE} FROM (
         SELECT *, lag(closing_e4, 1, 0) OVER (
           PARTITION BY account_id, currency_id, instrument_id
@@ -34,7 +34,7 @@ CHECKS: Final = {
         ) AS before_e4 FROM holdings
       ) {_NAMED} WHERE opening_e4 <> before_e4
     """,
-    "a day's opening and its movements make up its closing": f"""
+    "each day's opening balances plus its movements equal its closing balances": f"""
       SELECT {_WHOSE} FROM (
         SELECT trading_date, account_id, currency_id, instrument_id,
           closing_e4 - opening_e4 AS amount_e4 FROM holdings
@@ -43,19 +43,19 @@ CHECKS: Final = {
       ) {_NAMED} GROUP BY trading_date, account_id, currency_id, instrument_id
       HAVING sum(amount_e4) <> 0
     """,
-    "a movement and the balance before it make up the balance behind it": """
+    "each balance equals the previous balance plus the movement": """
       SELECT 'log index ' || log_index FROM (
         SELECT log_index, balance_e4 - amount_e4 - lag(balance_e4, 1, 0) OVER (
           PARTITION BY account_id, currency_id, instrument_id ORDER BY log_index, line
         ) AS off FROM movements
       ) WHERE off <> 0
     """,
-    "what one side of a trade or transfer gives, the other one gets": """
+    "the debits and credits of each trade and transfer are equal": """
       SELECT DISTINCT 'log index ' || log_index FROM movements
       WHERE what IN ('TRADE', 'BUST', 'TRANSFER')
       GROUP BY log_index, currency_id, instrument_id HAVING sum(amount_e4) <> 0
     """,
-    "each trade has two sides, equal and opposite": """
+    "each trade has two equal and opposite sides": """
       SELECT 'match ' || match_id FROM (
         SELECT match_id, quantity_e4, price_e4, value_e4, buyer_id, seller_id FROM trades
         EXCEPT SELECT match_id, b.quantity_e4, b.price_e4, b.value_e4, b.account_id, s.account_id
@@ -66,7 +66,7 @@ CHECKS: Final = {
       UNION SELECT 'match ' || match_id FROM executions LEFT JOIN trades USING (match_id)
       GROUP BY match_id HAVING count(*) <> 2 OR count(trades.event_seq) <> 2
     """,
-    "an order's fills make up what it has filled, paid and been charged": """
+    "each order's fills add up to its filled quantity, value and fees": """
       SELECT 'order ' || o.order_id FROM orders AS o
       LEFT JOIN (
         SELECT first_seq, sum(quantity_e4) AS filled, sum(value_e4) AS value, sum(fee_e4) AS fee
@@ -75,7 +75,7 @@ CHECKS: Final = {
       WHERE (o.filled_e4, o.value_e4, o.fee_e4)
         <> (coalesce(e.filled, 0), coalesce(e.value, 0), coalesce(e.fee, 0))
     """,
-    "an order's ticket tells its entry, its fills and its cancels, each once": """
+    "each order's history has its entry, fills and cancels exactly once": """
       SELECT 'order ' || o.order_id FROM orders AS o
       LEFT JOIN (
         SELECT first_seq, sum(what IN ('ACCEPTED', 'REJECTED')) AS entries,

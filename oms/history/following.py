@@ -11,6 +11,7 @@ from typing import Final
 
 from oms._core.engine import Engine
 from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.history import process_logs
 from oms.history.names import Names
 from oms.history.older_tables import copy_tables
@@ -36,7 +37,7 @@ Entries = Callable[[int], Iterator[Entry]]  # reads the present entries from an 
 OnIndex = Callable[[int], object]
 
 
-class LogIsBehindError(SettingsError):
+class LogIsBehindError(StorageError):
     """The log ends before the tables do: for good, or until a restarted node has caught up."""
 
 
@@ -75,7 +76,7 @@ def open_projector(store: Store, cluster_id: str, entries: Entries) -> Projector
         else:
             engine.skip_to(done)
     if f"{engine.digest():016x}" != progress.digest:
-        raise _other_log(store, "the log leads to another state than the one that is kept")
+        raise _other_log(store, "replaying the log produces a different state from the stored one")
     return Projector(engine, store, cluster_id, state_seq=state_seq)
 
 
@@ -85,14 +86,19 @@ def _checked_progress(store: Store, cluster_id: str, entries: Entries) -> Progre
     if progress is None:
         return None
     if progress.cluster_id != cluster_id:
-        why = f"they are of the venue {progress.cluster_id}, this is {cluster_id}"
+        why = (
+            f"the database belongs to the venue {progress.cluster_id}, but this venue is"
+            f" {cluster_id}"
+        )
         raise _other_log(store, why)
     last = next(entries(progress.log_index), None)
     if last is None:
         raise _log_too_short(store, progress)
     if last[0] != progress.log_index or hash_of(last[1]) != progress.entry_hash:
-        why = f"the log has another entry at index {progress.log_index:,}"
-        raise _other_log(store, f"{why}: it was restored from a backup, or is of another venue")
+        why = f"the log has a different entry at index {progress.log_index:,}"
+        raise _other_log(
+            store, f"{why}, so it was restored from a backup or belongs to another venue"
+        )
     return progress
 
 
@@ -181,14 +187,16 @@ class Keeper:
 
 
 def _log_too_short(store: Store, progress: Progress) -> SettingsError:
-    why = f"the log ends before index {progress.log_index:,}: was it restored from a backup?"
+    why = (
+        f"the log ends before index {progress.log_index:,}; it may have been restored from a backup"
+    )
     return _other_log(store, why, LogIsBehindError)
 
 
-def _other_log(store: Store, why: str, kind: type[SettingsError] = SettingsError) -> SettingsError:
+def _other_log(store: Store, why: str, kind: type[StorageError] = StorageError) -> SettingsError:
     return kind(
-        what=f"the tables in {store.path} are not this log's",
+        what=f"the reporting database {store.path} does not match this log",
         why=why,
-        do="make them anew with `oms report rebuild`",
+        do="rebuild the database with `oms report rebuild`",
         read="docs/reports.md",
     )

@@ -9,7 +9,7 @@ from typing import Final
 
 from oms._core.engine import Engine
 from oms.bounds import POSTING_KEYS_MAX
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.history.order_rows import e4
 from oms.history.store import Rows, Store, into, once_into
 from oms.messages.record_fields import CommandText
@@ -186,10 +186,12 @@ class Holdings:
             )
             theirs = self._engine_amounts(account_id)
             if ours != theirs:
-                raise SettingsError(
-                    what=f"the history differs from the venue at log index {self._log_index:,}",
-                    why=f"account {account_id} has {theirs} (cash, shares), its movements {ours}",
-                    do="keep the log: it shows a fault of this program; the venue goes on",
+                raise StorageError(
+                    what="the reporting database differs from the venue at log index"
+                    f" {self._log_index:,}",
+                    why=f"account {account_id} has {theirs} (cash, shares), but its movements add"
+                    f" up to {ours}",
+                    do="keep the log and report this as a bug in Quorate; trading is not affected",
                     read="docs/reports.md",
                 )
             self.write_balances(account_id, 0)

@@ -7,6 +7,7 @@ from typing import BinaryIO, Final
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.messages.record_fields import command_fields
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER
 
@@ -48,11 +49,11 @@ class LogFile:
         while head := file.read(BATCH_HEADER_BYTES):
             count += 1
             if len(head) < BATCH_HEADER_BYTES or BATCH_HEADER.unpack(head)[0] != BATCH_MARKER:
-                raise self._no_log(f"entry {count:,} is none")
+                raise self._no_log(f"entry {count:,} is not a valid log entry")
             size = BATCH_HEADER.unpack(head)[2] * COMMAND_BYTES
             body = file.read(size)
             if len(body) < size:
-                raise self._no_log(f"it ends in the middle of entry {count:,}")
+                raise self._no_log(f"the file ends in the middle of entry {count:,}")
             yield head + body
 
     def compare(self, log_index: int, digest: str) -> None:
@@ -68,12 +69,12 @@ class LogFile:
             if first.kind == "GENESIS":
                 return str(first.fields["cluster_id"])
             break
-        raise self._no_log("it does not begin with the venue's first entry")
+        raise self._no_log("the file does not start with the venue's first entry")
 
     def _no_log(self, why: str) -> SettingsError:
-        return SettingsError(
-            what=f"{self._path} is no log of a venue",
+        return InvalidArgument(
+            what=f"{self._path} is not a valid exported log",
             why=why,
-            do="write it with `oms log export --raw --out FILE`, from the first entry on",
+            do="export the complete log with `oms log export --raw --out FILE`",
             read="docs/reports.md",
         )

@@ -22,6 +22,7 @@ from zlib import crc32
 import msgspec
 
 from oms.config import SettingsError
+from oms.errors import StorageError
 
 LAYOUT: Final = 4  # of the tables
 LAYOUT_OLDEST: Final = 2  # that can be converted (older_tables.py)
@@ -116,7 +117,7 @@ class Store:
         """Open or create it; with `is_read_only` it must exist. Raises: SettingsError."""
         self.path = path
         if is_read_only and not path.exists():
-            raise _unusable(path, "there is none", "make it with `oms report rebuild`")
+            raise _unusable(path, "the file does not exist", "create it with `oms report rebuild`")
         with contextlib.ExitStack() as on_failure:
             self._open(on_failure, is_read_only=is_read_only)
             on_failure.pop_all()
@@ -140,14 +141,16 @@ class Store:
                 keep_sums(self.db)
             self._inodes = self._present_inodes()
         except sqlite3.Error as error:
-            do = "name another folder, or make it anew with `oms report rebuild`"
+            do = "choose another directory, or run `oms report rebuild`"
             raise _unusable(path, str(error), do) from error
         if layout > LAYOUT:
-            why = "a newer version of this program has made it"
-            raise _unusable(path, why, "use that version, or `oms report rebuild` with this one")
+            why = "it was written by a newer release of Quorate"
+            raise _unusable(
+                path, why, "use that release, or run `oms report rebuild` with this one"
+            )
         if layout < LAYOUT:
-            why = "an older version of this program has made it"
-            do = "make it anew: `oms report rebuild`, with --data DIR or --file LOG --store FOLDER"
+            why = "it was written by an older release of Quorate"
+            do = "run `oms report rebuild` with --data DIR, or with --file LOG --store DIR"
             raise _unusable(path, why, do)
 
     def progress(self) -> Progress | None:
@@ -164,8 +167,8 @@ class Store:
         db.execute("BEGIN IMMEDIATE")
         try:
             if self.progress() != before:
-                why = "another program is writing it"
-                raise _unusable(self.path, why, "end that one, and try again")  # noqa: TRY301
+                why = "another process is writing it"
+                raise _unusable(self.path, why, "stop that process, and try again")  # noqa: TRY301
             for statement, values in rows:
                 db.executemany(statement, values)
             fields = msgspec.structs.astuple(now)
@@ -173,8 +176,10 @@ class Store:
             db.execute("COMMIT")
         except OverflowError as error:
             db.execute("ROLLBACK")
-            why = f"up to log index {now.log_index:,} there is an amount beyond 2^63 / 10,000"
-            raise _unusable(self.path, why, "keep to smaller amounts: no table holds it") from error
+            why = f"an amount at or before log index {now.log_index:,} exceeds 2^63 / 10,000"
+            raise _unusable(
+                self.path, why, "use smaller amounts; the database cannot store this one"
+            ) from error
         except BaseException:
             if db.in_transaction:  # a full disk has ended it
                 db.execute("ROLLBACK")
@@ -329,4 +334,6 @@ def _refuse_foreign(db: sqlite3.Connection, path: Path) -> None:
 
 
 def _unusable(path: Path, why: str, do: str) -> SettingsError:
-    return SettingsError(what=f"the history in {path} cannot be used", why=why, do=do, read=_READ)
+    return StorageError(
+        what=f"cannot use the reporting database {path}", why=why, do=do, read=_READ
+    )

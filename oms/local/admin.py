@@ -111,9 +111,9 @@ class AdminSession:
         """Send a command until its outcome is known. Raises: AdminRejected, AdminUnavailable."""
         if name := unfit(command):
             raise AdminRejected(
-                what=f"{type(command).__name__} cannot be sent",
-                why=f"{name.replace('_', ' ')}: no command has room for this number",
-                do="change what was asked for; nothing was sent to the venue",
+                what=f"cannot send the command {type(command).__name__}",
+                why=f"{name.replace('_', ' ')}: the number is out of range",
+                do="correct the command; nothing was sent to the venue",
                 read=_READ,
             )
         if self._epoch == 0:
@@ -132,8 +132,9 @@ class AdminSession:
             if outcome is not None:
                 return self._raise_if_refused(command, outcome)
         raise self._unavailable(
-            f"learn the outcome of {type(command).__name__}",
-            "it may or may not have been applied; `oms admin show directory` tells",
+            f"determine the outcome of {type(command).__name__}",
+            "the command may have been applied, so check with `oms admin show` before you"
+            " repeat it",
         )
 
     def read(self, request: link.Request, answer: type[_T]) -> _T:
@@ -143,14 +144,16 @@ class AdminSession:
                 found = self._ask_leader(request, answer, attempt_s)
             except RequestRefused as error:
                 raise AdminRejected(
-                    what=f"there is no answer to {type(request).__name__}",
+                    what=f"the venue rejected the query {type(request).__name__}",
                     why=str(error),
-                    do="look at what there is with `oms admin show directory`",
+                    do="check the names and numbers with `oms admin show directory`",
                     read=_READ,
                 ) from error
             if found is not None:
                 return found
-        raise self._unavailable(f"ask {type(request).__name__}", "nothing was changed")
+        raise self._unavailable(
+            f"complete the query {type(request).__name__}", "nothing was changed"
+        )
 
     def log_time_ns(self) -> int:
         """The log's time now, estimated from the last event. Raises: as `execute`."""
@@ -211,7 +214,7 @@ class AdminSession:
                 except (NoAnswer, NotTheLeader, RequestRefused):
                     return None  # the next attempt gets the same answer
             case EventKind.COMMAND_EXPIRED:  # it had no effect: send it again
-                self._refusal = "the command came too late by the log's time"
+                self._refusal = "the command expired before it reached the log"
         return None
 
     def _outcome_if_void(self) -> Event | None:
@@ -234,9 +237,12 @@ class AdminSession:
             return None
         if found is None and is_superseded:
             raise AdminRejected(
-                what="another administrator logged in; this command is not in today's stream",
-                why="the venue has one administrator's session at a time; the newest login holds",
-                do="look with `oms admin show`, and run the command again if it is still wanted",
+                what="another administrator logged in, and this command is not among today's"
+                " applied commands",
+                why="the venue has one administrator session, and a new login ends the previous"
+                " one",
+                do="check the state with `oms admin show`, and repeat the command if it is still"
+                " needed",
                 read=_READ,
             )
         if found is None:  # logged out, as happens after a change of leader
@@ -250,7 +256,7 @@ class AdminSession:
             request = link.ReplaySession(ADMIN_SESSION_ID, from_out_seq)
             records = self._asks.ask(node_id, request, link.Records, ATTEMPT_MAX_S)
             if records.applied_index < min_index:
-                raise NoAnswer(f"{node_id} was asked again and has applied less than before")
+                raise NoAnswer(f"{node_id} reported a lower applied index than before")
             events = unpack_stream(records.data)
             for event in events:
                 if (event.conn_epoch, event.client_seq) == (self._epoch, self._client_seq) and (
@@ -266,9 +272,9 @@ class AdminSession:
             return event
         reason = RejectReason(event.reason)
         refused = AdminRejected(
-            what=f"the venue refused {type(command).__name__}",
+            what=f"the venue rejected the command {type(command).__name__}",
             why=self._explain(command, reason, field_at(event.qty, event.bad_field)),
-            do="change what was asked for; nothing was applied",
+            do="correct the command and run it again; it had no effect",
             read="docs/operating.md, Admin commands",
         )
         refused.reason = reason
@@ -291,7 +297,8 @@ class AdminSession:
     def _unavailable(self, what: str, state: str) -> AdminUnavailable:
         return AdminUnavailable(
             what=f"cannot {what}",
-            why=f"{self._refusal or 'no leader answered'}, for {self._timeout_s:.0f} s: {state}",
-            do="`oms cluster health` says what is wrong, and what to do first",
+            why=f"{self._refusal or 'no leader responded'} (tried for {self._timeout_s:.0f} s);"
+            f" {state}",
+            do="run `oms cluster health` to find the cause",
             read=_READ,
         )

@@ -35,7 +35,7 @@ def set_password(
     old = [view.place for view in has if view.kind in PASSWORDS]
     places = [*old, *free_places(has)]
     if len(places) < len(kinds):
-        raise ValueError(f"all {PLACES} places for credentials are taken")
+        raise ValueError(f"a user can have at most {PLACES} passwords and keys")
     commands = []
     for kind, place in zip(kinds, places, strict=False):
         salt = os.urandom(SALT_BYTES)
@@ -62,7 +62,7 @@ def read_public_key(text: str) -> bytes:
     """Read an Ed25519 key in hex, PEM or OpenSSH's form. Raises: ValueError, without its text."""
     text = text.strip()
     if "PRIVATE KEY" in text:
-        raise ValueError("this is a private key, which stays with its owner: give the public one")
+        raise ValueError("this is a private key, but the public key is required")
     if _HEX.fullmatch(text):
         return bytes.fromhex(text)
     pem, words = _PEM.fullmatch(text), text.split()
@@ -71,12 +71,15 @@ def read_public_key(text: str) -> bytes:
     elif len(words) > 1 and words[0].startswith(("ssh-", "ecdsa-", "sk-")):
         encoded, before = words[1], _OPENSSH
     else:
-        msg = f"it is neither PEM, nor a line of OpenSSH, nor {2 * KEY_BYTES} digits of hex"
+        msg = (
+            f"the text is not in PEM or OpenSSH format, and is not {2 * KEY_BYTES} hexadecimal"
+            " digits"
+        )
         raise ValueError(msg)
     try:
         raw = base64.b64decode(encoded, validate=True)
     except binascii.Error as error:
-        raise ValueError("the key is damaged: it is no base64") from error
+        raise ValueError("the key is not valid base64") from error
     if not raw.startswith(before) or len(raw) != len(before) + KEY_BYTES:
-        raise ValueError("it is a key of another kind, or not all of one: only Ed25519 is taken")
+        raise ValueError("the key is incomplete or is not an Ed25519 key")
     return raw[len(before) :]

@@ -43,7 +43,7 @@ def _scaled(text: str, what: str, scale: int) -> int:
     except InvalidOperation:
         raise ValueError(f"{what}: {text!r} is not a decimal number") from None
     if not scaled.is_finite() or scaled != scaled.to_integral_value():
-        raise ValueError(f"{what}: {text!r} is not a whole number of {Decimal(1).scaleb(-scale):f}")
+        raise ValueError(f"{what}: {text!r} is not a multiple of {Decimal(1).scaleb(-scale):f}")
     return int(scaled)
 
 
@@ -51,7 +51,7 @@ def to_rate(text: str, what: str) -> int:
     """Basis points as decimal text, in units of 10^-7. Raises: as `to_units`."""
     rate, rest = divmod(to_units(text, what), 10)
     if rest:
-        raise ValueError(f"{what}: {text!r} is not a whole number of 0.001")
+        raise ValueError(f"{what}: {text!r} is not a multiple of 0.001")
     return rate
 
 

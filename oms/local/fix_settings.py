@@ -73,7 +73,7 @@ def fix_login(
 ) -> FixLogin:
     """Write a user's settings into `folder`, for the first FIX gateway. Raises: LookupError."""
     if version not in VERSIONS:
-        msg = f"the venue does not speak {version!r}; it speaks {' and '.join(VERSIONS)}"
+        msg = f"{version!r} is not supported; the FIX versions are {' and '.join(VERSIONS)}"
         raise LookupError(msg)
     gateway = next(one for one in venue.folder.venue.gateways if one.protocol == "fix")
     login = FixLogin(

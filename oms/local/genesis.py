@@ -110,17 +110,19 @@ def pack_genesis(commands: list[c.Command], now_ns: int) -> list[bytes]:
 def add_currency(config: CurrencyConfig, currency_id: int) -> ac.AddCurrency:
     what = f"currency {config.code}"
     if not (config.code.isascii() and config.code.isalpha() and config.code.isupper()):
-        raise ValueError(f"{what}: a code is three capital letters")
+        raise ValueError(f"{what}: the code must be three capital letters")
     rate = to_currency_rate(config.rate, f"{what}, rate")
     if not 1 <= rate <= CURRENCY_RATE_MAX:
-        raise ValueError(f"{what}: rate {config.rate} is not above 0, or beyond the bound")
+        raise ValueError(
+            f"{what}: the rate {config.rate} must be above 0 and within the supported range"
+        )
     return ac.AddCurrency(*UNSIGNED, currency_id, config.code.encode(), rate)
 
 
 def add_account(config: AccountConfig, account_id: int, participant_id: int) -> ac.AddAccount:
     what = f"account {config.firm}"
     if config.name in _MEANS_MORE:
-        raise ValueError(f"{what}, name: {config.name!r} means something else to `oms admin`")
+        raise ValueError(f"{what}, name: {config.name!r} is a reserved word of `oms admin`")
     name = b""
     if config.name:
         name = ascii_name(config.name, f"{what}, name", ACCOUNT_NAME_BYTES_MAX)
@@ -168,8 +170,8 @@ def _check_capacity(config: VenueConfig) -> None:
         ("currencies", max(1, len(config.currencies)), capacity.currencies_max),
     ):
         if count > most:
-            own = ", the operator's own included" if count > len(getattr(config, what, [])) else ""
-            msg = f"capacity, {what}_max: it is {most}, and there are {count} {what}{own}"
+            own = ", including the operator's own" if count > len(getattr(config, what, [])) else ""
+            msg = f"capacity, {what}_max: {most} is too small for {count} {what}{own}"
             raise ValueError(msg)
 
 
@@ -177,7 +179,9 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
     participants = {OPERATOR: 1}
     for name in config.participants:
         if name in participants:
-            raise ValueError(f"participant {name!r} is named twice (or is the operator's own name)")
+            raise ValueError(
+                f"participant {name!r} is defined twice, or is the operator's reserved name"
+            )
         participants[name] = len(participants) + 1
     account_ids = _number_names([account.firm for account in config.accounts], "account")
     _number_names([*account_ids, *(one.name for one in config.accounts if one.name)], "account")
@@ -187,7 +191,9 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         config.currencies
         and to_currency_rate(config.currencies[0].rate, "rate") != CURRENCY_RATE_ONE
     ):
-        raise ValueError(f"currency {config.currencies[0].code} is the first, so its rate is 1")
+        raise ValueError(
+            f"currency {config.currencies[0].code} is the first currency, so its rate must be 1"
+        )
     _number_names([ADMIN_NAME, *(user.name.upper() for user in config.users)], "user")
     instruments = {
         item.symbol: add_instrument(
@@ -246,13 +252,13 @@ def _user_commands(
     ]
     for number, user in enumerate(users, ADMIN_USER_ID + 1):
         if user.protocol not in Protocol.__members__:
-            msg = f"user {user.name}: protocol {user.protocol!r} is not known; there is OUCH"
+            msg = f"user {user.name}: protocol {user.protocol!r} is not supported; use OUCH"
             raise ValueError(msg)
         what = f"user {user.name}"
         firms = [known(account_ids, firm, f"{what}, accounts") for firm in user.accounts]
         participant = known(participants, user.participant, f"{what}, participant")
         if not user.password.isascii() or not user.password.isprintable() or " " in user.password:
-            raise ValueError(f"{what}, password: it must be printable ASCII without blanks")
+            raise ValueError(f"{what}, password: must be printable ASCII without spaces")
         added.append(add_user(user.name, user.password, number, participant, hashed=hashed))
         default = firms[0] if firms else 0
         options = SessionOption.CANCEL_ON_DISCONNECT if user.cancel_on_disconnect else 0
@@ -302,8 +308,10 @@ def _number_names(names: list[str], what: str) -> dict[str, int]:
     numbers: dict[str, int] = {}
     for name in names:
         if name in {".", ".."}:
-            raise ValueError(f"{what} {name!r}: no address can say this name")
+            raise ValueError(
+                f"{what} {name!r}: this name is not allowed, because it cannot be used in a URL"
+            )
         if name in numbers:
-            raise ValueError(f"{what} {name!r} is named twice")
+            raise ValueError(f"{what} {name!r} is defined twice")
         numbers[name] = len(numbers) + 1
     return numbers

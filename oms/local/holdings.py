@@ -40,8 +40,8 @@ def deposits(
             )
             position_count += 1
     if position_count > config.capacity.positions_max:
-        msg = f"capacity, positions_max: it is {config.capacity.positions_max}, and the accounts"
-        msg += f" start with shares in {position_count} positions"
+        msg = f"capacity, positions_max: {config.capacity.positions_max} is too small for the"
+        msg += f" {position_count} initial positions of the accounts"
         raise ValueError(msg)
     return made
 
@@ -51,7 +51,9 @@ def _cash_by_currency(account: AccountConfig, currencies: Mapping[str, int]) -> 
     for code, text in account.balances.items():
         currency_id = known(currencies, code, f"account {account.firm}, balances")
         if currency_id == 1:
-            msg = f"account {account.firm}: what it has of the first currency is its cash"
+            msg = (
+                f"account {account.firm}: the first currency must be given as cash, not in balances"
+            )
             raise ValueError(msg)
         amounts[currency_id] = to_money(text, f"account {account.firm}, balances, {code}")
     return amounts
@@ -72,4 +74,6 @@ def _shares(account: AccountConfig, instruments: Mapping[str, ac.AddInstrument])
 
 def _check_issued(total: int, what: str) -> None:
     if total > MONEY_MAX:
-        raise ValueError(f"{what}: with it the accounts have more in all than can be counted")
+        raise ValueError(
+            f"{what}: the total of all accounts exceeds the maximum that the venue can store"
+        )

@@ -63,12 +63,14 @@ def tick_tables(
 ) -> list[c.Command]:
     """SET_TICKS of every table, then of every instrument that follows one. Raises: ValueError."""
     if len(tables) > TICK_TABLES_MAX:
-        raise ValueError(f"tick_tables: {len(tables)} tables, at most {TICK_TABLES_MAX}")
+        raise ValueError(
+            f"tick_tables: {len(tables)} tables exceed the maximum of {TICK_TABLES_MAX}"
+        )
     made: list[c.Command] = []
     numbers: dict[str, int] = {}
     for table in tables:
         if table.name in numbers:
-            raise ValueError(f"tick table {table.name!r} is named twice")
+            raise ValueError(f"tick table {table.name!r} is defined twice")
         numbers[table.name] = len(numbers) + 1
         made += set_table(numbers[table.name], table.name, table.rows)
     for instrument in instruments:
@@ -77,8 +79,11 @@ def tick_tables(
             msg = f"instrument {instrument.symbol}, tick_table: there is no tick table {name!r}"
             raise ValueError(msg)
         if name and instrument.quantity_scale:
-            msg = f"instrument {instrument.symbol}, tick_table: a table's prices have {SCALE}"
-            msg += " decimals, and those of an instrument with a quantity_scale fewer: give it a"
+            msg = (
+                f"instrument {instrument.symbol}, tick_table: a tick table requires prices with"
+                f" {SCALE}"
+            )
+            msg += " decimal places, so an instrument with a quantity_scale must use"
             msg += " tick_size"
             raise ValueError(msg)
         if name:
@@ -91,15 +96,20 @@ def set_table(number: int, name: str, texts: list[str]) -> list[ac.SetTicks]:
     what = f"tick table {name}"
     rows = [_tick_row(text, what) for text in texts]
     if not 0 < len(rows) <= TICK_ROWS_MAX:
-        raise ValueError(f"{what}: {len(rows)} rows; a table has 1 to {TICK_ROWS_MAX}")
+        raise ValueError(f"{what}: a table must have 1 to {TICK_ROWS_MAX} rows, not {len(rows)}")
     if rows[0].price:
-        raise ValueError(f"{what}: the first row begins at 0")
+        raise ValueError(f"{what}: the first row must start at the price 0")
     for row in rows:
         if not 0 < row.tick <= PRICE_MAX or row.price > PRICE_MAX or row.price % row.tick:
-            raise ValueError(f"{what}: a row begins at a multiple of its tick, which is above 0")
+            raise ValueError(
+                f"{what}: each row must have a tick above 0, and must start at a multiple of"
+                " that tick"
+            )
     for lower, upper in pairwise(rows):
         if upper.price <= lower.price or upper.price % lower.tick:
-            msg = f"{what}: rows ascend, and each begins at a multiple of the tick before"
+            msg = (
+                f"{what}: rows must ascend, and each must start at a multiple of the previous tick"
+            )
             raise ValueError(msg)
     return [
         ac.SetTicks(
@@ -116,7 +126,7 @@ def set_table(number: int, name: str, texts: list[str]) -> list[ac.SetTicks]:
 def _lot_size(text: str, what: str, scale: int) -> int:
     lot = to_quantity(text, what, scale)
     if not 1 <= lot <= ORDER_QTY_MAX:
-        msg = f"{what}: {text} is not above 0, or above {quantity_text(ORDER_QTY_MAX, scale)}"
+        msg = f"{what}: {text} must be above 0 and at most {quantity_text(ORDER_QTY_MAX, scale)}"
         raise ValueError(msg)
     return lot
 
@@ -124,14 +134,14 @@ def _lot_size(text: str, what: str, scale: int) -> int:
 def _price(text: str, what: str, scale: int, *, lowest: int = 0) -> int:
     price = to_price(text, what, scale)
     if price < lowest:
-        raise ValueError(f"{what}: {text} is {'not above' if lowest else 'below'} 0")
+        raise ValueError(f"{what}: {text} must be {'above' if lowest else 'at least'} 0")
     if price > PRICE_MAX:
-        msg = f"{what}: {text} is above {price_text(PRICE_MAX, scale)}, the highest price"
+        msg = f"{what}: {text} is above the maximum price of {price_text(PRICE_MAX, scale)}"
         wider = next((n for n in range(scale + 1, SCALE + 1) if _fits_as_price(text, n)), None)
         if wider is not None:
             most = price_text(PRICE_MAX, wider)
-            msg += f"; with quantity_scale = {wider} it is {most}, and prices have"
-            msg += f" {SCALE - wider} decimals"
+            msg += f"; with quantity_scale = {wider} the maximum is {most}, and prices have"
+            msg += f" {SCALE - wider} decimal places"
         raise ValueError(msg)
     return price
 
@@ -146,20 +156,24 @@ def _fits_as_price(text: str, scale: int) -> bool:
 def _tick_row(text: str, what: str) -> ac.TickRow:
     price, between, tick = text.partition(":")
     if not between:
-        raise ValueError(f"{what}: {text!r} is no row; a row is PRICE:TICK, as 1.00:0.05")
+        raise ValueError(f"{what}: {text!r} is not a valid row; use PRICE:TICK, such as 1.00:0.05")
     return ac.TickRow(to_units(price, f"{what}, price"), to_units(tick, f"{what}, tick"))
 
 
 def _check_collar(bps: int, ticks: int, what: str) -> None:
     if bps and ticks:
-        raise ValueError(f"{what}: it is in basis points or in ticks, not in both")
+        raise ValueError(f"{what}: specify either basis points or ticks, not both")
     if bps > _BPS_MAX or ticks > COLLAR_TICKS_MAX:
-        raise ValueError(f"{what}: at most {_BPS_MAX} basis points, or {COLLAR_TICKS_MAX} ticks")
+        raise ValueError(
+            f"{what}: must be at most {_BPS_MAX} basis points or {COLLAR_TICKS_MAX} ticks"
+        )
 
 
 def ascii_name(text: str, what: str, bytes_max: int) -> bytes:
     if not text or not text.isascii() or not text.isprintable() or text != text.strip():
-        raise ValueError(f"{what}: {text!r} must be printable ASCII without blanks at its ends")
+        raise ValueError(
+            f"{what}: {text!r} must be printable ASCII without leading or trailing spaces"
+        )
     if len(text) > bytes_max:
         raise ValueError(f"{what}: {text!r} is longer than {bytes_max} characters")
     return text.encode()
@@ -168,5 +182,5 @@ def ascii_name(text: str, what: str, bytes_max: int) -> bytes:
 def known(things: Mapping[str, _T], name: str, what: str) -> _T:
     """Look up a name that the configuration must define. Raises: ValueError."""
     if name not in things:
-        raise ValueError(f"{what}: {name!r} is a name that the configuration does not define")
+        raise ValueError(f"{what}: {name!r} is not defined in the configuration")
     return things[name]

@@ -47,7 +47,10 @@ def smallest_units(limit: int, instruments: Iterable[Counted]) -> str:
         return ""
     allowed = quantity_text(limit, finest.quantity_scale)
     symbol = finest.symbol.strip("\0 ")
-    return f"limits count the smallest unit of a quantity: {limit:,} is {allowed} {symbol}"
+    return (
+        f"quantity limits count each instrument's smallest unit: {limit:,} allows {allowed}"
+        f" {symbol}"
+    )
 
 
 def lowest_limit(config: VenueConfig) -> str:
@@ -60,12 +63,12 @@ def fee_schedules(
     fees: list[FeesConfig], accounts: list[AccountConfig], account_ids: dict[str, int]
 ) -> list[c.Command]:
     if len(fees) > FEE_SCHEDULES_MAX:
-        raise ValueError(f"fees: {len(fees)} schedules, at most {FEE_SCHEDULES_MAX}")
+        raise ValueError(f"fees: {len(fees)} schedules exceed the maximum of {FEE_SCHEDULES_MAX}")
     made: list[c.Command] = []
     for number, schedule in enumerate(fees, 1):
         what = f"fee schedule {number}"
         if schedule.to not in account_ids:
-            msg = f"{what}, to: there is no account {schedule.to!r} that could get the fees"
+            msg = f"{what}, to: there is no account {schedule.to!r} to receive the fees"
             raise ValueError(msg)
         maker = _fee_rate(schedule.maker, f"{what}, maker")
         taker = _fee_rate(schedule.taker, f"{what}, taker")
@@ -82,7 +85,7 @@ def fee_schedules(
 def _fee_rate(text: str, what: str) -> int:
     rate = to_rate(text, what)
     if abs(rate) > FEE_RATE_MAX:
-        msg = f"{what}: a rate is at most {FEE_RATE_MAX // 1_000} basis points, either way"
+        msg = f"{what}: a fee or rebate must be at most {FEE_RATE_MAX // 1_000} basis points"
         raise ValueError(msg)
     return rate
 
@@ -114,18 +117,18 @@ def default_limits(risk: RiskConfig) -> list[c.Command]:
         | RiskField.SHORT_SALE,
         short_sale=ShortSale.ALLOWED if accounts.short_sale else ShortSale.FORBIDDEN,
         duplicate_window_ns=accounts.duplicate_window_ms * _MS_NS,
-        max_exposure=to_money(accounts.max_exposure, "risk of accounts, max_exposure"),
-        **_order_rate(accounts, "risk of accounts"),
+        max_exposure=to_money(accounts.max_exposure, "risk.accounts, max_exposure"),
+        **_order_rate(accounts, "risk.accounts"),
     )
     of_sessions = ac.SetRisk(
         *UNSIGNED,
         RiskScope.SESSION,
         0,
         RiskField.ORDER_RATE | RiskField.OPEN_ORDERS,
-        **_order_rate(sessions, "risk of sessions"),
+        **_order_rate(sessions, "risk.sessions"),
     )
     if of_accounts.duplicate_window_ns > LIMIT_WINDOW_MAX_NS:
-        raise ValueError("risk of accounts: duplicate_window_ms is above an hour")
+        raise ValueError("risk.accounts: duplicate_window_ms must be at most one hour")
     made: list[c.Command] = []
     if accounts != AccountLimitsConfig():
         made.append(of_accounts)
@@ -144,8 +147,11 @@ def _order_rate(limits: SessionLimitsConfig, what: str) -> dict[str, int]:
         or limits.order_rate > ORDER_RATE_MAX
         or window_ns > LIMIT_WINDOW_MAX_NS
     ):
-        msg = f"{what}: cancel_reserve is below order_rate, that at most {ORDER_RATE_MAX:,},"
-        msg += " and rate_window_ms at most an hour"
+        msg = (
+            f"{what}: cancel_reserve must be below order_rate, order_rate must be at most"
+            f" {ORDER_RATE_MAX:,},"
+        )
+        msg += " and rate_window_ms must be at most one hour"
         raise ValueError(msg)
     return {
         "max_open_orders": limits.max_open_orders,

@@ -13,45 +13,76 @@ from oms.messages import views
 from oms.messages.reasons import RejectReason
 
 _GENERAL: Final = {
-    RejectReason.NOT_ADMIN: "the session's user has no ADMIN right",
-    RejectReason.UNKNOWN_ID: "an id or name that it refers to does not exist",
-    RejectReason.DUPLICATE_ID: "somebody else added one, or took the name, at the same moment: give"
-    " the command again",
-    RejectReason.BAD_VALUE: "a value outside its range, or a name that is taken",
-    RejectReason.WRONG_DAY: "the day is open (start), not open (end), or not later than the last",
-    RejectReason.AMOUNT_UNAVAILABLE: "more than the account has free of holds",
-    RejectReason.CAPACITY: "the genesis entry's maximum is reached, or work on all instruments or"
-    " orders is under way and has to end first: then ask again",
-    RejectReason.WRONG_KEY: "the --key was used for another deposit or transfer: take a new one",
-    RejectReason.ALREADY_BUSTED: "the trade was taken back before",
-    RejectReason.NOT_IN_PHASE: "orders can enter: `oms admin phase SYMBOL HALTED` first, or end the"
-    " day; orders for a call have to be gone",
-    RejectReason.NO_REFERENCE_PRICE: "fractions of a share are paid at the last price, and there is"
-    " none: `oms admin instrument set SYMBOL --reference-price`",
+    RejectReason.NOT_ADMIN: "the session's user lacks the ADMIN permission",
+    RejectReason.UNKNOWN_ID: "the command refers to an ID or name that does not exist",
+    RejectReason.DUPLICATE_ID: "another command took the same ID or name at the same time;"
+    " repeat the command",
+    RejectReason.BAD_VALUE: "a value is out of range, or a name is already in use",
+    RejectReason.WRONG_DAY: (
+        "a day can only be started when none is open and with a later date, and only an open day"
+        " can be ended"
+    ),
+    RejectReason.AMOUNT_UNAVAILABLE: "the amount exceeds the account's balance after holds",
+    RejectReason.CAPACITY: (
+        "a configured capacity is reached, or an operation on all instruments or orders is in"
+        " progress; in that case, repeat the command"
+    ),
+    RejectReason.WRONG_KEY: "the --key was already used for a different deposit or"
+    " transfer; use a new key",
+    RejectReason.ALREADY_BUSTED: "the trade is already busted",
+    RejectReason.NOT_IN_PHASE: (
+        "the instrument must not accept orders or have auction orders; run `oms admin phase"
+        " SYMBOL HALTED` or end the day, and cancel the auction orders"
+    ),
+    RejectReason.NO_REFERENCE_PRICE: (
+        "a last price is required to pay for fractional shares; set one with `oms admin"
+        " instrument set SYMBOL --reference-price PRICE`"
+    ),
 }
-_TAKEN: Final = "blank, taken, or `.` or `..`, which no address can say"
-_LIMIT: Final = "below 0"
-_COLLAR: Final = "out of its range, or in basis points and in ticks"
+_TAKEN: Final = "must not be blank, already in use, `.` or `..`"
+_LIMIT: Final = "must not be negative"
+_COLLAR: Final = "must be in range, and in either basis points or ticks"
 _FIELDS: Final = {  # more about a wrong value than the field's name
-    "symbol": _TAKEN, "firm": _TAKEN, "name": _TAKEN, "code": "no three capital letters, or taken",
-    "lot_size": "0", "tick_size": "0, above any price, or to be changed while orders live",
-    "price_collar_bps": _COLLAR, "market_collar_bps": f"{_COLLAR}, or missing",
-    "new_shares": "0, above 10,000, or more shares than can be counted",
-    "old_shares": "0, above 10,000, as many as the new ones, or prices would be above any",
-    "last_price": "out of its range, or an order lives: cancel it first",
-    "quantity_scale": "not 4 together with the price's decimals, or what there is needs more",
-    "instrument_id": "busy: halt it, cancel its orders, and give it a tick of its own first",
-    "max_order_qty": _LIMIT, "max_order_value": _LIMIT, "long_limit": _LIMIT, "short_limit": _LIMIT,
-    "max_exposure": _LIMIT, "cancel_reserve": "not below the order rate",
-    "fields": "a user has limits for order-rate and max-open-orders alone",
-    "defaults": "set as well, or the default itself, which cannot follow one",
-    "client_order_ids_max": "less than there is room for, or above any venue's",
-    "rate": "out of its range; that of the first currency is 1",
-    "call_ns": "out of its range, or for a phase that is no call",
-    "amount": "0, or more than an account or the venue can hold",
-    "cost": "out of its range, or for shares that are taken out",
-    "to_account_id": "the account that it comes from, or not for this command",
-}  # fmt: skip
+    "symbol": _TAKEN,
+    "firm": _TAKEN,
+    "name": _TAKEN,
+    "code": "must be three capital letters that are not already in use",
+    "lot_size": "must be above 0",
+    "tick_size": (
+        "must be above 0 and at most the maximum price, and cannot be changed by this command"
+        " while orders are open"
+    ),
+    "price_collar_bps": _COLLAR,
+    "market_collar_bps": f"is required and {_COLLAR}",
+    "new_shares": "must be 1 to 10,000, and must not make the number of shares overflow",
+    "old_shares": (
+        "must be 1 to 10,000, must differ from the new shares, and must not raise a price above"
+        " the maximum"
+    ),
+    "last_price": "must be in range, and cannot be set while the instrument has open orders",
+    "quantity_scale": (
+        "the decimal places of quantity and price must add up to 4, and must be sufficient for"
+        " the existing positions and prices"
+    ),
+    "instrument_id": "the instrument must be halted, and must have no open orders and no"
+    " tick table",
+    "max_order_qty": _LIMIT,
+    "max_order_value": _LIMIT,
+    "long_limit": _LIMIT,
+    "short_limit": _LIMIT,
+    "max_exposure": _LIMIT,
+    "cancel_reserve": "must be below the order rate",
+    "fields": "a user only has the limits order-rate and max-open-orders",
+    "defaults": (
+        "--follow cannot be used for a limit that is also being set, or for the defaults themselves"
+    ),
+    "client_order_ids_max": "must not be below the current capacity or above the maximum",
+    "rate": "must be in range, and must be 1 for the first currency",
+    "call_ns": "the duration must be in range, and is only allowed for an auction phase",
+    "amount": "must not be 0, or more than an account or the venue can hold",
+    "cost": "must be in range, and is not allowed for a withdrawal",
+    "to_account_id": "must differ from the source account, and is only allowed for a transfer",
+}
 
 _BLANKS: Final = "\0 "
 _U64_MAX: Final = (1 << 64) - 1
@@ -72,15 +103,18 @@ def explain(
     if isinstance(command, ac.SetRules) and directory is not None:
         now = directory.rule_version
         said = [
-            f"the venue goes by version {now}, and only {now + 1} can follow, if its engine has it"
+            (
+                f"the venue has rule version {now}, which can only be raised to {now + 1}, and"
+                " only if its release supports that version"
+            )
         ]
     elif field:
-        said = [f"{field.replace('_', ' ')}: {_FIELDS.get(field, 'out of its range')}"]
+        said = [f"{field.replace('_', ' ')}: {_FIELDS.get(field, 'out of range')}"]
     elif directory is not None and account is not None:
         said = [_free(command, directory, account)]
     elif directory is not None:
         said = list(_other_complaints(command, reason, directory))
-    return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'see the list of reasons')}"
+    return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'no further detail')}"
 
 
 def unfit(command: ac.AdminCommand) -> str:
@@ -113,7 +147,7 @@ def _free(command: ac.AdminCommand, directory: views.Directory, account: views.A
     if not instrument_id:
         balance = account.balances[(getattr(command, "currency_id", 0) or 1) - 1]
         code = directory.currencies[balance.currency_id - 1].code
-        return f"{firm} has {to_text(balance.cash - balance.hold)} {code}".rstrip() + " free"
+        return f"{firm} has {to_text(balance.cash - balance.hold)} {code}".rstrip() + " available"
     one = directory.instruments[instrument_id - 1]
     free = [
         item.qty - item.held_qty
@@ -121,7 +155,7 @@ def _free(command: ac.AdminCommand, directory: views.Directory, account: views.A
         if one.instrument_id == item.instrument_id
     ]
     quantity = quantity_text(max([0, *free]), one.quantity_scale)
-    return f"{firm} has {quantity} {one.symbol.strip(_BLANKS)} free"
+    return f"{firm} has {quantity} {one.symbol.strip(_BLANKS)} available"
 
 
 def _other_complaints(
@@ -131,27 +165,30 @@ def _other_complaints(
     last = directory.trading_date
     if isinstance(command, ac.StartDay) and reason is RejectReason.WRONG_DAY:
         if directory.is_day_open:
-            yield f"the day {last} is open: end it first, with `oms admin day end`"
+            yield f"the trading day {last} is still open; end it with `oms admin day end`"
         elif command.trading_date <= last:
             following, _ = next_trading_day(0, last=last)
-            yield f"the last day was {last}: say --date {following} or later"
+            yield f"the last trading day was {last}; use --date {following} or later"
         else:
-            yield f"the day {last} is ending, and its last orders go: ask again in a moment"
+            yield f"the orders of the trading day {last} are still expiring; try again in a moment"
     elif isinstance(command, ac.SplitShares) and reason is RejectReason.CAPACITY:
-        yield f"more than {MATCHES_MAX:,} orders live in the instrument: cancel some first"
+        yield f"the instrument has more than {MATCHES_MAX:,} open orders; cancel some first"
     elif reason is RejectReason.WRONG_DAY:
-        yield f"no day is open; the last one was {last}"
+        yield f"no trading day is open; the last one was {last}"
     elif isinstance(command, ac.BustTrade) and reason is RejectReason.UNKNOWN_ID:
         match_id = command.match_id
-        yield f"match {match_id} is none of this day's last trades: see `oms log events --fills`"
+        yield (
+            f"match {match_id} is not among the current day's recent trades; list them with `oms"
+            " log events --fills`"
+        )
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:
         name = command.name.decode("latin-1").strip(_BLANKS)
-        yield f"another session of the protocol is called {name}"
+        yield f"another session of this protocol is already named {name}"
     elif isinstance(command, ac.AddAccount) and reason is RejectReason.UNKNOWN_ID:
         yield f"there is no participant {command.participant_id}"
     elif isinstance(command, ac.SetFees) and reason is RejectReason.UNKNOWN_ID:
         count = len(directory.fees)
         if command.account_id:
-            yield f"there is no schedule {command.schedule_id}; there are {count}"
+            yield f"there is no fee schedule {command.schedule_id}; the venue has {count}"
         else:
-            yield f"schedules have no holes: the next one is {count + 1}"
+            yield f"fee schedules are numbered consecutively, and the next number is {count + 1}"

@@ -14,7 +14,7 @@ from typing import Final
 
 import msgspec
 
-from oms.config import SettingsError
+from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.admin import AdminRejected, AdminSession, Asks
 from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
@@ -79,15 +79,13 @@ def read_beginning(path: Path) -> Beginning:
     try:
         return msgspec.msgpack.decode(path.read_bytes(), type=Beginning)
     except FileNotFoundError:
-        why = (
-            "it was not made as a test venue, and a reset takes everybody's orders, cash and shares"
-        )
+        why = "it is not a test venue, and a reset would discard all orders, cash and shares"
     except (msgspec.DecodeError, OSError) as error:
         why = f"{path} cannot be read: {error}"
-    raise SettingsError(
+    raise CommandRejected(
         what=f"the venue in {path.parent} cannot be reset",
         why=why,
-        do="write `test_venue = true` into the configuration of a new venue, and reset that one",
+        do="create a new venue with `test_venue = true` in its configuration",
         read=_READ,
     )
 
@@ -99,7 +97,7 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
     _check_scales(beginning, directory)
     for limits in _reset_order_counts(beginning.commands):
         session.execute(limits)
-    why = "orders keep coming: close whoever trades first"
+    why = "new orders keep arriving; stop the trading clients first"
     deadline = time.monotonic() + TIMEOUT_S
     while commands := _next_commands(session, beginning, directory, time_zone):
         try:
@@ -111,10 +109,10 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
             why = refused.why
             time.sleep(POLL_S)
         if time.monotonic() > deadline:
-            raise SettingsError(
+            raise VenueUnavailable(
                 what=f"the venue was not reset within {TIMEOUT_S:.0f} s",
                 why=why,
-                do="look at it with `oms admin show directory`, and reset it again",
+                do="check the venue with `oms admin show directory`, and repeat the reset",
                 read=_READ,
             )
         directory = session.read(link.GetDirectory(), views.Directory)
@@ -162,11 +160,11 @@ def _check_scales(beginning: Beginning, directory: views.Directory) -> None:
             wanted.quantity_scale
         ):
             symbol = wanted.symbol.decode().strip("\0 ")
-            raise SettingsError(
+            raise CommandRejected(
                 what="the venue was not reset",
-                why=f"quantities of {symbol} have other decimals than at first",
-                do=f"halt it, give `oms admin instrument scales {symbol} {wanted.quantity_scale}`,"
-                " and reset the venue again",
+                why=f"the decimal places of {symbol} differ from the initial configuration",
+                do=f"halt the instrument, run `oms admin instrument scales {symbol}"
+                f" {wanted.quantity_scale}`, and repeat the reset",
                 read=_READ,
             )
 

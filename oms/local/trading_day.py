@@ -41,7 +41,7 @@ def date_of(number: int) -> date:
     try:
         return date(number // 10_000, number // 100 % 100, number % 100)
     except ValueError as error:
-        raise ValueError(f"{number} is no date: write it as yyyymmdd") from error
+        raise ValueError(f"{number} is not a valid date in the form yyyymmdd") from error
 
 
 def midnight_ns(day: date, time_zone: str = "UTC") -> int:
@@ -74,7 +74,7 @@ def zone(name: str) -> tzinfo:
     try:
         return ZoneInfo(name)
     except (ValueError, OSError, KeyError) as error:
-        msg = f"time_zone: there is no {name!r}; names are as America/New_York, Europe/Berlin, UTC"
+        msg = f"time_zone: {name!r} is not a known time zone, such as America/New_York or UTC"
         if not available_timezones():
-            msg = f"time_zone: {name!r} is not known here: install the Python package tzdata"
+            msg = f"time_zone: cannot look up {name!r}; install the Python package tzdata"
         raise ValueError(msg) from error

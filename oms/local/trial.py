@@ -17,6 +17,6 @@ def try_genesis(entries: list[bytes]) -> None:
             if event.kind == EventKind.ADMIN_REJECTED:
                 command, reason = CommandKind(event.qty), RejectReason(event.reason)
                 field = field_at(event.qty, event.bad_field)
-                raise refused_config(f"the engine refuses {command.name}: {reason.name} {field}")
+                raise refused_config(f"the engine rejected {command.name}: {reason.name} {field}")
     if not engine.has_genesis:
-        raise refused_config("the engine refuses its capacities")
+        raise refused_config("the engine rejected the configured capacities")

@@ -120,11 +120,17 @@ class Market(NamedTuple):
     phases: Mapping[str, Phase]  # by symbol
 
     def describe(self, sheet: Sheet) -> None:
-        sheet.gauge("quorate_trading_date", "Its day, as yyyymmdd.", self.trading_date)
-        sheet.gauge("quorate_day_open", "Whether the day is open.", self.is_day_open)
+        sheet.gauge(
+            "quorate_trading_date", "The current trading date, as yyyymmdd.", self.trading_date
+        )
+        sheet.gauge(
+            "quorate_day_open", "1 if a trading day is open, otherwise 0.", self.is_day_open
+        )
         counts = _PHASES | Counter(phase.name for phase in self.phases.values())
-        sheet.gauges("quorate_instruments", "Instruments by phase.", "phase", counts)
-        means = "The phase of each, as a number."
+        sheet.gauges(
+            "quorate_instruments", "The number of instruments in each phase.", "phase", counts
+        )
+        means = "The phase of each instrument, as a number."
         sheet.gauges("quorate_instrument_phase", means, "symbol", self.phases)
 
 
@@ -135,9 +141,9 @@ class Plan(NamedTuple):
     late_ns: int = 0  # since when a change is overdue
 
     def describe(self, sheet: Sheet) -> None:
-        means = "When the next change is due; 0: none is."
+        means = "The Unix time of the next scheduled change, or 0 if there is none."
         sheet.gauge("quorate_timetable_next_change_timestamp_seconds", means, self.next_ns // NS)
-        means = "For how long a change has been due that the venue lacks."
+        means = "The time by which a scheduled change is overdue, in seconds."
         sheet.gauge("quorate_timetable_late_seconds", means, self.late_ns / NS)
 
 

@@ -38,7 +38,7 @@ class _OneLogin(AdminSession):
     def login(self) -> None:
         """Raises: LookAgain for a second login; else as `execute`."""
         if self.epoch:
-            raise LookAgain("another node leads, and the login has ended")
+            raise LookAgain("the leader changed, which ended the administrator's session")
         super().login()
 
     def _submit(self, request: link.Submit, attempt_s: float) -> Event | None:
@@ -65,7 +65,7 @@ def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say:
         directory = session.read(link.GetDirectory(), views.Directory)
         [here] = [one for one in directory.sessions if one.session_id == ADMIN_SESSION_ID]
         if here.conn_epoch != session.epoch:
-            raise LookAgain("another administrator has logged in, or a node that is behind answers")
+            raise LookAgain("another administrator logged in, or the responding node is behind")
         commands = missing(wanted, read_venue_day(session, directory), timetable.time_zone)
         if not commands:
             return wanted.at_ns
@@ -89,7 +89,7 @@ def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDa
         request = link.ReplaySession(ADMIN_SESSION_ID, from_out_seq, directory.trading_date)
         records = session.read(request, link.Records)
         if records.applied_index < directory.applied_index:
-            raise LookAgain("a node that is behind answers")
+            raise LookAgain("the responding node is behind")
         events = unpack_stream(records.data)
         given += [
             Given(event.timestamp_ns, event.qty, event.order_id)

@@ -28,7 +28,7 @@ def follow(settings: Path, say: CountedLog) -> None:
 
     def report_and_sleep(seconds: float) -> None:
         seen.turned()
-        supervisor.turned(time.monotonic_ns(), "follows the timetable")
+        supervisor.turned(time.monotonic_ns(), "following the trading schedule")
         time.sleep(seconds)
 
     with NodeRequests(folder.venue.nodes, folder.keys) as asks:

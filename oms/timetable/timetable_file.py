@@ -10,7 +10,8 @@ from typing import Final
 
 import msgspec
 
-from oms.config import METRICS_ANYWHERE, MetricsAddress, SettingsError, read_utf8
+from oms.config import METRICS_ANYWHERE, MetricsAddress, read_utf8
+from oms.errors import InvalidConfiguration
 from oms.local.trading_day import zone
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Plan, Timetable
@@ -68,10 +69,10 @@ def read_timetable(path: Path, venue_zone: str) -> Timetable:
         why = error.strerror or str(error)
     except ValueError as error:
         why = str(error)
-    raise SettingsError(
-        what=f"cannot use the timetable in {path}",
+    raise InvalidConfiguration(
+        what=f"cannot use the trading schedule in {path}",
         why=why,
-        do="correct the file, then `oms admin timetable set FILE`",
+        do="correct the file, and run `oms admin timetable set FILE`",
         read=READ,
     )
 
@@ -88,17 +89,17 @@ def _checked_timetable(data: Mapping[str, object], venue_zone: str) -> Timetable
     )
     zone(made.time_zone)
     if not made.weekdays:
-        raise ValueError("weekdays: it is empty, so no day would ever begin")
+        raise ValueError("weekdays: at least one weekday is required")
     for day in made.half_days:
         if not made.changes_of(day):
-            msg = f"half_days: {day} has no trading: it is a holiday, or not among the weekdays"
+            msg = f"half_days: {day} is a holiday or is not a trading weekday"
             raise ValueError(msg)
     return made
 
 
 def _weekday_number(name: str) -> int:
     if name not in _WEEKDAYS:
-        raise ValueError(f"weekdays: {name!r} is none: there are {', '.join(_WEEKDAYS)}")
+        raise ValueError(f"weekdays: {name!r} is not one of {', '.join(_WEEKDAYS)}")
     return _WEEKDAYS.index(name)
 
 
@@ -106,11 +107,11 @@ def _plan_of_day(table: str, lines: Mapping[str, str]) -> Plan:
     """Read a day's changes, which must ascend and finish with the day's end."""
     plan = tuple((_parse_time(table, at), _phase(table, at, name)) for at, name in lines.items())
     if len(plan) < 2 or plan[-1][1] is not None or any(phase is None for _, phase in plan[:-1]):
-        msg = f"{table}: it begins with a phase, and its last line, and no other, is {END}"
+        msg = f"{table}: the first line must be a phase, and only the last line must be {END}"
         raise ValueError(msg)
     for (earlier, _), (later, _) in pairwise(plan):
         if later <= earlier:
-            msg = f"{table}: its times do not ascend: write them in the order of the day"
+            msg = f"{table}: the times must be in ascending order"
             raise ValueError(msg)
     return plan
 
@@ -122,16 +123,14 @@ def _parse_time(table: str, text: str) -> int:
         total = hours * 3_600 + minutes * 60 + seconds
         if total <= _DAY_S:
             return total
-    raise ValueError(f'{table}: {text!r} is no time of a day: write it as "09:30", or "09:30:15"')
+    raise ValueError(f'{table}: {text!r} is not a valid time of day, such as "09:30" or "09:30:15"')
 
 
 def _phase(table: str, at: str, name: str) -> Phase | None:
     if name == END:
         return None
     if name not in Phase.__members__:
-        msg = (
-            f"{table}, {at}: {name!r} is no phase: there are {', '.join(Phase.__members__)}, {END}"
-        )
+        msg = f"{table}, {at}: {name!r} is not one of {', '.join(Phase.__members__)}, {END}"
         raise ValueError(msg)
     return Phase[name]
 
@@ -142,4 +141,6 @@ def _parse_date(table: str, text: str) -> date:
             return date.fromisoformat(text)
     except ValueError:
         pass
-    raise ValueError(f'{table}: {text!r} is no date: a line is as 2026-12-25 = "Christmas Day"')
+    raise ValueError(
+        f'{table}: {text!r} is not a valid date; use the form 2026-12-25 = "Christmas Day"'
+    )

@@ -37,7 +37,7 @@ def test_a_broken_trade_reaches_both_clients_and_everything_goes_back(venue):
         (fill,) = told(buyer, o.Executed)
         paid = 300  # half a basis point of 600.00
         assert cash(venue) == [CASH - 600_0000 - paid, CASH + 600_0000, paid]
-        assert "is taken back" in admin(venue, "bust", str(fill.match_id))
+        assert "busted match" in admin(venue, "bust", str(fill.match_id))
         (of_buyer,) = told(buyer, o.TradeBroken)
         (of_seller,) = told(seller, o.TradeBroken)
         assert (of_buyer.match_id, of_buyer.urn, of_buyer.reason) == (
@@ -111,7 +111,7 @@ def test_a_trade_is_paid_in_the_instruments_currency(venue):
 
 def test_a_currency_is_added_named_and_paid_in(venue):
     """What an operator types, and what the venue or the command answers."""
-    assert "(--rate)" in refused(venue, "currency", "add", "JPY")
+    assert "--rate is required" in refused(venue, "currency", "add", "JPY")
     assert "capital letters" in refused(venue, "currency", "add", "J1Y", "--rate", "1")
     assert "currency 3 JPY" in admin(venue, "currency", "add", "jpy", "--rate", "0.0065")
     assert "BAD_VALUE" in refused(venue, "currency", "add", "EUR", "--rate", "2")
@@ -125,7 +125,7 @@ def test_a_currency_is_added_named_and_paid_in(venue):
     assert "AMOUNT_UNAVAILABLE" in refused(venue, "transfer", "NE", "SE", "5", "--currency", "JPY")
     assert "there is no currency" in refused(venue, "deposit", "NE", "7", "--currency", "CHF")
     words = ("transfer", "SE", "NE", "1", "--symbol", "FIG", "--currency", "JPY")
-    assert "shares are in no currency" in refused(venue, *words)
+    assert "--symbol and --currency cannot be used together" in refused(venue, *words)
     shown = admin(venue, "show", "directory")
     assert "0.007" in shown
     directory = json.loads(admin(venue, "show", "directory", "--json"))
@@ -141,7 +141,7 @@ def test_an_operator_sets_ticks_while_orders_rest(venue):
         resting.outcome(20)
         rows = ["0:0.01", "10:0.05", *(f"{10 + n}:0.05" for n in range(1, 11))]
         assert "tick table 1 WIDE" in admin(venue, "ticks", "table", "WIDE", *rows)
-        assert "YEW follows tick table WIDE" in admin(venue, "ticks", "follow", "YEW", "WIDE")
+        assert "YEW uses tick table WIDE" in admin(venue, "ticks", "follow", "YEW", "WIDE")
         assert resting.leaves_qty == 10
         with pytest.raises(OrderRejected, match="BAD_PRICE"):
             tina.enter("YEW", "BUY", 10, "10.03").outcome(20)
@@ -150,7 +150,7 @@ def test_an_operator_sets_ticks_while_orders_rest(venue):
         assert "WIDE" in shown
         tables = json.loads(admin(venue, "show", "directory", "--json"))["tick_tables"]
         assert len(tables[0]["prices"]) == len(rows)
-        assert "a tick of 0.02" in admin(venue, "ticks", "single", "YEW", "0.02")
+        assert "a tick size of 0.02" in admin(venue, "ticks", "single", "YEW", "0.02")
         tina.enter("YEW", "BUY", 10, "10.02").outcome(20)
         said = admin(venue, "instrument", "set", "YEW", "--tick-size", "0.05")
         assert said.count("applied") == 1
@@ -163,9 +163,9 @@ def test_an_operator_sets_ticks_while_orders_rest(venue):
             tina.enter("YEW", "BUY", 10, "10.15").outcome(20)
         tina.enter("YEW", "BUY", 10, "10.10").outcome(20)
     assert "there is no tick table" in refused(venue, "ticks", "follow", "YEW", "NARROW")
-    assert "is no row" in refused(venue, "ticks", "table", "WIDE", "0.01")
+    assert "is not a valid row" in refused(venue, "ticks", "table", "WIDE", "0.01")
     assert "longer than 8" in refused(venue, "ticks", "table", "MUCH TOO WIDE", "0:0.01")
-    assert "begins at 0" in refused(venue, "ticks", "table", "WIDE", "1:0.01")
+    assert "must start at the price 0" in refused(venue, "ticks", "table", "WIDE", "1:0.01")
 
 
 def test_an_operator_gives_quantities_decimals(venue):
@@ -175,7 +175,7 @@ def test_an_operator_gives_quantities_decimals(venue):
         admin(venue, "shares", firm, "NUTS", "3")
     assert "BAD_VALUE" in refused(venue, "instrument", "scales", "NUTS", "2")
     admin(venue, "phase", "NUTS", "HALTED")
-    assert "quantities have 2 decimals" in admin(venue, "instrument", "scales", "NUTS", "2")
+    assert "quantities have 2 decimal places" in admin(venue, "instrument", "scales", "NUTS", "2")
     admin(venue, "instrument", "set", "NUTS", "--lot-size", "0.01")
     admin(venue, "phase", "NUTS", "CONTINUOUS")
     with (
@@ -191,7 +191,7 @@ def test_an_operator_gives_quantities_decimals(venue):
     assert "4.25" in account
     assert "999,987.55" in account  # less 1.25 x 9.96
     admin(venue, "shares", "SP", "NUTS", "0.25")
-    assert "is not a whole number of 0.01" in refused(venue, "shares", "SP", "NUTS", "0.255")
+    assert "is not a multiple of 0.01" in refused(venue, "shares", "SP", "NUTS", "0.255")
     totals = json.loads(admin(venue, "show", "totals", "--json"))
     nuts = json.loads(admin(venue, "show", "directory", "--json"))["instruments"][-1]
     gold = [one.symbol for one in CONFIG.instruments].index("GOLD") + 1

@@ -30,7 +30,7 @@ def folders(venue, tmp_path_factory):
     """A key for each login."""
     made = {name: tmp_path_factory.mktemp("keys") / name for name in LOGINS}
     for name, folder in made.items():
-        assert f"{name} hears the feeds" in admin(venue, "feed-key", name, "--out", str(folder))
+        assert f"feed key for user {name}" in admin(venue, "feed-key", name, "--out", str(folder))
     return made
 
 
@@ -219,7 +219,7 @@ def test_nothing_is_missing_and_nothing_comes_twice_while_nodes_die(
 
 def test_what_cannot_be_is_refused_and_changes_nothing(venue, folders, tmp_path):
     """A folder that is there, a login that is not."""
-    assert "is there already" in refused(venue, "feed-key", "MAKE1", "--out", str(tmp_path))
+    assert "already exists" in refused(venue, "feed-key", "MAKE1", "--out", str(tmp_path))
     assert "NOBODY" in refused(venue, "feed-key", "NOBODY", "--out", str(tmp_path / "new"))
     assert not list(tmp_path.iterdir())
     with FeedReader(venue.nodes, folders["MAKE1"], [MARKET], from_seq=1) as feed:

@@ -114,7 +114,7 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
     file.write_text(ALWAYS_HALTED)
     with node_venue(tmp_path) as venue:
         data = venue.folder.path
-        with pytest.raises(SettingsError, match="has no timetable"):
+        with pytest.raises(SettingsError, match="has no trading schedule"):
             verbs.show(data, None, as_json=False)
         venue.start(TIMEOUT_S)
         verbs.set_timetable(data, file)
@@ -126,13 +126,13 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
         wait(lambda: followed(venue) == [True, False], "the process follows none")
         verbs.show(data, "2020-12-25", as_json=False)
         said = capsys.readouterr().out
-        assert "suspended: nothing changes by itself" in said
+        assert "the trading schedule is suspended" in said
         assert "2020-12-25: no trading (Christmas Day)" in said
         verbs.resume(data)
         wait(lambda: followed(venue) == [True, False, True], "it goes on")
         bad = tmp_path / "bad.toml"
         bad.write_text(ALWAYS_HALTED.replace("HALTED", "OPEN"))
-        with pytest.raises(SettingsError, match="'OPEN' is no phase"):
+        with pytest.raises(SettingsError, match="'OPEN' is not one of PRE_OPEN"):
             verbs.set_timetable(data, bad)
         assert venue.timetable.read_text() == ALWAYS_HALTED
         assert venue.stop()[0] == TIMETABLE

@@ -53,7 +53,7 @@ def test_tables_are_those_of_the_log(number: int | str, tmp_path: Path) -> None:
             projector.commit(is_whole=True)
             break
         except SettingsError as error:  # the generator also goes to the bounds of numbers
-            if "beyond 2^63" not in str(error):
+            if "exceeds 2^63" not in str(error):
                 raise
             whole.close()
             entries = entries[: -len(entries) // 4]

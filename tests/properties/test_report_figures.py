@@ -98,7 +98,7 @@ def kept(path: Path, entries: list[bytes]) -> tuple[Store, int]:
                 projector.commit(is_whole=True)
                 done = log_index
     except SettingsError as error:
-        if "beyond 2^63" not in str(error):
+        if "exceeds 2^63" not in str(error):
             raise
     return store, done
 

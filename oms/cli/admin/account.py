@@ -15,7 +15,7 @@ from oms.cli.admin.administrator import (
     usable,
     wrong,
 )
-from oms.cli.admin.arguments import LONG_HELP, ORDER_QTY_HELP, SHORT_HELP
+from oms.cli.admin.arguments import LONG_HELP, ORDER_QTY_HELP, ORDER_VALUE_HELP, SHORT_HELP
 from oms.cli.admin.limits import say_units
 from oms.cli.options import Data
 from oms.cli.texts import there_are
@@ -24,24 +24,34 @@ from oms.local.decimals import to_text
 from oms.local.genesis import add_account
 from oms.messages import admin_commands as ac
 
-app = typer.Typer(help="Accounts.", no_args_is_help=True)
+app = typer.Typer(help="Add accounts.", no_args_is_help=True)
 
 
 @app.command("add")
 def account_add(
-    account: Annotated[str, typer.Argument(help="Its name on OUCH, up to 4 characters.")],
+    account: Annotated[
+        str,
+        typer.Argument(help="The account's name, up to 4 characters. OUCH sends it as the firm."),
+    ],
     data: Data,
-    participant: Annotated[str, typer.Option(help="The participant's name, or its number.")],
-    cash: Annotated[str, typer.Option(help="Decimal text.")] = "0",
+    participant: Annotated[
+        str, typer.Option(help="The name or number of the participant that owns the account.")
+    ],
+    cash: Annotated[
+        str, typer.Option(help="The initial cash, in the venue's first currency.")
+    ] = "0",
     max_order_qty: Annotated[int, typer.Option(min=1, help=ORDER_QTY_HELP)] = 1_000_000,
-    max_order_value: Annotated[str, typer.Option(help="Decimal text.")] = "1000000000",
+    max_order_value: Annotated[str, typer.Option(help=ORDER_VALUE_HELP)] = "1000000000",
     long_limit: Annotated[int, typer.Option(min=0, help=LONG_HELP)] = 1 << 40,
     short_limit: Annotated[int, typer.Option(min=0, help=SHORT_HELP)] = 0,
     name: Annotated[
-        str, typer.Option(help="Another name, up to 32 characters, for FIX and `oms admin`.")
+        str,
+        typer.Option(
+            help="A second name of up to 32 characters, for FIX and `oms admin` (default: none)."
+        ),
     ] = "",
 ) -> None:
-    """Add an account of a participant.
+    """Add an account for a participant.
 
     Example: oms admin account add NEW1 --participant NORTH --cash 100000
     """
@@ -63,14 +73,14 @@ def account_add(
         number = len(known) + 1
         taken = {text.strip("\0 ") for view in known for text in (view.firm, view.name)} - {""}
         for text in taken & {account, name}:
-            raise wrong("this account cannot be added", f"account {text} exists already")
-        with usable("this account cannot be added"):
+            raise wrong("cannot add the account", f"account {text} already exists")
+        with usable("cannot add the account"):
             command = add_account(config, number, participant_id)
         event = session.execute(command)
-        applied(event, f"account {number} {account}")
+        applied(event, f"added account {number} {account}")
         if deposit:
             event = session.execute(ac.DepositCash(*UNSIGNED, number, deposit))
-            applied(event, f"{to_text(deposit)} into account {account}")
+            applied(event, f"deposited {to_text(deposit)} into account {account}")
     say_units([max_order_qty], names)
 
 
@@ -81,7 +91,8 @@ def _participant_id(data: Path, text: str) -> int:
     found = [number for number, name in known.items() if name == text]
     if len(found) > 1:
         raise wrong(
-            f"{len(found)} participants are called {text}", f"name one by its number: {found}"
+            f"{len(found)} participants are named {text}",
+            f"specify the participant by its number, one of {found}",
         )
     if not found:
         raise wrong(f"there is no participant {text!r}", there_are(known.values(), text))

@@ -12,6 +12,7 @@ from typer.main import get_command
 from oms.cli.one_machine import check_majority
 from oms.cli.texts import there_are
 from oms.config import SettingsError
+from oms.errors import CommandRejected, InvalidArgument
 from oms.local.admin import AdminSession
 from oms.local.decimals import to_price, to_quantity, to_text, to_units
 from oms.local.folder import open_folder
@@ -62,10 +63,10 @@ def typed(data: Path | str, *words: object) -> str:
         except SystemExit as end_of_verb:
             if not end_of_verb.code:
                 return said.getvalue()
-    raise SettingsError(
-        what=f"oms admin {' '.join(map(str, words))}: this cannot be done",
+    raise InvalidArgument(
+        what=f"invalid command: oms admin {' '.join(map(str, words))}",
         why=" ".join(complaint.getvalue().split()),
-        do="give the words as `oms admin --help` has them, each as an argument of its own",
+        do="pass each word as a separate argument; `oms admin --help` lists the commands",
         read=_READ,
     )
 
@@ -124,7 +125,9 @@ class Names:
         user = self.user(name)
         found = [one for one in self.directory.sessions if one.user_id == user.user_id]
         if not found:
-            raise wrong(f"{name} has no session", "open one with `oms admin session add`")
+            raise wrong(
+                f"user {name} has no session", "a session can be added with `oms admin session add`"
+            )
         return found
 
 
@@ -158,23 +161,26 @@ def usable(what: str) -> Iterator[None]:
 
 def units(text: str, what: str) -> int:
     """Decimal text as 10^-4 units. Raises: SettingsError."""
-    with usable(f"{what} cannot be used"):
+    with usable(f"invalid {what}"):
         return to_units(text, what)
 
 
 def quantity_of(text: str, one: views.InstrumentView) -> int:
-    with usable("quantity cannot be used"):
+    with usable("invalid quantity"):
         return to_quantity(text, "quantity", one.quantity_scale)
 
 
 def price_of(text: str, one: views.InstrumentView) -> int:
-    with usable("price cannot be used"):
+    with usable("invalid price"):
         return to_price(text, "price", one.quantity_scale)
 
 
 def wrong(what: str, why: str) -> SettingsError:
-    return SettingsError(
-        what=what, why=why, do="change the argument; nothing was sent to the venue", read=_READ
+    return InvalidArgument(
+        what=what,
+        why=why,
+        do="correct the command and run it again; nothing was changed",
+        read=_READ,
     )
 
 
@@ -182,11 +188,16 @@ def needs_rules(names: Names, version: int) -> None:
     """Raises: SettingsError when the venue's rule version is older: it would not answer."""
     now = names.directory.rule_version
     if now < version:
-        raise wrong(
-            f"the venue goes by rules of version {now}, and this needs {version}",
-            f"raise them first, one by one: `oms admin rules {now + 1}`",
+        raise CommandRejected(
+            what=f"this command requires rule version {version}, but the venue has version {now}",
+            why="the venue was created by an older release, and its rule version was not raised",
+            do=f"raise the version one step at a time, starting with `oms admin rules {now + 1}`",
+            read=_READ,
         )
 
 
 def nothing_named(verb: str) -> SettingsError:
-    return wrong("nothing is to change", f"no option is named: see `{verb} --help`")
+    return wrong(
+        "no change was specified",
+        f"at least one option is required; `{verb} --help` lists the options",
+    )

@@ -9,21 +9,27 @@ from typer.core import TyperCommand
 if TYPE_CHECKING:  # as in later.py
     from typer._click.core import Context
 
-Account = Annotated[str, typer.Argument(help="An account, by either of its names.")]
-Symbol = Annotated[str, typer.Argument(help="An instrument's symbol.")]
+Account = Annotated[str, typer.Argument(help="The account's name, or its second name.")]
+Symbol = Annotated[str, typer.Argument(help="The instrument's symbol.")]
 Currency = Annotated[
-    str | None, typer.Option(help="Its code; the venue's first currency if not given.")
+    str | None, typer.Option(help="The currency code (default: the venue's first currency).")
 ]
-Price = Annotated[str | None, typer.Option(help="Decimal text, in currency units.")]
-_UNITS: Final = "in smallest units (100 is 1.00)"
-ORDER_QTY_HELP: Final = f"The most that one order may ask for, {_UNITS}."
-LONG_HELP: Final = f"The most that it may hold of an instrument, {_UNITS}."
-SHORT_HELP: Final = f"The most that it may be short of one, {_UNITS}; 0: never."
+_UNITS: Final = (
+    "in shares. If an instrument has fractional quantities, the limit counts its smallest unit"
+    " instead"
+)
+ORDER_QTY_HELP: Final = f"The maximum quantity of one order, {_UNITS}."
+LONG_HELP: Final = f"The maximum long position in each instrument, {_UNITS}."
+SHORT_HELP: Final = (
+    f"The maximum short position in each instrument (0: no short position), {_UNITS}."
+)
+ORDER_VALUE_HELP: Final = "The maximum value of one order, in currency units."
+OrderValue = Annotated[str | None, typer.Option(help=ORDER_VALUE_HELP)]
 OrderQty = Annotated[int | None, typer.Option(min=0, help=ORDER_QTY_HELP)]
 LongLimit = Annotated[int | None, typer.Option(min=0, help=LONG_HELP)]
 ShortLimit = Annotated[int | None, typer.Option(min=0, help=SHORT_HELP)]
 Cancel = Annotated[
-    bool, typer.Option("--cancel", help="Also cancel live orders that would be refused now.")
+    bool, typer.Option("--cancel", help="Also cancel the open orders that violate the new setting.")
 ]
 _NEGATIVE: Final = re.compile(r"-\.?\d")
 

@@ -49,13 +49,13 @@ def backup_key(
         free = credentials.free_places(admin.credentials)
         if not free:
             why = f"revoke a key with `oms admin user keys {ADMIN_NAME} --remove NUMBER`"
-            raise wrong("the venue has the maximum number of backup keys", why)
+            raise wrong("the venue already has the maximum number of backup keys", why)
         try:
             public = create_key(out, venue.keys, Nodes(venue.folder.venue.cluster_id, venue.nodes))
         except FileExistsError as error:
-            raise wrong(f"{out} already exists", "give a new directory for the key") from error
+            raise wrong(f"{out} already exists", "--out must name a new directory") from error
         except OSError as error:
-            raise wrong(f"the key cannot be written to {out}", error.strerror or "") from error
+            raise wrong(f"cannot write the key to {out}", error.strerror or "") from error
         command = ac.SetCredential(
             *UNSIGNED, admin.user_id, free[0], CredentialKind.BACKUP_KEY, b"", public
         )

@@ -10,11 +10,11 @@ from oms.config import CurrencyConfig
 from oms.local.genesis import add_currency
 from oms.messages import admin_commands as ac
 
-app = typer.Typer(help="Currencies.", no_args_is_help=True)
+app = typer.Typer(help="Add currencies and set their exchange rates.", no_args_is_help=True)
 
-Code = Annotated[str, typer.Argument(help="Three letters, ISO 4217.")]
+Code = Annotated[str, typer.Argument(help="The three-letter ISO 4217 code of the currency.")]
 CODE_LETTERS: Final = 3
-RATE_HELP = "What one unit is worth in the venue's first currency."
+RATE_HELP = "The value of one unit in the venue's first currency."
 
 
 @app.command()
@@ -23,7 +23,8 @@ def add(
 ) -> None:
     """Add a currency.
 
-    The first one that is added names the venue's own money; it has no rate.
+    The first currency that is added gives a code to the venue's existing cash, and needs no
+    rate. Every further currency requires --rate.
 
     Example: oms admin currency add EUR --rate 1.08
     """
@@ -31,28 +32,32 @@ def add(
         known = names_of(session).directory.currencies
         is_first = not known[0].code
         if rate is None and not is_first:
-            raise wrong("a currency needs a rate", f"what is one {code.upper()} worth? (--rate)")
+            raise wrong(
+                "--rate is required",
+                f"--rate is the value of one {code.upper()} in the venue's first currency",
+            )
         number = 1 if is_first else len(known) + 1
         event = session.execute(_add_currency(code, rate or "1", number))
-    applied(event, f"currency {number} {code.upper()}")
+    applied(event, f"added currency {number} {code.upper()}")
 
 
 @app.command("rate")
 def set_rate(code: Code, rate: Annotated[str, typer.Argument(help=RATE_HELP)], data: Data) -> None:
-    """Set what a currency is worth.
+    """Set a currency's exchange rate.
 
-    It counts from now on, and for limits of exposure alone: nothing is ever exchanged.
+    The rate applies immediately and is used only for exposure limits. The venue never converts
+    cash.
 
     Example: oms admin currency rate EUR 1.09
     """
     with administrator(data) as session:
         number = names_of(session).currency(code).currency_id
         event = session.execute(_add_currency(code, rate, number))
-    applied(event, f"one {code.upper()} is {rate} of the first currency")
+    applied(event, f"one {code.upper()} is worth {rate} in the first currency")
 
 
 def _add_currency(code: str, rate: str, number: int) -> ac.AddCurrency:
     if len(code) != CODE_LETTERS:
-        raise wrong("this currency cannot be used", f"{code} is not three letters")
-    with usable("this currency cannot be used"):
+        raise wrong("invalid currency", f"the code {code} does not have three letters")
+    with usable("invalid currency"):
         return add_currency(CurrencyConfig(code.upper(), rate), number)

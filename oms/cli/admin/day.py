@@ -11,19 +11,24 @@ from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 
-app = typer.Typer(help="The trading day.", no_args_is_help=True)
+app = typer.Typer(help="Start or end the trading day.", no_args_is_help=True)
 
 
 @app.command("start")
 def day_start(
     data: Data,
     date: Annotated[
-        str | None, typer.Option(help="As 2026-12-22 (else today, or the day after the last one).")
+        str | None,
+        typer.Option(
+            help="The trading date, such as 2026-12-22 (default: today, or the day after the last"
+            " trading day if that is later)."
+        ),
     ] = None,
 ) -> None:
-    """Open a trading day; every session's stream restarts at 1.
+    """Start a trading day.
 
-    Orders rest until a phase lets them trade: `oms admin phase all CONTINUOUS`.
+    Every session's outgoing sequence numbers restart at 1. Orders are collected but not matched
+    until you open the market with `oms admin phase all CONTINUOUS`.
     """
     wanted = None if date is None else trading_date(date)
     time_zone = time_zone_of(data)
@@ -33,17 +38,20 @@ def day_start(
         day, midnight_ns = next_trading_day(now_ns, time_zone, last=last, wanted=wanted)
         event = session.execute(ac.StartDay(*UNSIGNED, day, midnight_ns))
         found = names_of(session).directory.instruments
-    applied(event, f"the day {day} is open")
+    applied(event, f"started the trading day {day}")
     trading = sum(one.phase == Phase.CONTINUOUS for one in found)
     if trading:
-        print(f"{trading} of {len(found)} instruments trade: they were CONTINUOUS before the day")
+        print(
+            f"{trading} of {len(found)} instruments are trading, because they were set to"
+            " CONTINUOUS before the day started"
+        )
     else:
-        print("nobody trades yet: `oms admin phase all CONTINUOUS` opens")
+        print("no instrument is trading yet; open the market with `oms admin phase all CONTINUOUS`")
 
 
 @app.command("end")
 def day_end(data: Data) -> None:
-    """Close the trading day; DAY orders expire."""
+    """End the trading day, which expires all DAY orders."""
     with administrator(data) as session:
         event = session.execute(ac.EndDay(*UNSIGNED))
-    applied(event, "the day is closed; DAY orders expire")
+    applied(event, "ended the trading day; DAY orders expire")

@@ -26,19 +26,21 @@ app = typer.Typer()
 
 @app.command("feed-key")
 def feed_key(
-    user: Annotated[str, typer.Argument(help="A login.")],
-    out: Annotated[Path, typer.Option("--out", help="A new folder for it, to be handed out.")],
+    user: Annotated[str, typer.Argument(help="The user's name.")],
+    out: Annotated[
+        Path, typer.Option("--out", help="A new directory for the key, to give to the user.")
+    ],
     data: Data,
     *,
     beside: Annotated[
-        bool, typer.Option("--beside", help="The former key holds until it is removed.")
+        bool, typer.Option("--beside", help="Keep the user's existing feed key valid.")
     ] = False,
 ) -> None:
-    """Make a login's key for the feeds.
+    """Create a user's key for the ZeroMQ feeds.
 
-    With it the login reads market data and the executions of accounts that it may read. It takes
-    the place of the one that the login had, unless `--beside` is given. Readers that are connected
-    with a replaced key receive no more data.
+    With the key, the user can subscribe to market data and to the executions of the accounts
+    that the user may read. The new key replaces the user's existing feed key, unless --beside
+    is given. Subscribers that use a replaced key receive no more data.
 
     Example: oms admin feed-key GUEST --out guest-feed
     """
@@ -61,17 +63,17 @@ def feed_key(
         except SettingsError:
             shutil.rmtree(out)
             raise
-    applied(event, f"{login.name} hears the feeds with the key in {out}")
-    print(f"it may read: {', '.join(['md.<symbol>| of every instrument', *readable])}")
+    applied(event, f"created a feed key for user {login.name} in {out}")
+    print(f"permitted topics: {', '.join(['md.<symbol>| of every instrument', *readable])}")
 
 
 def _make_key_folder(out: Path, venue: LocalVenue) -> bytes:
     try:
         return keys.generate_login(out, venue.keys, [node.node_id for node in venue.nodes])
     except FileExistsError as error:
-        raise wrong(f"{out} is there already", "a key has a folder of its own") from error
+        raise wrong(f"{out} already exists", "--out must name a new directory") from error
     except OSError as error:
-        raise wrong(f"the key cannot be written to {out}", error.strerror or "") from error
+        raise wrong(f"cannot write the key to {out}", error.strerror or "") from error
 
 
 def _place_of_credential(user: UserView, *, is_beside: bool) -> int:
@@ -80,6 +82,9 @@ def _place_of_credential(user: UserView, *, is_beside: bool) -> int:
     places = [view.place for view in has if view.kind == CredentialKind.FEED_KEY and not is_beside]
     places += credentials.free_places(has)
     if not places:
-        why = f"{user.name} has {credentials.PLACES} passwords and keys"
-        raise wrong("there is no room for another one", f"{why}: `oms admin user keys --remove`")
+        why = f"{user.name} already has {credentials.PLACES} passwords and keys"
+        raise wrong(
+            "the user has the maximum number of credentials",
+            f"{why}; revoke one with `oms admin user keys NAME --remove NUMBER`",
+        )
     return places[0]

@@ -10,18 +10,37 @@ from oms.cli.options import Data
 from oms.local.decimals import to_rate
 from oms.messages import admin_commands as ac
 
-app = typer.Typer(help="Fee schedules.", no_args_is_help=True)
+app = typer.Typer(help="Define fee schedules and assign them to accounts.", no_args_is_help=True)
 
 
 @app.command("set")
 def fees_set(
-    schedule: Annotated[int, typer.Argument(min=1, help="Its number; schedules have no holes.")],
+    schedule: Annotated[
+        int,
+        typer.Argument(
+            min=1, help="The schedule's number. A new schedule must take the next number."
+        ),
+    ],
     data: Data,
-    to: Annotated[str, typer.Option(help="The account that gets the fees.")],
-    maker: Annotated[str, typer.Option(help="Basis points of a fill; below 0: a rebate.")] = "0",
-    taker: Annotated[str, typer.Option(help="Basis points of a fill.")] = "0",
+    to: Annotated[
+        str, typer.Option(help="The account that receives the fees and pays the rebates.")
+    ],
+    maker: Annotated[
+        str,
+        typer.Option(
+            help="The fee for the resting order, in basis points of the fill's value. A"
+            " negative fee"
+            " is a rebate."
+        ),
+    ] = "0",
+    taker: Annotated[
+        str,
+        typer.Option(help="The fee for the incoming order, in basis points of the fill's value."),
+    ] = "0",
 ) -> None:
-    """Set the rates of a schedule, for orders from now on.
+    """Add a fee schedule, or change its rates.
+
+    The rates apply to new orders. Open orders keep their rates.
 
     Example: oms admin fees set 1 --to GST --maker -0.2 --taker 0.5
     """
@@ -31,25 +50,25 @@ def fees_set(
         event = session.execute(
             ac.SetFees(*UNSIGNED, schedule, 0, maker_rate, taker_rate, account_id)
         )
-    applied(event, f"schedule {schedule}: {maker} bps for makers, {taker} bps for takers")
+    applied(event, f"fee schedule {schedule}: {maker} bps for makers, {taker} bps for takers")
 
 
 @app.command("give")
 def fees_give(
     account: Account,
-    schedule: Annotated[int, typer.Argument(min=0, help="Its number; 0: no fees.")],
+    schedule: Annotated[int, typer.Argument(min=0, help="The fee schedule's number (0: no fees).")],
     data: Data,
 ) -> None:
-    """Give an account a fee schedule, for its orders from now on.
+    """Assign a fee schedule to an account's new orders.
 
     Example: oms admin fees give GST 1
     """
     with administrator(data) as session:
         account_id = names_of(session).account(account).account_id
         event = session.execute(ac.SetFees(*UNSIGNED, schedule, account_id))
-    applied(event, f"account {account} has schedule {schedule}")
+    applied(event, f"account {account} has fee schedule {schedule}")
 
 
 def _rate_units(text: str, what: str) -> int:
-    with usable(f"{what} cannot be used"):
+    with usable(f"invalid {what} fee"):
         return to_rate(text, what)

@@ -17,7 +17,7 @@ from oms.cli.admin.administrator import (
     quantity_of,
     usable,
 )
-from oms.cli.admin.arguments import Currency, Price, Symbol
+from oms.cli.admin.arguments import Currency, Symbol
 from oms.cli.options import Data
 from oms.config import InstrumentConfig
 from oms.local.decimals import SCALE
@@ -27,30 +27,79 @@ from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 
-app = typer.Typer(help="Instruments.", no_args_is_help=True)
+app = typer.Typer(help="Add or change instruments.", no_args_is_help=True)
 
-Lot = Annotated[str | None, typer.Option(help="Quantities are multiples of it.")]
-Bps = Annotated[int | None, typer.Option(min=0, max=10_000, help="Hundredths of a percent.")]
-Ticks = Annotated[int | None, typer.Option(min=0, help="The same in ticks.")]
+ReferencePrice = Annotated[
+    str | None,
+    typer.Option(
+        help="The price from which collars are measured until the first trade, in currency units"
+        " (new instrument: 0, which means none)."
+    ),
+]
+TickSize = Annotated[
+    str | None, typer.Option(help="The price increment, in currency units (new instrument: 0.01).")
+]
+Lot = Annotated[
+    str | None, typer.Option(help="The quantity increment, in shares (new instrument: 1).")
+]
+PriceCollarBps = Annotated[
+    int | None,
+    typer.Option(
+        min=0,
+        max=10_000,
+        help="Reject limit orders priced more than this many basis points from the last price"
+        " (new instrument: 0, which means no collar).",
+    ),
+]
+PriceCollarTicks = Annotated[
+    int | None,
+    typer.Option(
+        min=0, help="The collar for limit orders in ticks, instead of --price-collar-bps."
+    ),
+]
+MarketCollarBps = Annotated[
+    int | None,
+    typer.Option(
+        min=0,
+        max=10_000,
+        help="Let market orders trade at most this many basis points from the last price"
+        " (new instrument: 500).",
+    ),
+]
+MarketCollarTicks = Annotated[
+    int | None,
+    typer.Option(
+        min=0, help="The collar for market orders in ticks, instead of --market-collar-bps."
+    ),
+]
 
 
 @app.command("add")
 def add(
     symbol: Symbol,
     data: Data,
-    reference_price: Price = None,
-    tick_size: Price = None,
+    reference_price: ReferencePrice = None,
+    tick_size: TickSize = None,
     lot_size: Lot = None,
-    price_collar_bps: Bps = None,
-    price_collar_ticks: Ticks = None,
-    market_collar_bps: Bps = None,
-    market_collar_ticks: Ticks = None,
+    price_collar_bps: PriceCollarBps = None,
+    price_collar_ticks: PriceCollarTicks = None,
+    market_collar_bps: MarketCollarBps = None,
+    market_collar_ticks: MarketCollarTicks = None,
     phase: Annotated[
-        str | None, typer.Option(help="The phase it begins in (else that of the market).")
+        str | None,
+        typer.Option(
+            help="The initial phase (default: the phase of most other instruments, or CLOSED"
+            " between trading days)."
+        ),
     ] = None,
     currency: Currency = None,
     decimals: Annotated[
-        int, typer.Option(min=0, max=4, help="Of quantities; prices have 4 less these.")
+        int,
+        typer.Option(
+            min=0,
+            max=4,
+            help="The number of decimal places of quantities. Prices have 4 minus this number.",
+        ),
     ] = 0,
 ) -> None:
     """Add an instrument.
@@ -74,14 +123,17 @@ def add(
         number = len(names.directory.instruments) + 1
         begins = market_phase(names.directory) if phase is None else phase.upper()
         currency_id = names.currency(currency).currency_id
-        with usable("this instrument cannot be added"):
+        with usable("cannot add the instrument"):
             config = msgspec.structs.replace(wanted, phase=begins)
             command = add_instrument(config, number, currency_id=currency_id)
         event = session.execute(command)
     is_open = names.directory.is_day_open
-    trades = "it trades now" if is_open else "it trades as soon as a day starts"
+    trades = "trading is open" if is_open else "trading opens when a trading day starts"
     is_trading = begins == Phase.CONTINUOUS.name
-    applied(event, f"instrument {number} {symbol}: {trades if is_trading else f'it is {begins}'}")
+    applied(
+        event,
+        f"added instrument {number} {symbol}: {trades if is_trading else f'its phase is {begins}'}",
+    )
     _print_smallest_units(config)
 
 
@@ -101,32 +153,39 @@ def market_phase(directory: Directory) -> str:
 @app.command()
 def scales(
     symbol: Symbol,
-    decimals: Annotated[int, typer.Argument(min=0, max=4, help="Of quantities.")],
+    decimals: Annotated[
+        int, typer.Argument(min=0, max=4, help="The number of decimal places of quantities.")
+    ],
     data: Data,
 ) -> None:
-    """Set how many decimals quantities have; prices have 4 less these.
+    """Set the number of decimal places of quantities.
 
-    While nobody can enter in the instrument and no order of it lives. Positions and prices are
-    worth the same before and after; limits of quantity are numbers of the new units.
+    Prices then have 4 minus this number of decimal places. The instrument must be halted or
+    closed, and must have no open orders and no tick table. Positions and prices keep their
+    value. Quantity limits are not converted and count the new smallest unit, so set them again.
 
     Example: oms admin instrument scales ALDER 2
     """
     with administrator(data) as session:
         one = names_of(session).instrument(symbol).instrument_id
         event = session.execute(ac.SetScales(*UNSIGNED, one, SCALE - decimals, decimals))
-    applied(event, f"{symbol}: quantities have {decimals} decimals, prices {SCALE - decimals}")
+    applied(
+        event,
+        f"{symbol}: quantities have {decimals} decimal places, and prices have {SCALE - decimals}",
+    )
     _print_smallest_units(InstrumentConfig(symbol, quantity_scale=decimals))
 
 
 @app.command("price")
 def say_last_price(
     symbol: Symbol,
-    price: Annotated[str, typer.Argument(help="0: nothing was traded yet.")],
+    price: Annotated[str, typer.Argument(help="The price, in currency units (0: no trade yet).")],
     data: Data,
 ) -> None:
-    """Say at what price an instrument was last traded.
+    """Set an instrument's last trade price.
 
-    Collars and bands go by it. While no order of it lives.
+    Collars and price bands are measured from this price. The instrument must have no open
+    orders.
 
     Example: oms admin instrument price ALDER 28.60
     """
@@ -143,17 +202,18 @@ def say_last_price(
 def change(
     symbol: Symbol,
     data: Data,
-    reference_price: Price = None,
-    tick_size: Price = None,
+    reference_price: ReferencePrice = None,
+    tick_size: TickSize = None,
     lot_size: Lot = None,
-    price_collar_bps: Bps = None,
-    price_collar_ticks: Ticks = None,
-    market_collar_bps: Bps = None,
-    market_collar_ticks: Ticks = None,
+    price_collar_bps: PriceCollarBps = None,
+    price_collar_ticks: PriceCollarTicks = None,
+    market_collar_bps: MarketCollarBps = None,
+    market_collar_ticks: MarketCollarTicks = None,
 ) -> None:
-    """Change an instrument; what is not named stays.
+    """Change an instrument's tick size, lot size or collars.
 
-    Live orders stay, too. With a tick of its own it follows no tick table any more.
+    This command also sets the reference price. Omitted options keep their values, and open
+    orders are not affected. --tick-size replaces the instrument's tick table.
 
     Example: oms admin instrument set ALDER --lot-size 10
     """
@@ -169,7 +229,7 @@ def change(
         if tick_size is not None:
             tick = price_of(tick_size, now)
             event = session.execute(ac.SetTicks(*UNSIGNED, 0, now.instrument_id, tick))
-            applied(event, f"{symbol} has a tick of {tick_size}")
+            applied(event, f"{symbol} has a tick size of {tick_size}")
         if others == {None}:
             return
         price_bps, price_ticks = _collar(
@@ -191,7 +251,7 @@ def change(
             price_collar_ticks=price_ticks,
             market_collar_ticks=market_ticks,
         )
-        applied(session.execute(command), f"instrument {symbol}")
+        applied(session.execute(command), f"changed instrument {symbol}")
 
 
 def _collar(bps: int | None, ticks: int | None, now: tuple[int, int]) -> tuple[int, int]:

@@ -16,7 +16,7 @@ from oms.cli.admin.administrator import (
     units,
     wrong,
 )
-from oms.cli.admin.arguments import Account, Cancel, LongLimit, OrderQty, Price, ShortLimit
+from oms.cli.admin.arguments import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
 from oms.cli.options import Data, with_options
 from oms.local.decimals import quantity_text, to_text
 from oms.local.limits_and_fees import smallest_units
@@ -46,11 +46,13 @@ def limits(
     account: Account,
     data: Data,
     max_order_qty: OrderQty = None,
-    max_order_value: Price = None,
+    max_order_value: OrderValue = None,
     long_limit: LongLimit = None,
     short_limit: ShortLimit = None,
 ) -> None:
-    """Change an account's limits; what is not named stays.
+    """Set an account's order size and position limits.
+
+    Omitted options keep their values. Open orders are not affected.
 
     Example: oms admin limits GST --max-order-qty 10000
     """
@@ -71,7 +73,7 @@ def limits(
                 _wanted_or_present(short_limit, now.short_limit),
             )
         )
-    applied(event, f"limits of account {account}")
+    applied(event, f"changed the limits of account {account}")
     say_units((max_order_qty, long_limit, short_limit), names)
 
 
@@ -88,7 +90,10 @@ def counted_in(limit: int, instruments: list[views.InstrumentView]) -> str:
     for one in [one for one in instruments if one.new_shares != one.old_shares][:1]:
         allowed = quantity_text(one.in_shares(limit), one.quantity_scale)
         symbol = one.symbol.strip("\0 ")
-        said.append(f"limits count shares as before all splits: {limit:,} is {allowed} {symbol}")
+        said.append(
+            f"quantity limits count shares as they were before all splits: {limit:,} allows"
+            f" {allowed} {symbol}"
+        )
     return "\n".join(filter(None, said))
 
 
@@ -101,29 +106,56 @@ class RiskLimits:
     """The options of `set-risk`; None: not given."""
 
     max_order_qty: OrderQty = None
-    max_order_value: Price = None
+    max_order_value: OrderValue = None
     long_limit: LongLimit = None
     short_limit: ShortLimit = None
-    max_open_orders: Annotated[int | None, typer.Option(min=0, help="0: no limit.")] = None
+    max_open_orders: Annotated[
+        int | None, typer.Option(min=0, help="The maximum number of open orders (0: no limit).")
+    ] = None
     max_exposure: Annotated[
-        str | None, typer.Option(help="Value of all live orders, decimal text; 0: no limit.")
+        str | None,
+        typer.Option(
+            help="The maximum total value of open orders, in the venue's first currency (0: no"
+            " limit)."
+        ),
     ] = None
     order_rate: Annotated[
-        int | None, typer.Option(min=0, help="Commands within the window; 0: no limit.")
+        int | None,
+        typer.Option(min=0, help="The rate limit, in requests per rate window (0: no limit)."),
     ] = None
     cancel_reserve: Annotated[
-        int, typer.Option(min=0, help="Of the order rate, for cancels alone.")
+        int,
+        typer.Option(
+            min=0,
+            help="The number of requests in --order-rate that are reserved for cancels. It is only"
+            " used with --order-rate.",
+        ),
     ] = 0
-    rate_window_ms: Annotated[int, typer.Option(min=1, help="Of the order rate.")] = 1_000
+    rate_window_ms: Annotated[
+        int,
+        typer.Option(
+            min=1,
+            help="The length of the rate window, in milliseconds. It is only used with"
+            " --order-rate.",
+        ),
+    ] = 1_000
     duplicate_window_ms: Annotated[
-        int | None, typer.Option(min=0, help="Orders alike within it are refused; 0: none.")
+        int | None,
+        typer.Option(
+            min=0,
+            help="Reject an order that repeats another within this many milliseconds (0: no"
+            " check).",
+        ),
     ] = None
     short_sale: Annotated[
         bool | None,
-        typer.Option("--short-sale/--no-short-sale", help="Whether it may sell short at all."),
+        typer.Option("--short-sale/--no-short-sale", help="Allow or forbid short sales."),
     ] = None
     follow: Annotated[
-        str, typer.Option(help="Limits that follow the default again, as order-rate,max-exposure.")
+        str,
+        typer.Option(
+            help="Reset these limits to the venue's defaults, for example order-rate,max-exposure."
+        ),
     ] = ""
 
     def command(self, scope: RiskScope, scope_id: int, *, is_cancel: bool) -> ac.SetRisk:
@@ -164,7 +196,9 @@ class RiskLimits:
         names = [name.strip() for name in self.follow.split(",") if name.strip()]
         unknown = [name for name in names if name not in FIELDS]
         if unknown:
-            raise wrong(f"{unknown[0]!r} is no limit", f"there are {', '.join(FIELDS)}")
+            raise wrong(
+                f"{unknown[0]!r} is not a valid limit", f"the limits are {', '.join(FIELDS)}"
+            )
         return [FIELDS[name] for name in dict.fromkeys(names)]
 
 
@@ -174,22 +208,30 @@ def set_risk(
     data: Data,
     *,
     account: Annotated[
-        str | None, typer.Option(help="An account, or `default` for all that follow it.")
+        str | None,
+        typer.Option(help="The account to change, or `default` for the defaults of all accounts."),
     ] = None,
     user: Annotated[
-        str | None, typer.Option(help="A login's session, or `default` for all that follow it.")
+        str | None,
+        typer.Option(
+            help="The user whose sessions to change, or `default` for the defaults of all sessions."
+        ),
     ] = None,
     wanted: RiskLimits,
     cancel: Cancel = False,
 ) -> None:
-    """Change limits of accounts and sessions.
+    """Set rate limits and other pre-trade risk limits.
 
-    Of one account, of one login's session, or of all that follow the default.
+    Specify either --account or --user. Sessions only have --order-rate, with its reserve and
+    window, and --max-open-orders. Omitted limits keep their values.
 
     Example: oms admin set-risk --account GST --order-rate 100
     """
     if (account is None) == (user is None):
-        raise wrong("no account or user is named", "name one, by --account or --user")
+        raise wrong(
+            "exactly one of --account and --user is required",
+            "the command changes the limits of either an account or a user",
+        )
     kind, name = ("user", user or "") if account is None else ("account", account)
     with administrator(data) as session:
         names = names_of(session)
@@ -204,8 +246,8 @@ def set_risk(
         if not commands[0].fields and not commands[0].defaults:
             raise nothing_named("oms admin set-risk")
         events = [session.execute(command) for command in commands]
-    whose = f"all {kind}s that follow the default" if name == _DEFAULT else f"{kind} {name}"
-    applied(events[-1], f"limits of {whose}")
+    whose = f"all {kind}s that use the defaults" if name == _DEFAULT else f"{kind} {name}"
+    applied(events[-1], f"changed the limits of {whose}")
     say_units((wanted.max_order_qty, wanted.long_limit, wanted.short_limit), names)
 
 

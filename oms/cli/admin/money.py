@@ -27,19 +27,27 @@ Posting = ac.DepositCash | ac.DepositShares | ac.Transfer
 
 Key = Annotated[
     int,
-    typer.Option(min=0, max=(1 << 64) - 1, help="The same again with the same key has no effect."),
+    typer.Option(
+        min=0,
+        max=(1 << 64) - 1,
+        help="An idempotency key. Repeating the command with the same key has no effect (0: no"
+        " key).",
+    ),
 ]
 
 
 @app.command(cls=WithAmount)
 def deposit(
     account: Account,
-    amount: Annotated[str, typer.Argument(help="Decimal text; a negative amount withdraws.")],
+    amount: Annotated[
+        str,
+        typer.Argument(help="The amount, in currency units. A negative amount is a withdrawal."),
+    ],
     data: Data,
     key: Key = 0,
     currency: Currency = None,
 ) -> None:
-    """Deposit cash; a negative amount withdraws.
+    """Deposit cash into an account, or withdraw cash.
 
     Example: oms admin deposit GST 5000.00
     """
@@ -48,19 +56,25 @@ def deposit(
         names = names_of(session)
         account_id, money = names.account(account).account_id, names.currency(currency)
         command = ac.DepositCash(*UNSIGNED, account_id, cash, key, money.currency_id)
-        _execute_posting(session, command, f"{money_text(cash, money)} into account {account}")
+        _execute_posting(
+            session, command, _deposit_text(cash, money_text(abs(cash), money), account)
+        )
 
 
 @app.command(cls=WithAmount)
 def shares(
     account: Account,
     symbol: Symbol,
-    quantity: Annotated[str, typer.Argument(help="How many; a negative number withdraws.")],
+    quantity: Annotated[
+        str, typer.Argument(help="The number of shares. A negative number is a withdrawal.")
+    ],
     data: Data,
     key: Key = 0,
-    cost: Annotated[str, typer.Option(help="What they cost in all, decimal text.")] = "0",
+    cost: Annotated[
+        str, typer.Option(help="The total cost basis of the deposited shares, in currency units.")
+    ] = "0",
 ) -> None:
-    """Deposit shares; a negative number withdraws.
+    """Deposit shares into an account, or withdraw shares.
 
     Example: oms admin shares GST ALDER 100 --cost 2500
     """
@@ -71,26 +85,34 @@ def shares(
         one = names.instrument(symbol)
         number = quantity_of(quantity, one)
         command = ac.DepositShares(*UNSIGNED, account_id, one.instrument_id, number, key, paid)
-        what = f"{quantity_text(number, one.quantity_scale)} {symbol}"
-        _execute_posting(session, command, f"{what} into account {account}")
+        what = f"{quantity_text(abs(number), one.quantity_scale)} {symbol}"
+        _execute_posting(session, command, _deposit_text(number, what, account))
 
 
 @app.command(cls=WithAmount)
 def transfer(
-    source: Annotated[str, typer.Argument(help="The account that gives.")],
-    target: Annotated[str, typer.Argument(help="The account that receives.")],
-    amount: Annotated[str, typer.Argument(help="Decimal text; with --symbol a number of shares.")],
+    source: Annotated[str, typer.Argument(help="The account to debit.")],
+    target: Annotated[str, typer.Argument(help="The account to credit.")],
+    amount: Annotated[
+        str,
+        typer.Argument(help="The amount in currency units, or the number of shares with --symbol."),
+    ],
     data: Data,
-    symbol: Annotated[str | None, typer.Option(help="Shares of it instead of cash.")] = None,
+    symbol: Annotated[
+        str | None, typer.Option(help="Transfer shares of this instrument instead of cash.")
+    ] = None,
     currency: Currency = None,
     key: Key = 0,
 ) -> None:
-    """Move cash or shares from one account to another.
+    """Transfer cash or shares from one account to another.
 
     Example: oms admin transfer M1 GST 5000.00
     """
     if symbol is not None and currency is not None:
-        raise wrong("shares are in no currency", "name --symbol or --currency")
+        raise wrong(
+            "--symbol and --currency cannot be used together",
+            "a transfer moves either shares or cash",
+        )
     with administrator(data) as session:
         names = names_of(session)
         from_id, to_id = names.account(source).account_id, names.account(target).account_id
@@ -104,7 +126,13 @@ def transfer(
             quantity = quantity_of(amount, one)
             command = ac.Transfer(*UNSIGNED, from_id, to_id, one.instrument_id, quantity, key)
             what = f"{quantity_text(quantity, one.quantity_scale)} {symbol}"
-        _execute_posting(session, command, f"{what} from account {source} to {target}")
+        _execute_posting(session, command, f"transferred {what} from account {source} to {target}")
+
+
+def _deposit_text(amount: int, what: str, account: str) -> str:
+    if amount < 0:
+        return f"withdrew {what} from account {account}"
+    return f"deposited {what} into account {account}"
 
 
 def _execute_posting(session: AdminSession, command: Posting, text: str) -> None:
@@ -112,7 +140,7 @@ def _execute_posting(session: AdminSession, command: Posting, text: str) -> None
     before = _amount_changed(session, command) if command.key else None
     event = session.execute(command)
     if command.key and _amount_changed(session, command) == before:
-        print(f"applied before with key {command.key}, and not again: {text}")
+        print(f"already applied with key {command.key}, and not repeated: {text}")
     else:
         applied(event, text)
 
@@ -132,13 +160,18 @@ def _amount_changed(session: AdminSession, command: Posting) -> int:
 
 @app.command()
 def bust(
-    match_id: Annotated[int, typer.Argument(min=1, help="The match number of the trade.")],
+    match_id: Annotated[
+        int,
+        typer.Argument(min=1, help="The trade's match ID, as printed by `oms log events --fills`."),
+    ],
     data: Data,
 ) -> None:
-    """Take a trade of the day back: money, shares and fees.
+    """Bust a trade of the current trading day.
+
+    The trade's cash, shares and fees are returned. Its orders are not reopened.
 
     Example: oms admin bust 17
     """
     with administrator(data) as session:
         event = session.execute(ac.BustTrade(*UNSIGNED, match_id))
-    applied(event, f"match {match_id} is taken back")
+    applied(event, f"busted match {match_id}")

@@ -13,27 +13,28 @@ from oms.messages import admin_commands as ac
 from oms.messages.event_records import Event
 from oms.messages.reasons import RejectReason
 
-app = typer.Typer(help="Participants.", no_args_is_help=True)
+app = typer.Typer(help="Add participants (member firms).", no_args_is_help=True)
 
 
 @app.command("add")
 def participant_add(
-    name: Annotated[str, typer.Argument(help="The firm's name, up to 16 characters.")], data: Data
+    name: Annotated[str, typer.Argument(help="The participant's name, up to 16 characters.")],
+    data: Data,
 ) -> None:
-    """Add a participant (a firm); prints its number.
+    """Add a participant (a member firm) and print its number.
 
     Example: oms admin participant add "WEST WIND"
     """
     known = participants_of(data)
-    with usable("this participant cannot be added"):
+    with usable("cannot add the participant"):
         ascii_name(name, "participant", USER_NAME_BYTES_MAX)
         if name.isdigit():
-            raise ValueError(f"{name} would be taken for a number")
+            raise ValueError(f"the name {name} must not consist only of digits")
         if name in known.values():
-            raise ValueError(f"participant {name} exists already")
+            raise ValueError(f"participant {name} already exists")
     with administrator(data) as session:
         number, event = _first_free(session, max(known) + 1, name)
-    applied(event, f"participant {number} {name}")
+    applied(event, f"added participant {number} {name}")
     participants_of(data)  # an operator's keeps the name: nodes have the day's log alone
 
 

@@ -35,7 +35,7 @@ def give_password(
 
 
 def print_password(made_up: str) -> None:
-    print(f"password {made_up}  (it is not kept anywhere)")
+    print(f"password {made_up}  (shown only once)")
 
 
 def by_whom(*, by_ouch: bool) -> str:
@@ -43,25 +43,35 @@ def by_whom(*, by_ouch: bool) -> str:
     if by_ouch:
         return ""
     return (
-        f", by FIX only: OUCH has names of {SOUP_USER_BYTES} characters"
-        f" and passwords of {SOUP_PASSWORD_BYTES}"
+        f", not usable over OUCH, which allows {SOUP_USER_BYTES} characters in a name and"
+        f" {SOUP_PASSWORD_BYTES} in a password"
     )
 
 
 def check_login(name: str, chosen: str, *, has_others: bool) -> bool:
     """Whether OUCH has room; `has_others`: other protocols have more. Raises: SettingsError."""
     for what, text, by_ouch, most in (
-        (f"the name {name!r}", name, SOUP_USER_BYTES, USER_NAME_BYTES_MAX),
-        ("this password", chosen, SOUP_PASSWORD_BYTES, PASSWORD_BYTES_MAX),
+        (f"user name {name!r}", name, SOUP_USER_BYTES, USER_NAME_BYTES_MAX),
+        ("password", chosen, SOUP_PASSWORD_BYTES, PASSWORD_BYTES_MAX),
     ):
         length = most if has_others else by_ouch
         is_sent_whole = text.isascii() and text.isprintable() and text == text.strip()
         if not is_sent_whole or not 0 < len(text) <= length:
-            why = f"1 to {length} printable ASCII characters, without blanks at the ends"
-            more = "" if has_others else " (OUCH; FIX has room for more: `oms gateway add`)"
-            raise wrong(f"nobody could log in with {what}", why + more)
+            why = (
+                f"it must have 1 to {length} printable ASCII characters, without leading or"
+                " trailing spaces"
+            )
+            more = (
+                ""
+                if has_others
+                else " (this is the limit of OUCH; `oms gateway add` adds FIX, which allows more)"
+            )
+            raise wrong(f"invalid {what}", why + more)
     return len(name) <= SOUP_USER_BYTES and len(chosen) <= SOUP_PASSWORD_BYTES
 
 
 def no_place(why: str) -> SettingsError:
-    return wrong("there is no room for another one", f"{why}: `oms admin user keys NAME --remove`")
+    return wrong(
+        "the user has the maximum number of credentials",
+        f"{why}; revoke one with `oms admin user keys NAME --remove NUMBER`",
+    )

@@ -14,15 +14,17 @@ from oms.messages.enums import Entitlement, KillScope, LimitOption, Restriction
 
 app = typer.Typer()
 
-Where = Annotated[str, typer.Argument(help="venue, user, account or instrument.")]
-Name = Annotated[str, typer.Argument(help="Its name; none for the venue.")]
+Where = Annotated[str, typer.Argument(help="The scope: venue, user, account or instrument.")]
+Name = Annotated[
+    str, typer.Argument(help="The name of the user, account or instrument. Omit it for the venue.")
+]
 
 
 @app.command()
 def kill(where: Where, data: Data, name: Name = "") -> None:
-    """Stop new orders and replaces.
+    """Turn on a kill switch, which rejects new orders.
 
-    What rests stays, and cancels pass.
+    Replace requests are also rejected. Open orders stay in the book and can be canceled.
 
     Example: oms admin kill account GST
     """
@@ -31,7 +33,7 @@ def kill(where: Where, data: Data, name: Name = "") -> None:
 
 @app.command()
 def unkill(where: Where, data: Data, name: Name = "") -> None:
-    """Let new orders in again.
+    """Turn off a kill switch.
 
     Example: oms admin unkill account GST
     """
@@ -40,9 +42,14 @@ def unkill(where: Where, data: Data, name: Name = "") -> None:
 
 def _set_kill(data: Path, where: str, name: str, *, is_killed: bool) -> None:
     if where not in {"venue", "user", "account", "instrument"}:
-        raise wrong(f"{where!r} is no scope", "there are venue, user, account and instrument")
+        raise wrong(
+            f"{where!r} is not a valid scope", "the scopes are venue, user, account and instrument"
+        )
     if (where == "venue") != (not name):
-        raise wrong("the scope is not clear", "the venue has no name, and all else needs one")
+        raise wrong(
+            "the name does not match the scope",
+            "the scopes user, account and instrument require a name, and venue takes none",
+        )
     with administrator(data) as session:
         names = names_of(session)
         scope, ids = KillScope.VENUE, [0]
@@ -54,7 +61,7 @@ def _set_kill(data: Path, where: str, name: str, *, is_killed: bool) -> None:
             scope, ids = KillScope.INSTRUMENT, [names.instrument(name).instrument_id]
         commands = [ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids]
         events = [session.execute(command) for command in commands]
-    what = "refused" if is_killed else "let in again"
+    what = "rejected" if is_killed else "accepted again"
     applied(events[-1], f"new orders are {what}: {where} {name}".rstrip())
 
 
@@ -63,19 +70,24 @@ def restrict(
     symbol: Symbol,
     data: Data,
     *,
-    account: Annotated[str | None, typer.Option(help="For this account alone.")] = None,
-    no_buy: Annotated[bool, typer.Option("--no-buy", help="No purchases.")] = False,
-    no_sell: Annotated[bool, typer.Option("--no-sell", help="No sales of either kind.")] = False,
-    no_short: Annotated[bool, typer.Option("--no-short", help="No short sales.")] = False,
-    close_only: Annotated[
-        bool, typer.Option("--close-only", help="Only what brings a position nearer to zero.")
+    account: Annotated[
+        str | None, typer.Option(help="Restrict only this account (default: all accounts).")
+    ] = None,
+    no_buy: Annotated[bool, typer.Option("--no-buy", help="Reject buy orders.")] = False,
+    no_sell: Annotated[
+        bool, typer.Option("--no-sell", help="Reject sell orders, including short sales.")
     ] = False,
-    lift: Annotated[bool, typer.Option("--lift", help="Nothing is restricted any more.")] = False,
+    no_short: Annotated[bool, typer.Option("--no-short", help="Reject short sales.")] = False,
+    close_only: Annotated[
+        bool, typer.Option("--close-only", help="Accept only orders that reduce a position.")
+    ] = False,
+    lift: Annotated[bool, typer.Option("--lift", help="Remove the restriction.")] = False,
     cancel: Cancel = False,
 ) -> None:
-    """Set what may not be entered in an instrument.
+    """Restrict the orders that an instrument accepts.
 
-    It replaces the restriction that the instrument, or the account in it, has.
+    The new restriction replaces the existing restriction of the instrument, or of the account
+    in that instrument.
 
     Example: oms admin restrict ALDER --no-short
     """
@@ -87,7 +99,10 @@ def restrict(
     )
     bits = sum(bit for is_named, bit in named if is_named)
     if lift == bool(bits):
-        raise wrong("the restriction is not clear", "name what is restricted, or --lift")
+        raise wrong(
+            "either a restriction or --lift is required, but not both",
+            "the restrictions are --no-buy, --no-sell, --no-short and --close-only",
+        )
     with administrator(data) as session:
         names = names_of(session)
         event = session.execute(
@@ -110,40 +125,58 @@ def restriction_names(bits: int) -> list[str]:
 
 @app.command("self-trade")
 def self_trade(
-    account: Annotated[str, typer.Argument(help="An account's name.")],
-    mode: Annotated[str, typer.Argument(help="newest, oldest, both, decrement or none.")],
+    account: Annotated[str, typer.Argument(help="The account's name, or its second name.")],
+    mode: Annotated[
+        str,
+        typer.Argument(
+            help="The order to cancel: newest, oldest or both. decrement reduces both"
+            " orders, and none"
+            " lets them trade."
+        ),
+    ],
     data: Data,
     *,
     group: Annotated[
-        int, typer.Option(min=0, help="Accounts of one group are one owner; 0: it alone.")
+        int,
+        typer.Option(
+            min=0, help="Prevent trades between all accounts with this group number (0: no group)."
+        ),
     ] = 0,
 ) -> None:
-    """Set what happens when an owner would trade with itself.
+    """Set an account's self-trade prevention mode.
 
     Example: oms admin self-trade GST newest
     """
     if mode not in SELF_TRADE_MODES:
-        raise wrong(f"{mode!r} is no mode", f"there are {', '.join(SELF_TRADE_MODES)}")
+        raise wrong(
+            f"{mode!r} is not a valid self-trade prevention mode",
+            f"the modes are {', '.join(SELF_TRADE_MODES)}",
+        )
     with administrator(data) as session:
         account_id = names_of(session).account(account).account_id
         event = session.execute(
             ac.SetSelfTrade(*UNSIGNED, account_id, group, int(SELF_TRADE_MODES[mode]))
         )
-    applied(event, f"account {account}: self-trade {mode}, group {group or 'of its own'}")
+    applied(event, f"account {account}: self-trade prevention {mode}, group {group or 'none'}")
 
 
 @app.command()
 def grant(
-    user: Annotated[str, typer.Argument(help="A login.")],
-    account: Annotated[str, typer.Argument(help="An account, or `venue` for the venue itself.")],
+    user: Annotated[str, typer.Argument(help="The user's name.")],
+    account: Annotated[
+        str, typer.Argument(help="The account, or `venue` for permissions on the whole venue.")
+    ],
     rights: Annotated[
-        str, typer.Argument(help="enter,cancel,drop_copy,read,admin, several by comma; or none.")
+        str,
+        typer.Argument(
+            help="A comma-separated list of enter, cancel, drop_copy, read and admin, or `none`."
+        ),
     ],
     data: Data,
 ) -> None:
-    """Set what a login may do with an account.
+    """Set a user's permissions on an account.
 
-    It replaces what it might before.
+    The list replaces the user's previous permissions on that account.
 
     Example: oms admin grant GUEST GST enter,cancel,read
     """
@@ -152,7 +185,7 @@ def grant(
         names = names_of(session)
         account_id = 0 if account == "venue" else names.account(account).account_id
         event = session.execute(ac.Grant(*UNSIGNED, names.user(user).user_id, account_id, bits))
-    applied(event, f"{user} may {rights} for {account}")
+    applied(event, f"user {user} has these permissions on {account}: {rights}")
 
 
 def _rights(text: str) -> int:
@@ -161,6 +194,9 @@ def _rights(text: str) -> int:
         if name == "NONE":
             continue
         if name not in Entitlement.__members__:
-            raise wrong(f"{name!r} is no right", f"there are {', '.join(Entitlement.__members__)}")
+            raise wrong(
+                f"{name!r} is not a valid permission",
+                f"the permissions are {', '.join(Entitlement.__members__)}",
+            )
         bits |= Entitlement[name]
     return int(bits)

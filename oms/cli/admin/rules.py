@@ -13,6 +13,7 @@ from oms.cli.cluster.health import silent_gateways
 from oms.cli.one_machine import check_majority
 from oms.cli.options import Data
 from oms.config import SettingsError
+from oms.errors import CommandRejected
 from oms.local import releases
 from oms.local.admin import AdminSession
 from oms.local.processes import Release
@@ -46,13 +47,13 @@ def rules(
         session = AdminSession(venue.requests())
         current = session.read(link.GetDirectory(), views.Directory).rule_version
         if version is None:
-            print(f"the venue follows version {current} of the rules")
+            print(f"the venue has rule version {current}")
             for name, release in _releases(venue).by_name.items():
                 print(f"    {name}: {_support(release, current)}")
             return
         _check_support(venue, version)
         event = session.execute(ac.SetRules(*UNSIGNED, version))
-    applied(event, f"the venue follows version {version} of the rules")
+    applied(event, f"the venue has rule version {version}")
 
 
 def _releases(venue: LocalVenue) -> Releases:
@@ -62,11 +63,11 @@ def _releases(venue: LocalVenue) -> Releases:
 
 def _support(release: Release | None, current: int) -> str:
     if release is None:
-        return "does not answer"
+        return "does not respond"
     if not release.rules_known:
         return "does not report its release"
     # Each node knows the version in force, even an old one that does not report it.
-    return f"knows versions up to {max(release.rules_known, current)}"
+    return f"supports versions up to {max(release.rules_known, current)}"
 
 
 def _check_support(venue: LocalVenue, version: int) -> None:
@@ -98,20 +99,20 @@ def obstacles(found: Releases, version: int, required: Collection[str]) -> list[
     reasons: list[str] = []
     for name, release in found.by_name.items():
         if release is None and name in required:
-            reasons.append(f"{name} does not answer, so its release is unknown")
+            reasons.append(f"{name} does not respond, so its release is unknown")
         elif release is None:
             if version > RULES_KNOWN:
                 reasons.append(f"{name} would start with a release that lacks version {version}")
         elif not release.rules_known:
             reasons.append(f"{name} does not report its release, and is treated as too old")
         elif release.rules_known < version:
-            reasons.append(f"{name} knows {release.rules_known} at most")
+            reasons.append(f"{name} only supports versions up to {release.rules_known}")
     return reasons
 
 
 def _rejected(why: str) -> SettingsError:
-    return SettingsError(
-        what="the rules were not raised",
+    return CommandRejected(
+        what="the rule version was not raised",
         why=why,
         do="install a release that supports the version on every host, start the stopped"
         " processes, and restart the others with `oms cluster restart`",

@@ -28,53 +28,63 @@ VERSIONS: Final = {
     "4.4": FixVersion.FIX44, "4.2": FixVersion.FIX42, "either": FixVersion.EITHER,
 }  # fmt: skip
 
-app = typer.Typer(help="Sessions of logins.", no_args_is_help=True)
+app = typer.Typer(help="Add or change a user's FIX and OUCH sessions.", no_args_is_help=True)
 
-NAME_HELP = "What the client calls itself: by FIX its CompID (49), by OUCH its user name."
+NAME_HELP = (
+    "The name that the client logs in with: SenderCompID (49) for FIX, or the user name for OUCH."
+)
 
 
 @dataclass(frozen=True, slots=True)
 class SessionSettings:
     """The options of a session besides its name; None: not given."""
 
-    account: Annotated[str | None, typer.Option(help="For orders that name none.")] = None
+    account: Annotated[
+        str | None, typer.Option(help="The default account, for orders that specify none.")
+    ] = None
     cancel_on_disconnect: Annotated[
         bool | None,
         typer.Option(
-            "--cancel-on-disconnect/--keep-orders", help="What becomes of its orders when it ends."
+            "--cancel-on-disconnect/--keep-orders",
+            help="Cancel or keep the session's open orders when it is logged out. A new"
+            " session keeps them.",
         ),
     ] = None
     numbers_begin_at_logon: Annotated[
         bool | None,
         typer.Option(
-            "--numbers-begin-at-logon/--numbers-go-on",
-            help="Whether both sides' FIX numbers are 1 at each logon, or continue through the"
-            " day.",
+            "--reset-seq-on-logon/--numbers-go-on",
+            "--numbers-begin-at-logon",
+            help="Reset both FIX sequence numbers to 1 at each Logon, or continue them through"
+            " the trading day. A new session continues them.",
         ),
     ] = None
     reads_copies: Annotated[
         bool | None,
         typer.Option(
-            "--reads-copies/--enters-orders",
-            help="Whether it gets the reports of all orders that its login may copy, and enters"
-            " none.",
+            "--drop-copy/--enters-orders",
+            "--reads-copies",
+            help="Make this a FIX drop copy session, or an order entry session. A drop copy"
+            " session receives the execution reports of all accounts on which the user"
+            " has the drop_copy permission, and cannot enter orders. A new session enters"
+            " orders.",
         ),
     ] = None
     user_tags: Annotated[
         bool | None,
         typer.Option(
             "--keep-user-tags/--refuse-user-tags",
-            help="What becomes of FIX fields from 5000 on that nobody has agreed on.",
+            help="Accept or reject unknown user-defined FIX tags (5000 and above). A new"
+            " session rejects them.",
         ),
     ] = None
     time_digits: Annotated[
-        int | None, typer.Option(help="Digits behind the second in FIX times: 3, 6 or 9.")
+        int | None,
+        typer.Option(help="The number of fractional digits in FIX timestamps: 3, 6 or 9."),
     ] = None
     version: Annotated[
         str | None,
-        typer.Option(
-            help="The FIX that is spoken: 4.4, 4.2, or either. Holds from the next Logon on."
-        ),
+        typer.Option(help="The FIX version: 4.4, 4.2 or either. It applies from the next Logon."),
     ] = None
 
     @property
@@ -96,18 +106,21 @@ class SessionSettings:
             name = _free_name(called, now, names)
         if now.protocol != Protocol.FIX and self.is_of_fix:
             raise wrong(
-                "only sessions of FIX have a version, copies, user tags, digits and numbers that "
-                "begin anew",
-                "leave these options out",
+                "these options only apply to FIX sessions",
+                "an OUCH, HTTP or gRPC session has no version, drop copy, user tag, time"
+                " digit or sequence reset setting",
             )
         if self.time_digits not in {None, 3, 6, 9}:
-            raise wrong(f"times do not have {self.time_digits} digits", "there are 3, 6 and 9")
+            raise wrong(
+                f"--time-digits {self.time_digits} is not valid", "the value must be 3, 6 or 9"
+            )
         version = now.version
         if self.version is not None:
             said = self.version.lower().removeprefix("fix.")
             if said not in VERSIONS:
                 raise wrong(
-                    f"no session speaks {self.version!r}", f"there are {', '.join(VERSIONS)}"
+                    f"{self.version!r} is not a supported FIX version",
+                    f"the versions are {', '.join(VERSIONS)}",
                 )
             version = VERSIONS[said]
         options = _with_bit(
@@ -131,20 +144,25 @@ class SessionSettings:
 @app.command()
 @with_options
 def add(
-    user: Annotated[str, typer.Argument(help="A login.")],
+    user: Annotated[str, typer.Argument(help="The user's name.")],
     data: Data,
     name: Annotated[str, typer.Option(help=NAME_HELP)],
     *,
-    protocol: Annotated[str, typer.Option(help="fix or ouch.")] = "fix",
+    protocol: Annotated[str, typer.Option(help="The session's protocol: fix or ouch.")] = "fix",
     wanted: SessionSettings,
 ) -> None:
-    """Open one more session for a login, with its password and rights.
+    """Add a session for a user.
+
+    The session uses the user's password and permissions.
 
     Example: oms admin session add ANNA --name ANNA2
     """
     spoken = {one.name.lower(): one for one in _NAME_BYTES_MAX}
     if protocol.lower() not in spoken:
-        raise wrong(f"there are no sessions for {protocol!r}", f"there are {', '.join(spoken)}")
+        raise wrong(
+            f"cannot add a session for the protocol {protocol!r}",
+            f"the protocols are {', '.join(spoken)}",
+        )
     with administrator(data) as session:
         names = names_of(session)
         user_id = names.user(user).user_id
@@ -173,21 +191,26 @@ def add(
             )
         )
     called = settled.name.decode()
-    applied(event, f"session {new.session_id} of {user.upper()} for {kind.name}: {called}")
+    applied(event, f"added session {new.session_id} of {user.upper()} for {kind.name}: {called}")
 
 
 @app.command("set")
 @with_options
 def change(
     session: Annotated[
-        str, typer.Argument(help="Its name or number (`oms admin show directory`).")
+        str,
+        typer.Argument(
+            help="The session's name or number, as listed by `oms admin show directory`."
+        ),
     ],
     data: Data,
     *,
     name: Annotated[str | None, typer.Option(help=NAME_HELP)] = None,
     wanted: SessionSettings,
 ) -> None:
-    """Change a session, also while it is in use; what is not named stays.
+    """Change a session's settings.
+
+    The session may be logged in. Omitted options keep their values.
 
     Example: oms admin session set ANNA2 --cancel-on-disconnect
     """
@@ -197,7 +220,7 @@ def change(
         names = names_of(administration)
         found = _find_session(session, names, is_of_fix=wanted.is_of_fix)
         event = administration.execute(wanted.over(found, names, name))
-    applied(event, f"session {session}")
+    applied(event, f"changed session {session}")
 
 
 def _find_session(which: str, names: Names, *, is_of_fix: bool) -> views.SessionView:
@@ -218,24 +241,28 @@ def _find_session(which: str, names: Names, *, is_of_fix: bool) -> views.Session
         ]
     )
     if not found:
-        raise wrong(f"there is no session {which!r}", "`oms admin show directory` has them all")
+        raise wrong(
+            f"there is no session {which!r}", "`oms admin show directory` lists the sessions"
+        )
     if len(found) > 1:
         numbers = ", ".join(f"{one.session_id} ({Protocol(one.protocol).name})" for one in found)
-        raise wrong(f"{which} has {len(found)} sessions", f"name one by its number: {numbers}")
+        raise wrong(
+            f"{which} has {len(found)} sessions", f"specify the session by its number: {numbers}"
+        )
     return found[0]
 
 
 def _free_name(name: str, session: views.SessionView, names: Names) -> str:
     """Check that no other session or login has this name. Raises: SettingsError."""
-    what = "this session cannot be called so"
+    what = "invalid session name"
     with usable(what):
         ascii_name(name, "name", _NAME_BYTES_MAX.get(Protocol(session.protocol), 0))
     for other in names.directory.sessions:
         if (other.name.strip(_BLANKS), other.protocol) == (name, session.protocol):
-            raise wrong(what, f"session {other.session_id} is called {name}")
+            raise wrong(what, f"session {other.session_id} is already named {name}")
     for user in names.directory.users:
         if user.user_id != session.user_id and user.name.strip(_BLANKS) == name.upper():
-            raise wrong(what, f"{name} is another login")
+            raise wrong(what, f"{name} is the name of another user")
     return name
 
 

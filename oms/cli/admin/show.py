@@ -25,8 +25,8 @@ Linearizable = Annotated[
     bool,
     typer.Option(
         "--linearizable",
-        help="Have a majority confirm first that the node that answers leads: nothing older than"
-        " this question is shown.",
+        help="Have a majority of the nodes confirm the leader first, so that the result"
+        " includes every earlier change.",
     ),
 ]
 
@@ -35,7 +35,7 @@ Linearizable = Annotated[
 def show_directory(
     data: Data, *, linearizable: Linearizable = False, as_json: Json = False
 ) -> None:
-    """Instruments, accounts, logins and sessions."""
+    """List the instruments, accounts, users and sessions."""
     with administrator(data) as session:
         found = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
     members = participants_of(data, [item.participant_id for item in found.accounts])
@@ -55,7 +55,7 @@ def show_directory(
 def show_account(
     account: Account, data: Data, *, linearizable: Linearizable = False, as_json: Json = False
 ) -> None:
-    """Cash, hold, limits and positions of an account.
+    """Show an account's cash, holds, limits and positions.
 
     Example: oms admin show account GST
     """
@@ -110,7 +110,7 @@ def show_account(
 
 @app.command("risk")
 def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
-    """What is stopped, restricted and limited, and the defaults."""
+    """Show kill switches, restrictions and default risk limits."""
     with administrator(data) as session:
         found = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
     if as_json:
@@ -118,8 +118,8 @@ def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json =
         return
     users = {user.user_id: user.name.strip("\0 ") for user in found.users}
     stopped = table(
-        f"log index {found.applied_index}; new orders of the venue are "
-        + ("refused" if found.is_killed else "let in"),
+        f"log index {found.applied_index}; venue-wide, new orders are "
+        + ("rejected" if found.is_killed else "accepted"),
         ("instrument", "new orders", "restriction"),
         left=3,
     )
@@ -145,11 +145,13 @@ def show_book(
     symbol: Symbol,
     data: Data,
     *,
-    depth: Annotated[int, typer.Option(min=1, max=100, help="Price levels a side.")] = 10,
+    depth: Annotated[
+        int, typer.Option(min=1, max=100, help="The number of price levels on each side.")
+    ] = 10,
     linearizable: Linearizable = False,
     as_json: Json = False,
 ) -> None:
-    """The best levels of an instrument.
+    """Show the best price levels of an instrument's order book.
 
     Example: oms admin show book ALDER
     """
@@ -180,13 +182,13 @@ def show_book(
 
 @app.command("orders")
 def show_orders(
-    user: Annotated[str, typer.Argument(help="A login.")],
+    user: Annotated[str, typer.Argument(help="The user's name.")],
     data: Data,
     *,
     linearizable: Linearizable = False,
     as_json: Json = False,
 ) -> None:
-    """A login's live orders.
+    """List a user's open orders.
 
     Example: oms admin show orders GUEST
     """
@@ -209,7 +211,7 @@ def show_orders(
         return
     instruments = {one.instrument_id: one for one in names.directory.instruments}
     made = table(
-        f"live orders of {user} at log index {found.applied_index}",
+        f"open orders of {user} at log index {found.applied_index}",
         ("order", "UserRefNum", "instrument", "side", "type", "price", "open", "executed", "ahead"),
     )
     for order in found.orders:
@@ -232,9 +234,10 @@ def show_orders(
 
 @app.command("totals")
 def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
-    """The proof that money and shares are conserved.
+    """Check that cash and shares are conserved.
 
-    Issued against held; exit code 1 if they differ.
+    The command compares the issued amounts with the amounts that the accounts hold. It exits
+    with code 1 if they differ.
     """
     with administrator(data) as session:
         found = session.read(link.GetTotals(linearizable=linearizable), views.Totals)
@@ -246,7 +249,7 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
         which = f" {codes[money.currency_id]}".rstrip()
         rows += [
             (f"cash{which}", money.cash_issued, money.cash_total),
-            (f"holds{which}, and holds of live orders", money.hold_total, money.hold_of_orders),
+            (f"holds{which}, and holds of open orders", money.hold_total, money.hold_of_orders),
         ]
     numbers = sorted(found.shares_issued.keys() | found.shares_total.keys())
     shares = [
@@ -269,8 +272,8 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
 
 
 def _limits_table(found: views.AccountView) -> Table:
-    killed = ", new orders refused" if found.is_killed else ""
-    live = f"{found.live_orders:,} live orders of {to_text(found.exposure)}{killed}"
+    killed = ", new orders are rejected" if found.is_killed else ""
+    live = f"{found.live_orders:,} open orders worth {to_text(found.exposure)}{killed}"
     made = table(live, ("limit", "value", "from"), left=3)
     for row in limits_rows(found.limits) if found.limits else ():
         made.add_row(*row)
@@ -278,7 +281,7 @@ def _limits_table(found: views.AccountView) -> Table:
 
 
 def _new_orders_text(*, is_killed: bool) -> str:
-    return "refused" if is_killed else "let in"
+    return "rejected" if is_killed else "accepted"
 
 
 def _set_rows(limits: views.LimitsView | None) -> list[tuple[str, str, str]]:
@@ -292,7 +295,7 @@ def _kind_text(order: views.OrderView, scale: int) -> str:
     if order.is_hidden:
         return f"{kind} hidden"
     if order.display_qty:
-        return f"{kind} shows {quantity_text(order.display_qty, scale)}"
+        return f"{kind} display {quantity_text(order.display_qty, scale)}"
     return kind
 
 

@@ -19,21 +19,28 @@ from oms.local import instruments
 from oms.messages import admin_commands as ac
 from oms.messages.views import TickTableView
 
-app = typer.Typer(help="Ticks and tick tables.", no_args_is_help=True)
+app = typer.Typer(help="Set tick sizes and tick tables.", no_args_is_help=True)
 
-Name = Annotated[str, typer.Argument(help="The table's name, up to eight letters.")]
-Symbol = Annotated[str, typer.Argument(help="The instrument.")]
+Name = Annotated[str, typer.Argument(help="The tick table's name, up to 8 characters.")]
+Symbol = Annotated[str, typer.Argument(help="The instrument's symbol.")]
 
 
 @app.command("table")
 def set_table(
     name: Name,
-    rows: Annotated[list[str], typer.Argument(help="PRICE:TICK, ascending, the first from 0.")],
+    rows: Annotated[
+        list[str],
+        typer.Argument(
+            help="Rows of the form PRICE:TICK, in ascending order. The first price must be 0."
+        ),
+    ],
     data: Data,
 ) -> None:
-    """Set a table, or add it: 0:0.01 1:0.05 is a cent, from 1.00 on five.
+    """Add or replace a tick table.
 
-    It counts from now on for every instrument that follows it; no live order is touched.
+    The rows 0:0.01 1:0.05 mean a tick size of 0.01 below a price of 1.00, and of 0.05 from
+    1.00. The table applies immediately to every instrument that uses it. Open orders are not
+    affected.
 
     Example: oms admin ticks table SMALL 0:0.01 1:0.05
     """
@@ -41,7 +48,7 @@ def set_table(
         tables = names_of(session).directory.tick_tables
         known = {table.name.strip("\0 "): table.table_id for table in tables}
         number = known.get(name, len(tables) + 1)
-        with usable("this cannot be a tick table"):
+        with usable("invalid tick table"):
             commands = instruments.set_table(number, name, rows)
         for command in commands:
             so_far = rows[: command.first_row + len(command.rows)]
@@ -50,7 +57,7 @@ def set_table(
 
 @app.command()
 def follow(symbol: Symbol, name: Name, data: Data) -> None:
-    """Let an instrument follow a table.
+    """Assign a tick table to an instrument.
 
     Example: oms admin ticks follow ALDER SMALL
     """
@@ -59,14 +66,16 @@ def follow(symbol: Symbol, name: Name, data: Data) -> None:
         number = _table_named(names.directory.tick_tables, name).table_id
         one = names.instrument(symbol).instrument_id
         event = session.execute(ac.SetTicks(*UNSIGNED, number, one))
-    applied(event, f"{symbol} follows tick table {name}")
+    applied(event, f"{symbol} uses tick table {name}")
 
 
 @app.command()
 def single(
-    symbol: Symbol, tick: Annotated[str, typer.Argument(help="In currency units.")], data: Data
+    symbol: Symbol,
+    tick: Annotated[str, typer.Argument(help="The tick size, in currency units.")],
+    data: Data,
 ) -> None:
-    """Give an instrument one tick for all prices.
+    """Set one tick size for all prices of an instrument.
 
     Example: oms admin ticks single ALDER 0.05
     """
@@ -74,7 +83,7 @@ def single(
         one = names_of(session).instrument(symbol)
         size = price_of(tick, one)
         event = session.execute(ac.SetTicks(*UNSIGNED, 0, one.instrument_id, size))
-    applied(event, f"{symbol} has a tick of {tick}")
+    applied(event, f"{symbol} has a tick size of {tick}")
 
 
 def _table_named(tables: list[TickTableView], name: str) -> TickTableView:

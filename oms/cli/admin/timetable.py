@@ -18,7 +18,7 @@ from oms.cli.dates import trading_date
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
-from oms.config import SettingsError
+from oms.errors import CommandRejected
 from oms.local.folder import STAGED_SUFFIX, write_whole
 from oms.local.processes import TIMETABLE
 from oms.local.trading_day import NS, date_of, trading_day, zone
@@ -28,17 +28,20 @@ from oms.timetable.timetable_file import END, READ, read_timetable, suspension
 
 _SHOWN: Final = 8  # changes: those of a day, and the next day's first ones
 
-app = typer.Typer(help="Days and phases that change by themselves.", no_args_is_help=True)
+app = typer.Typer(help="Set, show, suspend or resume the trading schedule.", no_args_is_help=True)
 
 
 @app.command("set")
 def set_timetable(
     data: Data,
-    file: Annotated[Path, typer.Argument(help="A TOML file (docs/operating.md, Timetable).")],
+    file: Annotated[
+        Path,
+        typer.Argument(help="The trading schedule, as a TOML file (docs/operating.md, Timetable)."),
+    ],
 ) -> None:
-    """Have the venue follow the timetable in a file.
+    """Install a trading schedule from a file.
 
-    Changes that are overdue are made at once.
+    Overdue changes of day and phase are applied immediately.
 
     Example: oms admin timetable set week.toml
     """
@@ -58,12 +61,15 @@ def set_timetable(
 def show(
     data: Data,
     date: Annotated[
-        str | None, typer.Option(help="What this date has, as 2026-12-24 (else what is next).")
+        str | None,
+        typer.Option(
+            help="Show the changes on this date, such as 2026-12-24 (default: the next changes)."
+        ),
     ] = None,
     *,
     as_json: Json = False,
 ) -> None:
-    """Show what changes next, in the timetable's time zone and in UTC."""
+    """Show the next scheduled changes, in local time and UTC."""
     with contextlib.closing(_open_with_timetable(data)) as venue:
         timetable = read_timetable(venue.timetable, venue.folder.venue.time_zone)
         is_suspended = suspension(venue.timetable).exists()
@@ -84,41 +90,44 @@ def show(
         print(json.dumps(found, indent=2))
         return
     if is_suspended:
-        print("suspended: nothing changes by itself until `oms admin timetable resume`")
+        print("the trading schedule is suspended; resume it with `oms admin timetable resume`")
     elif pid is None:
         # With several machines its process runs beside the operator's folder.
-        starts = "`oms admin timetable resume` starts it"
+        starts = "start it with `oms admin timetable resume`"
         if not venue.folder.is_operators:
-            starts = "`oms up` starts it with the venue"
-        print(f"its process does not run here: {starts}")
+            starts = "start it with `oms up`"
+        print(f"the timetable process is not running on this host; {starts}")
     if date is not None and not changes:
-        name = timetable.holidays.get(date_of(trading_date(date)), "not among its weekdays")
+        name = timetable.holidays.get(date_of(trading_date(date)), "not a trading weekday")
         print(f"{date}: no trading ({name})")
         return
     _print_changes(changes, timetable)
     if ended := timetable.holidays_warning(now_ns):
-        print(f"{ended}: the venue opens on every weekday")
+        print(f"{ended}, so the venue opens on every trading weekday")
     today, _ = trading_day(now_ns, timetable.time_zone)
     venues = max((one.trading_date for one in statuses), default=0)
     if venues > today:
-        print(f"the venue's day is {venues} already: until that date nothing is changed")
+        print(
+            f"the venue's trading date is already {venues}, so no change is applied before"
+            " that date"
+        )
 
 
 @app.command()
 def suspend(data: Data) -> None:
-    """Change nothing by itself until it is resumed."""
+    """Suspend the trading schedule until it is resumed."""
     with contextlib.closing(_open_with_timetable(data)) as venue:
         write_whole(suspension(venue.timetable), "")
         _void_commands_under_way(venue)
-    print("the timetable is suspended: days and phases stay as they are until you change them,")
-    print("or until `oms admin timetable resume`")
+    print("the trading schedule is suspended, so days and phases only change manually")
+    print("resume it with `oms admin timetable resume`")
 
 
 @app.command()
 def resume(data: Data) -> None:
-    """Follow the timetable again.
+    """Resume the trading schedule.
 
-    Changes that are overdue are made at once.
+    Overdue changes of day and phase are applied immediately.
     """
     with contextlib.closing(_open_with_timetable(data)) as venue:
         suspension(venue.timetable).unlink(missing_ok=True)
@@ -131,7 +140,10 @@ def _start_process(venue: LocalVenue) -> None:
     if venue.folder.is_operators or venue.leader() is not None:
         up_service.start(venue, [TIMETABLE])
     if venue.folder.is_operators and not up_service.is_service(venue.folder.path):
-        print("its process runs until this machine ends; to have it come back, as root:")
+        print(
+            "the timetable process runs until this host shuts down; to start it at boot, run"
+            " as root:"
+        )
         print(f"  oms install-systemd --data {shlex.quote(str(venue.folder.path))}")
 
 
@@ -169,10 +181,10 @@ def _open_with_timetable(data: Path) -> LocalVenue:
     venue = LocalVenue.open(data)
     if venue.timetable.exists():
         return venue
-    raise SettingsError(
-        what=f"the venue in {venue.folder.path} has no timetable",
-        why="only an administrator changes days and phases",
-        do="write one, then `oms admin timetable set FILE`",
+    raise CommandRejected(
+        what=f"the venue in {venue.folder.path} has no trading schedule",
+        why="its days and phases are only changed manually",
+        do="write a schedule file, and install it with `oms admin timetable set FILE`",
         read=READ,
     )
 

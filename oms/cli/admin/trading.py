@@ -27,57 +27,78 @@ app = typer.Typer()
 
 @app.command()
 def phase(
-    symbol: Annotated[str, typer.Argument(help="An instrument's symbol, or `all`.")],
+    symbol: Annotated[str, typer.Argument(help="The instrument's symbol, or `all`.")],
     name: Annotated[
         str,
         typer.Argument(
-            help="PRE_OPEN, OPENING_AUCTION, CONTINUOUS, VOLATILITY_AUCTION, CLOSING_AUCTION, "
-            "HALTED, CANCEL_ONLY or CLOSED."
+            help="The new phase: PRE_OPEN, OPENING_AUCTION, CONTINUOUS, VOLATILITY_AUCTION,"
+            " CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED."
         ),
     ],
     data: Data,
     seconds: Annotated[
         float,
-        typer.Option("--for", min=0, help="Seconds after which a call ends; 0: not by itself."),
+        typer.Option(
+            "--for",
+            min=0,
+            help="End the auction automatically after this many seconds (0: at the next phase"
+            " change).",
+        ),
     ] = 0.0,
 ) -> None:
-    """Move an instrument (or all) to another phase.
+    """Set the trading phase of one instrument or of all.
 
     Example: oms admin phase ALDER HALTED
     """
     if name.upper() not in Phase.__members__:
-        raise wrong(f"{name!r} is no phase", f"there are {', '.join(Phase.__members__)}")
+        raise wrong(
+            f"{name!r} is not a valid phase", f"the phases are {', '.join(Phase.__members__)}"
+        )
     with administrator(data) as session:
         one = 0 if symbol == "all" else names_of(session).instrument(symbol).instrument_id
         call_ns = round(seconds * _NS_PER_S)
         event = session.execute(ac.SetPhase(*UNSIGNED, one, Phase[name.upper()], call_ns))
-        applied(event, f"{symbol} is {name.upper()}")
+        applied(
+            event,
+            f"the phase of {'all instruments' if symbol == 'all' else symbol} is {name.upper()}",
+        )
         if Phase[name.upper()] is not Phase.CLOSED and not names_of(session).directory.is_day_open:
-            print("no day is open: the next one starts in that phase, and not in PRE_OPEN")
+            print(
+                "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
+            )
 
 
 @app.command()
 def split(
     symbol: Symbol,
-    ratio: Annotated[str, typer.Argument(help="3:1 makes three shares of one, 1:3 one of three.")],
+    ratio: Annotated[
+        str,
+        typer.Argument(
+            help="The ratio NEW:OLD. 3:1 turns one share into three, and 1:3 is a reverse split."
+        ),
+    ],
     data: Data,
 ) -> None:
-    """Split an instrument's shares, or join them, while nobody can enter in it.
+    """Apply a stock split or reverse split to an instrument.
 
-    Positions, live orders and prices go with it; fractions of a share are paid at the last price.
+    The instrument must be halted or closed. Positions, open orders and prices are adjusted.
+    Fractional shares are paid in cash at the last price.
 
     Example: oms admin split ALDER 3:1
     """
     said = _RATIO.fullmatch(ratio)
     if said is None:
-        raise wrong(f"{ratio!r} is no split", "say new and old shares, as in 3:1 or 1:3")
+        raise wrong(
+            f"{ratio!r} is not a valid split ratio",
+            "the ratio must have the form NEW:OLD, such as 3:1 or 1:3",
+        )
     new, old = map(int, said.groups())
     with administrator(data) as session:
         names = names_of(session)
         needs_rules(names, ac.RULES_OF_SPLIT)
         one = names.instrument(symbol).instrument_id
         event = session.execute(ac.SplitShares(*UNSIGNED, one, new, old))
-    applied(event, f"{symbol} is split {new}:{old}")
+    applied(event, f"split {symbol} {new}:{old}")
 
 
 @app.command()
@@ -86,17 +107,30 @@ def bands(
     data: Data,
     *,
     static: Annotated[
-        int, typer.Option(min=0, help="Basis points around the last call's price; 0: no such band.")
+        int,
+        typer.Option(
+            min=0,
+            help="The band around the last auction price, in basis points (0: no static band).",
+        ),
     ] = 0,
     dynamic: Annotated[
-        int, typer.Option(min=0, help="Basis points around the last trade; 0: no such band.")
+        int,
+        typer.Option(
+            min=0,
+            help="The band around the last trade price, in basis points (0: no dynamic band).",
+        ),
     ] = 0,
     seconds: Annotated[
         float,
-        typer.Option("--for", min=0, help="Seconds of a volatility call; 0: no end by itself."),
+        typer.Option(
+            "--for",
+            min=0,
+            help="The duration of a volatility auction, in seconds (0: until the next phase"
+            " change).",
+        ),
     ] = 0.0,
 ) -> None:
-    """Set how far an instrument trades before it pauses.
+    """Set the price bands that trigger a volatility auction.
 
     Example: oms admin bands ALDER --static 1000 --dynamic 300 --for 120
     """
@@ -104,22 +138,27 @@ def bands(
         one = names_of(session).instrument(symbol).instrument_id
         call_ns = round(seconds * _NS_PER_S)
         event = session.execute(ac.SetBands(*UNSIGNED, one, static, dynamic, call_ns))
-    applied(event, f"bands of {symbol}: static {static}, dynamic {dynamic} basis points")
+    applied(event, f"price bands of {symbol}: static {static}, dynamic {dynamic} basis points")
 
 
 @app.command()
 def cancel(
     data: Data,
     *,
-    user: Annotated[str | None, typer.Option(help="Orders of this login.")] = None,
-    account: Annotated[str | None, typer.Option(help="Orders for this account.")] = None,
-    symbol: Annotated[str | None, typer.Option(help="Orders of this instrument.")] = None,
-    side: Annotated[str | None, typer.Option(help="BUY or SELL.")] = None,
+    user: Annotated[str | None, typer.Option(help="Cancel only this user's orders.")] = None,
+    account: Annotated[str | None, typer.Option(help="Cancel only this account's orders.")] = None,
+    symbol: Annotated[
+        str | None, typer.Option(help="Cancel only orders in this instrument.")
+    ] = None,
+    side: Annotated[
+        str | None, typer.Option(help="Cancel only orders on this side: BUY or SELL.")
+    ] = None,
     everything: Annotated[
-        bool, typer.Option("--all", help="Every order of the venue, if nothing else is named.")
+        bool,
+        typer.Option("--all", help="Cancel every order in the venue, if no other option is given."),
     ] = False,
 ) -> None:
-    """Cancel the live orders that match all options.
+    """Cancel all open orders that match the given options.
 
     Example: oms admin cancel --user GUEST --symbol ALDER
     """
@@ -127,11 +166,11 @@ def cancel(
     named = [f"{name} {value}" for name, value in scope.items() if value is not None]
     if not named and not everything:
         raise wrong(
-            "this would cancel every order",
-            "add --all if that is meant; or name a user, account, symbol or side",
+            "this command would cancel every order",
+            "either --all or one of --user, --account, --symbol and --side is required",
         )
     if side is not None and side.upper() not in {"BUY", "SELL"}:
-        raise wrong(f"{side!r} is no side", "there are BUY and SELL")
+        raise wrong(f"{side!r} is not a valid side", "the side must be BUY or SELL")
     with administrator(data) as session:
         names = names_of(session)
         command = ac.AdminMassCancel(
@@ -144,4 +183,4 @@ def cancel(
         of = [0] if user is None else [one.session_id for one in names.sessions(user)]
         replace = msgspec.structs.replace
         events = [session.execute(replace(command, of_session_id=number)) for number in of]
-    applied(events[-1], f"live orders are canceled: {', '.join(named) or 'all'}")
+    applied(events[-1], f"canceled open orders: {', '.join(named) or 'all'}")

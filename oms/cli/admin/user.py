@@ -35,7 +35,7 @@ _API_KEY_RULES: Final = 8  # the first rule version with API keys
 _API_KEY_PREFIX: Final = "PK"  # some programs take keys with another one for real money's
 _API_KEY_BYTES: Final = 10
 _WORDS: Final = {
-    CredentialKind.OUCH_PASSWORD: "for OUCH",
+    CredentialKind.OUCH_PASSWORD: "OUCH password",
     CredentialKind.PASSWORD: "password",
     CredentialKind.ED25519: "Ed25519",
     CredentialKind.FEED_KEY: "feed key",
@@ -43,35 +43,49 @@ _WORDS: Final = {
     _API_KEY: "API key",
 }
 
-app = typer.Typer(help="Logins.", no_args_is_help=True)
-api_keys = typer.Typer(help="Keys with a secret, for bots.", no_args_is_help=True)
+app = typer.Typer(help="Add users and manage their passwords and keys.", no_args_is_help=True)
+api_keys = typer.Typer(help="Create or revoke API keys for trading bots.", no_args_is_help=True)
 app.add_typer(api_keys, name="api-key")
 
-User = Annotated[str, typer.Argument(help="A login; case does not matter.")]
+User = Annotated[str, typer.Argument(help="The user's name (not case-sensitive).")]
 PasswordStdin = Annotated[
-    bool, typer.Option("--password-stdin", help="Read it from stdin; else one is made up.")
+    bool,
+    typer.Option(
+        "--password-stdin", help="Read the password from standard input instead of generating one."
+    ),
 ]
 
 
 @app.command("add")
 def user_add(
     name: Annotated[
-        str, typer.Argument(help="Up to 6 characters, by FIX 16; case does not matter.")
+        str,
+        typer.Argument(
+            help="The user's name (not case-sensitive). OUCH allows 6 characters, and the other"
+            " protocols 16."
+        ),
     ],
     data: Data,
     *,
     account: Annotated[
-        list[str], typer.Option(help="An account it may use; the first is its default.")
+        list[str],
+        typer.Option(
+            help="An account that the user may trade for. Repeat the option for several accounts."
+            " The first is the default account."
+        ),
     ],
     password_stdin: PasswordStdin = False,
     cancel_on_disconnect: Annotated[
         bool,
-        typer.Option("--cancel-on-disconnect", help="Its orders are canceled when its login ends."),
+        typer.Option(
+            "--cancel-on-disconnect",
+            help="Cancel the open orders of a session when it is logged out.",
+        ),
     ] = False,
 ) -> None:
-    """Add a login, its session and its rights to accounts.
+    """Add a user with sessions and permissions on accounts.
 
-    All of its accounts are of one participant.
+    All of the accounts must belong to one participant. The generated password is printed once.
 
     Example: oms admin user add ANNA --account NEW1
     """
@@ -85,20 +99,21 @@ def user_add(
         accounts = [names.account(firm) for firm in account]
         if len({one.participant_id for one in accounts}) > 1:
             raise wrong(
-                f"{', '.join(account)} are not of one participant",
-                "a login belongs to one; `oms admin grant` gives it rights to others' accounts",
+                f"the accounts {', '.join(account)} belong to different participants",
+                "a user belongs to one participant; `oms admin grant` adds permissions on the"
+                " accounts of others",
             )
         user_id = len(names.directory.users) + 1
         session_id = len(names.directory.sessions) + 1
         participant_id = accounts[0].participant_id
-        with usable("this login cannot be added"):
+        with usable("cannot add the user"):
             command = add_user(name, chosen, user_id, participant_id)
         first = views.CredentialView(
             0, CredentialKind.OUCH_PASSWORD, command.salt, command.key_hash
         )
         session.execute(command)
         event = give_password(session, user_id, chosen, [first], by_ouch=by_ouch)
-        applied(event, f"user {user_id} {name.upper()}{by_whom(by_ouch=by_ouch)}")
+        applied(event, f"added user {user_id} {name.upper()}{by_whom(by_ouch=by_ouch)}")
         for its_own in accounts:
             grant = ac.Grant(*UNSIGNED, user_id, its_own.account_id, OWN_ACCOUNT)
             applied(
@@ -114,7 +129,7 @@ def user_add(
             event = session.execute(msgspec.structs.replace(one, opened_session_id=number))
             protocol = Protocol(one.protocol)
             by = "" if protocol is Protocol.OUCH else f" for {protocol.name}"
-            applied(event, f"session {number} of {name.upper()}{by}")
+            applied(event, f"added session {number} of {name.upper()}{by}")
     if given is None:
         print_password(chosen)
 
@@ -123,7 +138,7 @@ def user_add(
 def password(name: User, data: Data, *, password_stdin: PasswordStdin = False) -> None:
     """Change a user's password, and end its sessions.
 
-    Case counts, but not by OUCH, which has room for ten characters.
+    Passwords are case-sensitive, except over OUCH. OUCH allows at most 10 characters.
 
     Example: oms admin user password ANNA
     """
@@ -135,7 +150,7 @@ def password(name: User, data: Data, *, password_stdin: PasswordStdin = False) -
         spoken = {one.protocol for one in names.directory.sessions if one.user_id == user.user_id}
         by_ouch = check_login(name, chosen, has_others=bool(spoken - {Protocol.OUCH}))
         event = give_password(session, user.user_id, chosen, user.credentials, by_ouch=by_ouch)
-    applied(event, f"{name.upper()} has another password{by_whom(by_ouch=by_ouch)}")
+    applied(event, f"changed the password of {name.upper()}{by_whom(by_ouch=by_ouch)}")
     if given is None:
         print_password(chosen)
 
@@ -145,37 +160,45 @@ def key(
     name: User,
     data: Data,
     public: Annotated[
-        str, typer.Option(help="An Ed25519 public key: 64 digits of hex, or a file (PEM, OpenSSH).")
+        str,
+        typer.Option(
+            help="An Ed25519 public key, as 64 hexadecimal digits or as a file in PEM or OpenSSH"
+            " format."
+        ),
     ],
 ) -> None:
-    """Give a login a public key to prove itself with.
+    """Add an Ed25519 public key that authenticates a user.
 
     Example: oms admin user key ANNA --public id_ed25519.pub
     """
-    where = "in the file "
+    where = "in the file, "
     try:
         with Path(public).open("rb") as file:
             text = file.read(_KEY_FILE_BYTES_MAX).decode("latin-1")
     except OSError:
-        where, text = "no file of that name can be read, and as a key ", public
+        where, text = "no file with this name is readable, and as a key, ", public
     try:
         verifier = credentials.read_public_key(text)
     except ValueError as error:
-        raise wrong("this public key cannot be used", f"{where}{error}") from error
+        raise wrong("invalid public key", f"{where}{error}") from error
     with administrator(data) as session:
         user = names_of(session).user(name)
         if any(view.verifier == verifier for view in user.credentials):
-            raise wrong(f"{name.upper()} has this key already", "`oms admin user keys` lists them")
+            raise wrong(
+                f"{name.upper()} already has this key", "`oms admin user keys` lists a user's keys"
+            )
         place, kind = _free_credential_place(user), CredentialKind.ED25519
         command = ac.SetCredential(*UNSIGNED, user.user_id, place, kind, verifier=verifier)
         event = session.execute(command)
-    applied(event, f"{name.upper()} has the Ed25519 key {verifier.hex()} in place {place}")
+    applied(
+        event, f"added the Ed25519 key {verifier.hex()} to {name.upper()} as credential {place}"
+    )
 
 
 def _free_credential_place(user: views.UserView) -> int:
     free = credentials.free_places(user.credentials)
     if not free:
-        raise no_place(f"{user.name.strip()} has {credentials.PLACES} passwords and keys")
+        raise no_place(f"{user.name.strip()} already has {credentials.PLACES} passwords and keys")
     return free[0]
 
 
@@ -184,10 +207,11 @@ def keys(
     name: User,
     data: Data,
     remove: Annotated[
-        int | None, typer.Option(min=0, help="The place of one that is to hold no longer.")
+        int | None,
+        typer.Option(min=0, help="Revoke the password or key with this number in the list."),
     ] = None,
 ) -> None:
-    """List the passwords and keys that a login has, or take one back.
+    """List a user's passwords and keys, or revoke one.
 
     Example: oms admin user keys ANNA
     """
@@ -198,15 +222,18 @@ def keys(
             return
         found = {view.place: view for view in user.credentials}
         if remove not in found:
-            places = ", ".join(map(str, found)) or "no place"
-            raise wrong(f"there is nothing in place {remove}", f"{name.upper()} uses {places}")
+            places = ", ".join(map(str, found)) or "none"
+            raise wrong(
+                f"there is no credential {remove}",
+                f"the credentials of {name.upper()} are: {places}",
+            )
         event = session.execute(credentials.remove(user.user_id, remove))
-    applied(event, f"{name.upper()} has nothing in place {remove} any more")
+    applied(event, f"revoked credential {remove} of {name.upper()}")
 
 
 def _print_keys(name: str, has: Sequence[views.CredentialView]) -> None:
     columns = ("#", "what", "public key or key id")
-    made = table(f"what {name.upper()} logs in with, by place", columns, left=3)
+    made = table(f"credentials of {name.upper()}", columns, left=3)
     for view in has:
         what = _WORDS[CredentialKind(view.kind)]
         made.add_row(str(view.place), what, credentials.public_text(view))
@@ -216,12 +243,19 @@ def _print_keys(name: str, has: Sequence[views.CredentialView]) -> None:
 @app.command("names-of")
 def set_names_of(
     name: User,
-    other: Annotated[str, typer.Argument(help="Another login; its own name: its own ids again.")],
+    other: Annotated[
+        str,
+        typer.Argument(
+            help="The user whose client order IDs to share. Repeat the first name to end"
+            " the sharing."
+        ),
+    ],
     data: Data,
 ) -> None:
-    """Have a login use the client order ids of another one.
+    """Make a user share the client order IDs of another user.
 
-    An id is then taken for both, and either may name the orders of both.
+    An ID that one user has used is then unavailable to the other, and each user can refer to
+    the orders of both.
 
     Example: oms admin user names-of ANNA GUEST
     """
@@ -231,13 +265,13 @@ def set_names_of(
         is_own = user.user_id == owner.user_id
         command = ac.SetUser(*UNSIGNED, user.user_id, 0 if is_own else owner.user_id)
         event = session.execute(command)
-    of = "its own client order ids" if is_own else f"the client order ids of {other.upper()}"
+    of = "its own client order IDs" if is_own else f"the client order IDs of {other.upper()}"
     applied(event, f"{name.upper()} uses {of}")
 
 
 @api_keys.command("add")
 def api_key_add(name: User, data: Data) -> None:
-    """Make an API key for a login, and print its secret once.
+    """Create an API key for a user, and print its secret once.
 
     Example: oms admin user api-key add ALICE
     """
@@ -252,8 +286,10 @@ def api_key(data: Path, name: str, *, is_new: bool = True) -> tuple[str, str]:
         user = names.user(name)
         now = names.directory.rule_version
         if now < _API_KEY_RULES:
-            why = f"the venue follows version {now} of the rules, which knows none"
-            raise wrong("no API key was made", f"{why}: `oms admin rules {now + 1}` raises it")
+            why = f"the venue has rule version {now}, and API keys require version {_API_KEY_RULES}"
+            raise wrong(
+                "cannot create an API key", f"{why}; raise it with `oms admin rules {now + 1}`"
+            )
         number = key_files.newest_api_keys(folder)
         for view in () if is_new else user.credentials:
             if view.kind == _API_KEY and view.salt.rstrip(b"\0") == number:
@@ -263,13 +299,15 @@ def api_key(data: Path, name: str, *, is_new: bool = True) -> tuple[str, str]:
         sealed = _API_KEY, number, made.encode()
         command = ac.SetCredential(*UNSIGNED, user.user_id, _free_credential_place(user), *sealed)
         event = session.execute(command)
-    applied(event, f"{name.upper()} has another API key; its secret is not kept anywhere")
+    applied(event, f"created an API key for {name.upper()}; its secret is shown only once")
     return made, key_files.api_secret(folder, number, user.user_id, made)
 
 
 @api_keys.command("remove")
-def api_key_remove(key_id: Annotated[str, typer.Argument(help="Its id.")], data: Data) -> None:
-    """Take an API key back; it holds no longer from now on.
+def api_key_remove(
+    key_id: Annotated[str, typer.Argument(help="The API key's ID.")], data: Data
+) -> None:
+    """Revoke an API key immediately.
 
     Example: oms admin user api-key remove PK4T7Q2M9XWJ5C8R
     """
@@ -278,6 +316,6 @@ def api_key_remove(key_id: Annotated[str, typer.Argument(help="Its id.")], data:
             for view in user.credentials:
                 if view.kind == _API_KEY and credentials.public_text(view) == key_id:
                     event = session.execute(credentials.remove(user.user_id, view.place))
-                    applied(event, f"{user.name.strip()} has no API key {key_id} any more")
+                    applied(event, f"revoked the API key {key_id} of {user.name.strip()}")
                     return
-    raise wrong(f"there is no API key {key_id}", "`oms admin user keys NAME` lists a login's")
+    raise wrong(f"there is no API key {key_id}", "`oms admin user keys NAME` lists a user's keys")

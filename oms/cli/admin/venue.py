@@ -18,28 +18,33 @@ app = typer.Typer()
 def capacity(
     data: Data,
     client_order_ids: Annotated[
-        int, typer.Option(min=1, help="How many the venue remembers; half of them for one login.")
+        int,
+        typer.Option(
+            min=1,
+            help="The number of client order IDs that the venue stores. One user can use half of"
+            " them.",
+        ),
     ],
 ) -> None:
-    """Make room for more client order ids while the venue trades.
+    """Increase the capacity for client order IDs.
 
-    There is no way back: the memory stays taken.
+    Trading continues. The capacity cannot be reduced again, and its memory stays allocated.
 
     Example: oms admin capacity --client-order-ids 4000000
     """
     with administrator(data) as session:
         event = session.execute(ac.SetCapacity(*UNSIGNED, client_order_ids))
-    applied(event, f"there is room for {client_order_ids:,} client order ids")
+    applied(event, f"the capacity is {client_order_ids:,} client order IDs")
 
 
 @app.command()
 def reset(data: Data) -> None:
-    """Bring a test venue back to its configuration.
+    """Reset a test venue to its initial configuration.
 
-    No orders are left; cash, shares, phases and limits are as at first. Only for venues that were
-    made with `test_venue = true`, or without a configuration.
+    All orders are canceled. Cash, shares, phases and limits return to their initial values. The
+    venue must have been created with `test_venue = true`, or without a configuration file.
     """
     with contextlib.closing(LocalVenue.open(data)) as venue:
         check_majority(venue)
         venue.reset()
-    print("the venue is as its configuration made it")
+    print("the venue was reset to its initial configuration")

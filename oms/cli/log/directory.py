@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 from oms.bounds import EVENT_BYTES
 from oms.cli.progress import progress
 from oms.cli.texts import say
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
@@ -70,10 +70,11 @@ def kept_directory(folder: NodeFolder) -> views.Directory:
         with progress(f"{folder.node_id} replaying", "entries") as on_progress:
             replay.run(reader, on_progress=on_progress)
     if not engine.has_genesis:
-        raise SettingsError(
-            what=f"the accounts and instruments of {folder.node_id} are not known",
-            why="it does not run, has no snapshot, and its log does not reach back to one",
-            do="start the venue with `oms up`, or name another node with --node",
+        raise StorageError(
+            what=f"cannot read the accounts and instruments from {folder.node_id}",
+            why="the node is not running, and its snapshots and log are not sufficient to rebuild"
+            " its state",
+            do="start the venue with `oms up`, or choose another node with --node",
             read="docs/operating.md, The log",
         )
     return engine.directory()
@@ -105,10 +106,11 @@ def rescalings(folder: NodeFolder, from_event_seq: int) -> list[Rescaled]:
             replay.run(reader, on_progress=on_progress)
     found_changes = [(item.event_seq, item.instrument_id) for item in found]
     if found_changes[: len(wanted)] != wanted:
-        raise SettingsError(
-            what="the decimals of that day's prices are not known",
-            why="an instrument has other decimals since, and the log from before is not kept here",
-            do="name another node with --node, or bring the archive's folders back",
+        raise StorageError(
+            what="cannot determine the decimal places of that day's prices",
+            why="an instrument's decimal places have changed since, and this node no longer has"
+            " the earlier log",
+            do="choose another node with --node, or move the archived days back",
             read="docs/operating.md, The log",
         )
     return found
@@ -127,8 +129,8 @@ def _find_rescalings(folder: NodeFolder, from_event_seq: int) -> list[tuple[int,
             at += len(kinds)
         if at <= events.event_seq:
             say(
-                f"{folder.node_id}: what came behind event {at - 1} is not all kept here; prices"
-                " are right unless an instrument has been given other decimals there"
+                f"{folder.node_id}: some events after event {at - 1} are missing; prices are"
+                " correct unless those events changed an instrument's decimal places"
             )
     finally:
         events.close()

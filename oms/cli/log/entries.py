@@ -15,6 +15,7 @@ from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
 from oms.cli.texts import plain, say, utc_text
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
 from oms.node import skip_orders, snapshot_shelf
@@ -74,18 +75,26 @@ def inspect(
     *,
     node: NodeOfLog = None,
     index: Annotated[
-        int | None, typer.Option(min=1, help="One entry, with every command in it.")
+        int | None,
+        typer.Option(
+            min=1, help="Print only the entry with this log index, with all of its commands."
+        ),
     ] = None,
     from_index: Annotated[
-        int | None, typer.Option("--from", min=1, help="The first entry (else the last few).")
+        int | None,
+        typer.Option(
+            "--from", min=1, help="The first log index to print (default: print the last entries)."
+        ),
     ] = None,
-    count: Annotated[int, typer.Option(min=1, help="How many entries.")] = 20,
-    records: Annotated[bool, typer.Option("--records", help="Show every command.")] = False,
+    count: Annotated[int, typer.Option(min=1, help="The number of entries to print.")] = 20,
+    records: Annotated[
+        bool, typer.Option("--records", help="Print every command with its fields.")
+    ] = False,
     as_json: JsonLines = False,
 ) -> None:
-    """Print entries: index, term, time, commands by kind.
+    """Print log entries with their index, term, time and commands.
 
-    Archive and journal are one log. Exit code 1 if it is damaged.
+    Archived days are included. The command exits with code 1 if the log is damaged.
     """
     if index is not None:
         from_index, count = index, 1
@@ -117,13 +126,14 @@ def verify(
     data: Folder,
     *,
     node: Annotated[
-        str | None, typer.Option(help="The node whose log is read (else every node).")
+        str | None, typer.Option(help="The node whose log to verify (default: every node).")
     ] = None,
     as_json: JsonLines = False,
 ) -> None:
-    """Check every byte, replay the log, compare what was made of it.
+    """Verify the log's checksums, and compare a replay with the node.
 
-    Archive and journal are one log. Exit code 1 if anything is not as it was written.
+    The replay is compared with the node's events and snapshots. Archived days are included. The
+    command exits with code 1 if it finds damage or a difference.
     """
     lines = [_verify_node(folder) for folder in chosen_nodes(data, node)]
     for line in lines:
@@ -136,20 +146,28 @@ def verify(
 def export(
     data: Folder,
     *,
-    out: Annotated[Path, typer.Option(help="A new file, or `-` for stdout.")],
+    out: Annotated[Path, typer.Option(help="A new file to write, or `-` for standard output.")],
     node: NodeOfLog = None,
     from_index: Annotated[
         int | None,
-        typer.Option("--from", min=1, help="The first log index (else the first that is kept)."),
+        typer.Option(
+            "--from", min=1, help="The first log index (default: the first that the node has)."
+        ),
     ] = None,
     to_index: Annotated[
-        int | None, typer.Option("--to", min=1, help="The last log index (else the end).")
+        int | None,
+        typer.Option("--to", min=1, help="The last log index (default: the end of the log)."),
     ] = None,
-    raw: Annotated[bool, typer.Option("--raw", help="The batches, one behind the other.")] = False,
+    raw: Annotated[
+        bool,
+        typer.Option(
+            "--raw", help="Write the binary batches, including password hashes, instead of JSON."
+        ),
+    ] = False,
 ) -> None:
-    """Write a range as JSON lines, or as raw batches.
+    """Export log entries as JSON lines or as raw batches.
 
-    Archive and journal are one log.
+    Archived days are included.
 
     Example: oms log export --out log.jsonl
     """
@@ -161,7 +179,9 @@ def export(
             why = f"{folder.node_id}: {_kept_range(reader)}"
             if reader.damage is not None:
                 why = f"{folder.node_id}: {reader.damage}"
-            raise _refused(why, "name a range within the log; `oms log inspect` shows its end")
+            raise _refused(
+                why, "choose a range within the log; `oms log inspect` prints the last index"
+            )
         with _open_new_file(out) as file:
             for entry in reader.entries(first, last):
                 if not raw:
@@ -170,7 +190,7 @@ def export(
                     file.write(numbered(entry.log_index, entry.batch))
         if to_index is None and reader.damage is not None:
             raise _failed(f"{folder.node_id}: exported up to {last}; {reader.damage}")
-    say(f"{folder.node_id}: exported {first:,} to {last:,}")
+    say(f"{folder.node_id}: exported entries {first:,} to {last:,}")
 
 
 def entry_line(entry: JournalEntry, *, has_records: bool) -> EntryLine:
@@ -245,7 +265,7 @@ def _verify_node(folder: NodeFolder) -> VerifyLine:
 
 
 def _verify_text(line: VerifyLine) -> Iterator[str]:
-    state = "as written" if line.is_as_written else f"{len(line.differences)} differences"
+    state = "intact" if line.is_as_written else f"{len(line.differences)} differences"
     yield (
         f"{line.node_id}: {state}; {line.last_index:,} entries, {line.commands:,} commands, "
         f"digest {line.digest}"
@@ -255,11 +275,20 @@ def _verify_text(line: VerifyLine) -> Iterator[str]:
         f"{line.events_compared:,} events and {len(line.snapshots_compared)} snapshots compared"
     )
     if line.first_index > 1:
-        yield f"    replayed from log index {line.first_index:,}: what was before is not kept here"
+        yield (
+            f"    replayed from log index {line.first_index:,}, because this node has no earlier"
+            " entries"
+        )
     if line.events_not_kept:
-        yield f"    {line.events_not_kept:,} events are not in events.log; a start makes them again"
+        yield (
+            f"    {line.events_not_kept:,} events are not in events.log; the node regenerates them"
+            " when it starts"
+        )
     if line.unfinished_bytes:
-        yield f"    {line.unfinished_bytes} bytes behind the end: being written, or cut at a start"
+        yield (
+            f"    {line.unfinished_bytes} bytes follow the last entry; they are being written, or"
+            " will be discarded at the next start"
+        )
     for item in line.differences:
         yield f"    {item.part}, {item.place}: {item.text}"
 
@@ -281,8 +310,8 @@ def _entry_text(line: EntryLine) -> Iterator[str]:
 def _kept_range(reader: JournalReader) -> str:
     first = reader.first_index
     if reader.last_index < first:
-        return "the log is empty" + (f" from index {first:,} on" if first > 1 else "")
-    return f"the log that is kept reaches from index {first} to {reader.last_index}"
+        return "the log is empty" + (f" from index {first:,}" if first > 1 else "")
+    return f"the log contains the entries from index {first} to {reader.last_index}"
 
 
 @contextlib.contextmanager
@@ -307,4 +336,4 @@ def _failed(text: str) -> typer.Exit:
 
 
 def _refused(why: str, do: str) -> SettingsError:
-    return SettingsError(what="nothing was exported", why=why, do=do, read=_READ)
+    return InvalidArgument(what="cannot export the log", why=why, do=do, read=_READ)

@@ -22,6 +22,7 @@ from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, JsonLines, NodeOfOutputs, with_options
 from oms.cli.texts import say
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.messages import views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of, unpack_event, whole_end
@@ -52,14 +53,17 @@ class EventFilter(msgspec.Struct, frozen=True):
     """The options that select events. An event is printed when it matches all of them."""
 
     day: Annotated[
-        str | None, typer.Option(help="As 2026-12-21 (else the current day, or the last).")
+        str | None,
+        typer.Option(
+            help="The trading date, such as 2026-12-21 (default: the current or last trading day)."
+        ),
     ] = None
-    user: Annotated[str | None, typer.Option(help="Of this login.")] = None
-    account: Annotated[str | None, typer.Option(help="For this account.")] = None
-    symbol: Annotated[str | None, typer.Option(help="In this instrument.")] = None
-    fills: Annotated[
-        bool, typer.Option("--fills", help="Executions alone, and trades taken back.")
-    ] = False
+    user: Annotated[str | None, typer.Option(help="Include only this user.")] = None
+    account: Annotated[str | None, typer.Option(help="Include only this account.")] = None
+    symbol: Annotated[str | None, typer.Option(help="Include only this instrument.")] = None
+    fills: Annotated[bool, typer.Option("--fills", help="Include only executions and busts.")] = (
+        False
+    )
 
 
 app = typer.Typer()
@@ -73,11 +77,11 @@ def events_verb(
     wanted: EventFilter,
     node: NodeOfOutputs = None,
     as_json: JsonLines = False,
-    as_csv: Annotated[bool, typer.Option("--csv", help="Print rows for a spreadsheet.")] = False,
+    as_csv: Annotated[bool, typer.Option("--csv", help="Print CSV instead of text.")] = False,
 ) -> None:
-    """Print what happened on a day: orders, fills, refusals, phases.
+    """Print a day's orders, fills, rejections and phase changes.
 
-    Times are UTC. Exit code 1 if the node does not have all of it.
+    Times are in UTC. The command exits with code 1 if the node lacks some of the day's events.
 
     Example: oms log events --fills --account GST
     """
@@ -105,12 +109,15 @@ def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int
     finally:
         file.close()
     if lines.missing:
-        say(f"{folder.node_id}: {lines.missing:,} events are not here yet; try another --node")
+        say(
+            f"{folder.node_id}: {lines.missing:,} events are still missing on this node; try"
+            " another --node"
+        )
         return 1
     if not lines.has_day:
         raise no_day(folder, day, directory.trading_date)
     if not count:
-        say(f"{folder.node_id}: nothing of that on {date_text(day)}")
+        say(f"{folder.node_id}: no matching events on {date_text(day)}")
     return 0
 
 
@@ -217,9 +224,10 @@ def file_of(folder: NodeFolder, day: int, current: int) -> Path:
 
 def no_day(folder: NodeFolder, day: int, current: int) -> SettingsError:
     days = sorted(int(path.parent.name) for path in archived(folder.path))
-    return SettingsError(
-        what=f"{folder.node_id} has no events of {date_text(day)}",
-        why=f"it has those of {', '.join(map(date_text, [*days, current]))}",
-        do=f"name another --day or --node, or bring the day's folder back to {folder.path}/archive",
+    return InvalidArgument(
+        what=f"{folder.node_id} has no events for {date_text(day)}",
+        why=f"the node has events for {', '.join(map(date_text, [*days, current]))}",
+        do="choose another --day or --node, or move the day's directory back to"
+        f" {folder.path}/archive",
         read="docs/operating.md, The log",
     )

@@ -19,6 +19,7 @@ from oms.cli.options import Folder
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
+from oms.errors import CommandRejected
 from oms.local.folder import is_of_several
 from oms.node import skip_orders
 from oms.node.skip_orders import HASH_DIGITS, SkipOrder
@@ -34,20 +35,27 @@ app = typer.Typer()
 @app.command()
 def skip(
     data: Folder,
-    index: Annotated[int, typer.Option(min=1, help="The log index that the nodes' report names.")],
-    entry_hash: Annotated[str, typer.Option("--hash", help="The hash that it names.")],
-    reason: Annotated[str, typer.Option(help="The reason, kept with the order.")] = "",
+    index: Annotated[
+        int, typer.Option(min=1, help="The entry's log index, from the node's error message.")
+    ],
+    entry_hash: Annotated[
+        str, typer.Option("--hash", help="The entry's hash, from the node's error message.")
+    ],
+    reason: Annotated[str, typer.Option(help="A note to store with the skip instruction.")] = "",
 ) -> None:
-    """Order a stopped venue to leave out an entry that kills nodes.
+    """Make a stopped venue skip a log entry that crashes its nodes.
 
-    A node that refuses to start because of one prints the whole command. Of several machines each
-    needs the order.
+    A node that cannot start because of such an entry prints the complete command. If the venue
+    has several hosts, run the command on each node's host.
 
     Example: oms log skip --index 4711 --hash HASH
     """
     named = entry_hash.lower()
     if len(named) != HASH_DIGITS or set(named) - set("0123456789abcdef"):
-        raise _refused(f"{entry_hash!r} is not {HASH_DIGITS} hex digits", "copy the whole hash")
+        raise _refused(
+            f"{entry_hash!r} is not a hash of {HASH_DIGITS} hexadecimal digits",
+            "copy the complete hash",
+        )
     folders = chosen_nodes(data, None)
     order = SkipOrder(index, named, time.time_ns(), getpass.getuser(), reason)
     with services_files(data), contextlib.ExitStack() as locks:
@@ -59,13 +67,13 @@ def skip(
             _check_not_kept(folder, index)
         for folder in folders:
             is_new = skip_orders.add(folder.path, order)
-            state = "will be left out" if is_new else "is left out already"
+            state = "will be skipped" if is_new else "is already skipped"
             say(f"{folder.node_id}: log index {index} {state}")
     if is_of_several(data):
         say(
-            "give the same command on the other nodes' machines before any of them starts; where"
-            f" the log ends before index {index}, copy {skip_orders.FILE_NAME} into the node's"
-            " folder instead"
+            "run the same command on the other nodes' hosts before you start any node; if a"
+            f" node's log ends before index {index}, copy {skip_orders.FILE_NAME} into that"
+            " node's directory instead"
         )
 
 
@@ -74,7 +82,9 @@ def _hash_at(folder: NodeFolder, log_index: int) -> str:
     try:
         with open_log(folder, has_archive=False) as reader:
             for entry in reader.entries(log_index, log_index):
-                return skip_orders.hash_of(entry.batch) if entry.is_ours else "the log's own entry"
+                return (
+                    skip_orders.hash_of(entry.batch) if entry.is_ours else "an internal Raft entry"
+                )
             return f"the log ends at index {reader.last_index}"
     except JournalDamagedError as error:
         return str(error)
@@ -85,9 +95,9 @@ def _check_majority_has(found: dict[str, str], order: SkipOrder) -> None:
     having = [node_id for node_id, text in found.items() if text == order.entry_hash]
     if len(having) < len(found) // 2 + 1:
         raise _refused(
-            f"no majority has that entry at log index {order.log_index}: "
+            f"a majority of the nodes does not have that entry at log index {order.log_index}: "
             + "; ".join(f"{node_id}: {text}" for node_id, text in found.items()),
-            "give index and hash as the nodes' report has them",
+            "copy the index and the hash from the node's error message",
         )
 
 
@@ -96,11 +106,12 @@ def _check_not_kept(folder: NodeFolder, log_index: int) -> None:
     for path in snapshot_file.newest_first(folder.snapshots):
         if int(path.stem, 16) >= log_index:
             raise _refused(
-                f"{folder.node_id} has applied log index {log_index}: {path.name} is from later",
-                "keep every folder: clients may have received its results, and a node that applies "
-                "it shows what is wrong with the others",
+                f"{folder.node_id} has already applied log index {log_index}: its snapshot"
+                f" {path.name} includes that entry",
+                "keep every node's directory: clients may have received the entry's results,"
+                " and this node can show why the others fail",
             )
 
 
 def _refused(why: str, do: str) -> SettingsError:
-    return SettingsError(what="nothing will be left out", why=why, do=do, read=_READ)
+    return CommandRejected(what="cannot skip the entry", why=why, do=do, read=_READ)

@@ -5,19 +5,19 @@ import typer
 from oms.cli.later import add_later
 
 app = typer.Typer(
-    help="Read, check and export a node's log; nothing is changed, and the node may run. Skip an"
-    " entry that kills nodes.",
-    short_help="Read, check and export a node's log.",
+    help="Inspect, verify and export a node's log. Only `skip` changes anything; the other"
+    " commands also work while the node is running.",
+    short_help="Inspect, verify and export a node's log.",
     no_args_is_help=True,
 )
 add_later(
     app,
     "oms.cli.log",
     (
-        ("inspect", "entries", "Print entries: index, term, time, commands by kind."),
-        ("events", "events", "Print what happened on a day: orders, fills, refusals, phases."),
-        ("verify", "entries", "Check every byte, replay the log, compare what was made of it."),
-        ("export", "entries", "Write a range as JSON lines, or as raw batches."),
-        ("skip", "skip", "Order a stopped venue to leave out an entry that kills nodes."),
+        ("inspect", "entries", "Print log entries with their index, term, time and commands."),
+        ("events", "events", "Print a day's orders, fills, rejections and phase changes."),
+        ("verify", "entries", "Verify the log's checksums, and compare a replay with the node."),
+        ("export", "entries", "Export log entries as JSON lines or as raw batches."),
+        ("skip", "skip", "Make a stopped venue skip a log entry that crashes its nodes."),
     ),
 )

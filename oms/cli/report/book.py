@@ -30,20 +30,32 @@ app = typer.Typer()
 
 @app.command()
 def book(
-    symbol: Annotated[str, typer.Option(help="The instrument.")],
-    every: Annotated[str, typer.Option(help="Between two rows: 100ms, 1s, 5m.")] = "1s",
-    levels: Annotated[int, typer.Option(min=1, max=LEVELS_MAX, help="Prices of a side.")] = 10,
-    data: Data = None, file: File = None, date: Day = None, form: Form = None, out: Out = None,
-) -> None:  # fmt: skip
-    """Spread and depth through a day, from its first order on.
+    symbol: Annotated[str, typer.Option(help="The instrument's symbol.")],
+    every: Annotated[
+        str, typer.Option(help="The interval between rows, such as 100ms, 1s, 5m or 1h.")
+    ] = "1s",
+    levels: Annotated[
+        int, typer.Option(min=1, max=LEVELS_MAX, help="The number of price levels on each side.")
+    ] = 10,
+    data: Data = None,
+    file: File = None,
+    date: Day = None,
+    form: Form = None,
+    out: Out = None,
+) -> None:
+    """Report an instrument's spread and depth through a day.
 
-    Depth is what stands at the best prices together; CSV and JSON have each of them.
+    The report starts at the day's first order. Depth is the total quantity at the best price
+    levels. CSV and JSON also contain each level.
 
     Example: oms report book --symbol ALDER --every 1m
     """
     form, found = form_for(form, out), _EVERY.fullmatch(every)
     if found is None:
-        raise wrong(f"--every {every!r} is no time", "write it as 100ms, 1s, 5m or 1h")
+        raise wrong(
+            f"--every {every!r} is not a valid interval",
+            "use a number with a unit, such as 100ms, 1s, 5m or 1h",
+        )
     each = [f"{side}{what}_{nth}" for nth in range(1, levels + 1)
             for side in ("bid", "ask") for what in ("", "_quantity")]  # fmt: skip
     names = ["bid", "ask", "spread", "bid_depth", "ask_depth", *each]
@@ -98,7 +110,7 @@ def _rows(
         if EventKind.DAY_ENDED in engine.events()[::EVENT_BYTES]:
             break
     if not has_begun:
-        say("book: none")
+        say("book: no rows")
 
 
 def _row(engine: Engine, instrument_id: int, levels: int) -> list[Value]:

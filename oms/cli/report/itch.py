@@ -22,10 +22,10 @@ app = typer.Typer()
 
 @app.command()
 def itch(
-    out: Annotated[Path, typer.Option(help="A new file.")],
+    out: Annotated[Path, typer.Option(help="The file to write. It must not exist.")],
     data: Data = None, file: File = None, date: Day = None,
 ) -> None:  # fmt: skip
-    """A day's orders and trades as an ITCH 5.0 day file, for other programs.
+    """Export a day's orders and trades as an ITCH 5.0 file.
 
     Example: oms report itch --out day.itch
     """

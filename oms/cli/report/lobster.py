@@ -24,12 +24,23 @@ app = typer.Typer()
 
 @app.command()
 def lobster(
-    symbol: Annotated[str, typer.Option(help="The instrument.")],
-    out: Annotated[Path, typer.Option(help="What both files' names begin with.")],
-    levels: Annotated[int, typer.Option(min=1, max=LEVELS_MAX, help="Prices of a side.")] = 10,
-    data: Data = None, file: File = None, date: Day = None,
-) -> None:  # fmt: skip
-    """A day's orders, and the book behind each, as a LOBSTER pair.
+    symbol: Annotated[str, typer.Option(help="The instrument's symbol.")],
+    out: Annotated[
+        Path,
+        typer.Option(
+            help="The prefix of the two file names, which end in _message.csv and _orderbook.csv."
+        ),
+    ],
+    levels: Annotated[
+        int, typer.Option(min=1, max=LEVELS_MAX, help="The number of price levels on each side.")
+    ] = 10,
+    data: Data = None,
+    file: File = None,
+    date: Day = None,
+) -> None:
+    """Export an instrument's day as a pair of LOBSTER files.
+
+    One file contains the order messages, and the other the order book after each message.
 
     Example: oms report lobster --symbol ALDER --out alder
     """

@@ -104,8 +104,8 @@ def _print_table(_: TextIO, asked: Report, found: Rows) -> None:
     cells: list[list[str]] = []
     for row in found:
         if len(cells) >= TABLE_ROWS_MAX:
-            why = f"there are more than {TABLE_ROWS_MAX:,} rows, too many for a table"
-            raise wrong(why, "use --format csv, perhaps with --out FILE")
+            why = f"the report has more than {TABLE_ROWS_MAX:,} rows, which is too many for a table"
+            raise wrong(why, "use --format csv, or write a file with --out FILE")
         values = zip(texts, row, strict=True)
         cells.append(["" if value is None else text(value) for text, value in values])
     if not cells:
@@ -148,8 +148,8 @@ def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
         import pyarrow as pa
         from pyarrow.parquet import ParquetWriter
     except ImportError as error:
-        do = "install it: pip install 'quorate-venue[parquet]'; or use --format csv"
-        raise wrong("pyarrow is not there, which writes Parquet", do) from error
+        do = "run `pip install pyarrow`, or use --format csv"
+        raise wrong("the Parquet format requires pyarrow, which is not installed", do) from error
     kinds = {
         Holds.WORD: pa.string(), Holds.TEXT: pa.string(), Holds.NUMBER: pa.int64(),
         Holds.AMOUNT: pa.decimal128(19, 4), Holds.TIME: pa.timestamp("ns", "UTC"),
@@ -189,6 +189,6 @@ def output(out: Path | None) -> Iterator[TextIO]:
             text.detach()  # This flushes the text, and leaves the file open.
     except FileExistsError as error:
         do = "name a new file with --out, or remove the existing one first"
-        raise wrong(f"{out} is there already", do) from error
+        raise wrong(f"{out} already exists", do) from error
     except OSError as error:
         raise wrong(f"{out}: {error.strerror or error}", "name another file with --out") from error

@@ -9,6 +9,7 @@ from oms.cli.dates import date_text
 from oms.cli.options import VENUE
 from oms.cli.texts import there_are
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.history.store import FILE, tables_of
 
 _READ: Final = "docs/reports.md"
@@ -16,10 +17,17 @@ _READ: Final = "docs/reports.md"
 
 Data = Annotated[Path | None, VENUE]
 Where = Annotated[
-    Path | None, typer.Option("--store", help="Where the tables are, if not in the data folder.")
+    Path | None,
+    typer.Option(
+        "--store",
+        help="The directory of the reporting database (default: history in the data directory).",
+    ),
 ]
 File = Annotated[
-    Path | None, typer.Option("--file", help="A log of `oms log export --raw`, without a venue.")
+    Path | None,
+    typer.Option(
+        "--file", help="Read this file from `oms log export --raw` instead of a venue's log."
+    ),
 ]
 
 
@@ -37,15 +45,17 @@ def path_of(places: ReportPaths) -> Path:
     if places.data is not None:
         return tables_of(places.data)
     if places.file is not None:
-        raise wrong("--file names a log, but nothing a place for its tables", "add --store FOLDER")
-    raise wrong("no venue is named", "add --data DIR, or --file FILE with --store FOLDER")
+        raise wrong("--file requires a directory for the reporting database", "add --store DIR")
+    raise wrong("no venue was specified", "add --data DIR, or --file FILE with --store DIR")
 
 
-def wrong(why: str, do: str) -> SettingsError:
-    return SettingsError(what="no report was made", why=why, do=do, read=_READ)
+def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> SettingsError:
+    return kind(what="cannot create the report", why=why, do=do, read=_READ)
 
 
 def no_day(day: int, days: list[int]) -> SettingsError:
     """The error for a day that the log does not have; it lists the others."""
     known = there_are(map(date_text, days), "")
-    return wrong(f"the log has no day {date_text(day)}".rstrip(), f"name another --date: {known}")
+    return wrong(
+        f"the log has no trading day {date_text(day)}".rstrip(), f"choose another --date; {known}"
+    )

@@ -15,6 +15,7 @@ from oms.cli.dates import date_text, trading_date
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.texts import say, there_are
+from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.reports import REPORTS, Selection, rows
 from oms.history.store import Store, is_older
@@ -38,18 +39,28 @@ _OTHER_FORMS: Final = frozenset((
 
 app = typer.Typer()
 
-Day = Annotated[str | None, typer.Option("--date", help="One trading date (default: the last).")]
-From = Annotated[str | None, typer.Option("--from", help="The first trading date.")]
-To = Annotated[str | None, typer.Option("--to", help="The last one.")]
-Account = Annotated[str | None, typer.Option(help="One account.")]
-Symbol = Annotated[str | None, typer.Option(help="One instrument.")]
+Day = Annotated[
+    str | None,
+    typer.Option(
+        "--date",
+        help="The trading date, such as 2026-12-22 (default: the current or last trading day).",
+    ),
+]
+From = Annotated[str | None, typer.Option("--from", help="The first trading date of a range.")]
+To = Annotated[str | None, typer.Option("--to", help="The last trading date of a range.")]
+Account = Annotated[str | None, typer.Option(help="Include only this account.")]
+Symbol = Annotated[str | None, typer.Option(help="Include only this instrument.")]
 Form = Annotated[
     str | None,
     typer.Option(
-        "--format", help="table, csv, json or parquet (default: as --out ends, or a table)."
+        "--format",
+        help="The output format: table, csv, json or parquet (default: chosen by the extension"
+        " of --out; otherwise a table on a terminal and CSV in a pipe).",
     ),
 ]
-Out = Annotated[Path | None, typer.Option(help="A new file instead of the terminal.")]
+Out = Annotated[
+    Path | None, typer.Option(help="Write to this new file instead of standard output.")
+]
 
 
 class Asked(NamedTuple):
@@ -80,21 +91,29 @@ def _add(name: str, summary: str, *lacks: str) -> None:
     app.command(name, help=summary)(verb)
 
 
-_add("fills", "The blotter: every execution.")
-_add("orders", "Orders with what became of them; refused ones, too.")
-_add("statement", "An account: what it had, every movement, what it has.", "symbol")
-_add("trades", "The venue's trades, each with both sides.")
-_add("market", "Each day by instrument: open, high, low, close, volume.", "account")
-_add("processes", "What the venue's processes logged, by UTC days.", "file", "account", "symbol")
+_add("fills", "List every fill (the trade blotter).")
+_add("orders", "List orders with their status, including rejected orders.")
+_add("statement", "Show an account's opening balances, movements and closing.", "symbol")
+_add("trades", "List the venue's trades, each with its buyer and seller.")
+_add("market", "Show each instrument's daily open, high, low, close and volume.", "account")
+_add(
+    "processes",
+    "List the log messages of the venue's processes, by UTC date.",
+    "file",
+    "account",
+    "symbol",
+)
 
 
 @app.command()
 def order(
-    name: Annotated[str, typer.Argument(help="Its number, or what its client calls it.")],
+    name: Annotated[str, typer.Argument(help="The order ID or the client order ID.")],
     data: Data = None, store: Where = None, file: File = None, form: Form = None,
     out: Out = None,
 ) -> None:  # fmt: skip
-    """An order's ticket: everything that happened to it. A refused one has no number.
+    """Show the complete history of one order.
+
+    A rejected order has no order ID, so specify its client order ID.
 
     Example: oms report order 4711
     """
@@ -103,7 +122,10 @@ def order(
 
 @app.command()
 def check(data: Data = None, store: Where = None, file: File = None) -> None:
-    """Whether everything adds up; exit code 1, and where, if not."""
+    """Check that the reporting database is intact and reconciles.
+
+    If a check fails, the command prints where, and exits with code 1.
+    """
     places, is_right = ReportPaths(data, store, file), True
     try:
         tables = _current_tables(places)
@@ -127,9 +149,11 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         with contextlib.closing(rows(store.db, REPORTS[name], wanted)) as found:
             first = next(found, None)
             if first is None and name == "order":
-                raise wrong(f"there is no order {order}", "`oms report orders` has them")
+                raise wrong(
+                    f"there is no order {order}", "list the orders with `oms report orders`"
+                )
             if first is None:
-                say(f"{name}: none{_period_for_empty(store, wanted)}")
+                say(f"{name}: no rows{_period_for_empty(store, wanted)}")
             there = chain(() if first is None else (first,), found)
             FORMS[form](file, REPORTS[name], there)
 
@@ -137,11 +161,13 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
 def form_for(form: str | None, out: Path | None) -> str:
     """The given format, or the file ending's; else a table, and CSV for a program."""
     if form is not None and form not in FORMS:
-        raise wrong(f"there is no format {form!r}", f"there are {', '.join(FORMS)}")
+        raise wrong(f"{form!r} is not a supported format", f"use one of {', '.join(FORMS)}")
     if form == "parquet" and out is None:
-        raise wrong("Parquet is no text", "name a file with --out")
+        raise wrong("Parquet is a binary format and cannot be printed", "name a file with --out")
     if form == "table" and out is not None:
-        raise wrong("a table is for a terminal", "use --format csv or json with --out")
+        raise wrong(
+            "the table format cannot be written to a file", "use --format csv or json with --out"
+        )
     if form is not None:
         return form
     if out is None:
@@ -149,9 +175,10 @@ def form_for(form: str | None, out: Path | None) -> str:
     ending = out.suffix.lower()
     if ending in _OTHER_FORMS:
         cure = (
-            "name a file .csv, .json or .parquet: spreadsheets, pandas and databases import these"
+            "use the extension .csv, .json or .parquet, which spreadsheets, pandas and"
+            " databases can import"
         )
-        raise wrong(f"there is no format {out.suffix}", cure)
+        raise wrong(f"the file format {out.suffix} is not supported", cure)
     return _ENDINGS.get(ending, "csv")
 
 
@@ -166,8 +193,8 @@ def _period_for_empty(store: Store, wanted: Selection) -> str:
         return ""
     asked = _period(wanted.from_date, wanted.to_date)
     if first <= wanted.from_date and wanted.to_date <= last:
-        return f" of {asked}"
-    return f" of {asked}; the tables have {_period(first, last)}"
+        return f" for {asked}"
+    return f" for {asked}; the reporting database covers {_period(first, last)}"
 
 
 def _period(first: int, last: int) -> str:
@@ -180,8 +207,8 @@ def _open_tables(places: ReportPaths) -> Iterator[Store]:
         with contextlib.closing(_current_tables(places)) as store:
             yield store
     except sqlite3.DatabaseError as error:
-        do = "`oms report check` names the damaged ones, `oms report rebuild` makes all anew"
-        raise wrong(f"the tables cannot be read: {error}", do) from error
+        do = "find the damaged tables with `oms report check`, or run `oms report rebuild`"
+        raise wrong(f"cannot read the reporting database: {error}", do, StorageError) from error
 
 
 def _current_tables(places: ReportPaths) -> Store:
@@ -202,20 +229,23 @@ def _order_selection(name: str) -> Selection:
 def _selection(store: Store, name: str, asked: Asked) -> Selection:
     """Look up the numbers of the given names. Raises: SettingsError, with existing names."""
     if asked.date is not None and (asked.from_ or asked.to):
-        raise wrong("--date names one day, --from and --to several", "use one or the other")
+        raise wrong(
+            "--date cannot be combined with --from or --to",
+            "use --date for one day, or --from and --to for a range",
+        )
     begin, end = asked.date or asked.from_, asked.date or asked.to
     latest = 0 if begin and end else _last_day(store.db, name)
     first = trading_date(begin) if begin else 1 if end else latest
     to = trading_date(end) if end else max(first, latest)
     if first > to:
         raise wrong(
-            f"--from {date_text(first)} is behind --to {date_text(to)}",
-            "name them the other way round",
+            f"--from {date_text(first)} is later than --to {date_text(to)}", "swap the two dates"
         )
     account_id = _number_of(store, "account", asked.account)
     if name == "statement" and not account_id:
         raise wrong(
-            "a statement is one account's", f"add --account NAME: {_known_names(store, 'account')}"
+            "a statement requires an account",
+            f"add --account NAME; {_known_names(store, 'account')}",
         )
     return Selection(first, to, account_id, _number_of(store, "instrument", asked.symbol))
 

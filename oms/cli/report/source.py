@@ -10,7 +10,7 @@ import msgspec
 
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
-from oms.config import SettingsError
+from oms.errors import StorageError, VenueUnavailable
 from oms.local.folder import is_of_several, is_operators, open_folder
 from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
@@ -69,17 +69,18 @@ class VenueLog:
             self._behind_s = 0.0
             from_index = found.applied_index + 1
         if self._is_live:
-            raise NoAnswer("no node answers")
+            raise NoAnswer("no node responds")
         yield from self._from_files(from_index, None)
 
     def compare(self, log_index: int, digest: str) -> None:
         """Raises: SettingsError when a node has another digest at this index."""
         found = self._ask(link.GetDigest(log_index), link.DigestAt)
         if found is not None and found.digest != digest:
-            raise SettingsError(
-                what=f"the history differs from {self._node_id} at log index {log_index:,}",
-                why=f"the digest is {digest} here and {found.digest} there",
-                do="compare the nodes with `oms log verify`; the venue trades on",
+            raise StorageError(
+                what=f"the reporting database differs from {self._node_id} at log index"
+                f" {log_index:,}",
+                why=f"the digest is {digest} in the database and {found.digest} on the node",
+                do="compare the nodes with `oms log verify`; trading is not affected",
                 read="docs/reports.md",
             )
 
@@ -134,10 +135,11 @@ class VenueLog:
         """Up to the last entry that a majority has, or that a node has applied."""
         if is_operators(self._data):
             made = f"`oms report rebuild --file LOG --store {self._data / 'history'}`"
-            raise SettingsError(
-                what=f"no node answers with the log from index {from_index:,} on",
-                why="none runs, or those days are in the nodes' archives by now",
-                do=f"on a node's machine `oms log export --raw --out LOG`; here, with it, {made}",
+            raise VenueUnavailable(
+                what=f"no node can send the log from index {from_index:,}",
+                why="no node is running, or the nodes have archived those days",
+                do="run `oms log export --raw --out LOG` on a node's host, copy the file here,"
+                f" and run {made}",
                 read="docs/machines.md",
             )
         folders, node_count = self._folders()
@@ -156,10 +158,12 @@ class VenueLog:
                         is_out = skip_orders.find(skips, entry.log_index, entry.batch)
                         yield entry.log_index, b"" if is_out else entry.batch
                 return
-        raise SettingsError(
-            what=f"no node's folder has the log from index {from_index:,} on",
-            why="it begins later in each: older days were moved away, or came with a snapshot",
-            do="bring the archive's folders back, or use tables that were made before",
+        raise StorageError(
+            what=f"no node's directory contains the log from index {from_index:,}",
+            why="each node's log starts later, because older days were removed or the node"
+            " started from a snapshot",
+            do="move the archived days back, or use a reporting database that already contains"
+            " them",
             read="docs/reports.md",
         )
 

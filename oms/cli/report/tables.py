@@ -13,6 +13,7 @@ from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.report.source import VenueLog
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
+from oms.errors import StorageError
 from oms.history import following, process_logs
 from oms.history.log_files import LogFile
 from oms.history.store import Store, beside, exclusive, put_in_place
@@ -20,7 +21,7 @@ from oms.history.store import Store, beside, exclusive, put_in_place
 _Log = VenueLog | LogFile
 _NOT_WRITTEN = (PermissionError, FileExistsError, NotADirectoryError, sqlite3.OperationalError)
 
-_WAITS = "another program is writing the tables; this takes a moment"
+_WAITS = "waiting for another process that is writing the reporting database"
 app = typer.Typer()
 
 
@@ -42,7 +43,7 @@ def up_to_date(places: ReportPaths) -> Store:
 
 @app.command()
 def rebuild(data: Data = None, store: Where = None, file: File = None) -> None:
-    """Make the tables anew from the log."""
+    """Rebuild the reporting database from the log."""
     places = ReportPaths(data, store, file)
     path = path_of(places)
     with log_of(places) as log, _locked(places, path):
@@ -68,7 +69,7 @@ def log_of(places: ReportPaths) -> Iterator[_Log]:
         with contextlib.closing(VenueLog(places.data)) as log:
             yield log
     else:
-        raise wrong("no log is named", "add --data DIR or --file FILE")
+        raise wrong("no log was specified", "add --data DIR or --file FILE")
 
 
 @contextlib.contextmanager
@@ -80,8 +81,12 @@ def _locked(places: ReportPaths, path: Path) -> Iterator[None]:
             with exclusive(path.parent, partial(say, _WAITS)):
                 yield
         except _NOT_WRITTEN as error:
-            why = f"the tables in {path.parent} cannot be written: {error}"
-            raise wrong(why, "make room there, or name another folder with --store") from error
+            why = f"cannot write the reporting database in {path.parent}: {error}"
+            raise wrong(
+                why,
+                "check the directory's permissions and free space, or choose another with --store",
+                StorageError,
+            ) from error
 
 
 def _follow_log(store: Store, log: _Log, places: ReportPaths) -> None:

@@ -4,22 +4,22 @@ import typer
 
 from oms.cli.later import add_later
 
-app = typer.Typer(help="Yesterday's fills, an order's ticket, a statement.", no_args_is_help=True)
+app = typer.Typer(help="Report fills, orders, trades and account statements.", no_args_is_help=True)
 add_later(
     app,
     "oms.cli.report",
     (
-        ("fills", "reports", "The blotter: every execution."),
-        ("orders", "reports", "Orders with what became of them; refused ones, too."),
-        ("order", "reports", "An order's ticket: everything that happened to it."),
-        ("statement", "reports", "An account: what it had, every movement, what it has."),
-        ("trades", "reports", "The venue's trades, each with both sides."),
-        ("market", "reports", "Each day by instrument: open, high, low, close, volume."),
-        ("book", "book", "Spread and depth through a day, from its first order on."),
-        ("itch", "itch", "A day's orders and trades as an ITCH 5.0 day file."),
-        ("lobster", "lobster", "A day's orders, and the book behind each, as a LOBSTER pair."),
-        ("processes", "reports", "What the venue's processes logged, by UTC days."),
-        ("check", "reports", "Whether everything adds up; exit code 1, and where, if not."),
-        ("rebuild", "tables", "Make the tables anew from the log."),
+        ("fills", "reports", "List every fill (the trade blotter)."),
+        ("orders", "reports", "List orders with their status, including rejected orders."),
+        ("order", "reports", "Show the complete history of one order."),
+        ("statement", "reports", "Show an account's opening balances, movements and closing."),
+        ("trades", "reports", "List the venue's trades, each with its buyer and seller."),
+        ("market", "reports", "Show each instrument's daily open, high, low, close and volume."),
+        ("book", "book", "Report an instrument's spread and depth through a day."),
+        ("itch", "itch", "Export a day's orders and trades as an ITCH 5.0 file."),
+        ("lobster", "lobster", "Export an instrument's day as a pair of LOBSTER files."),
+        ("processes", "reports", "List the log messages of the venue's processes, by UTC date."),
+        ("check", "reports", "Check that the reporting database is intact and reconciles."),
+        ("rebuild", "tables", "Rebuild the reporting database from the log."),
     ),
 )

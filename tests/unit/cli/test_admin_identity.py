@@ -45,7 +45,7 @@ def test_a_password_takes_the_place_of_all_before(venue: FakeVenue) -> None:
         password = given or made_up.search(said)[1]
         assert not given or given not in said
         is_short = len(password) <= 10
-        assert ("by FIX only" in said) is not is_short
+        assert ("not usable over OUCH" in said) is not is_short
         assert lets_in(venue, "GUEST", Protocol.FIX, password)
         assert lets_in(venue, "GUEST", Protocol.OUCH, password) is is_short
         assert lets_in(venue, "GUEST", Protocol.OUCH, password.swapcase()) is is_short
@@ -70,17 +70,17 @@ def test_a_password_that_nobody_could_send_is_refused(venue: FakeVenue) -> None:
 
 
 def test_a_login_that_ouch_has_no_room_for_is_for_fix(venue: FakeVenue) -> None:
-    """Without a FIX gateway the name is refused; with one, the answer has "by FIX only"."""
+    """Without a FIX gateway the name is rejected. With one, the output notes the restriction."""
     line = ("user", "add", "Student-Number-1", "--account", "GST", "--password-stdin")
     assert "1 to 6 printable ASCII" in refused(*line, stdin=LONG)
     open_sessions(session(venue), FIX)
     assert "1 to 16 printable ASCII" in refused(*(*line[:2], "S" * 17, *line[3:]), stdin=LONG)
     assert not [item for item in venue.submitted if isinstance(item, AddUser)]
-    assert "by FIX only" in admin(*line, stdin=LONG)
+    assert "not usable over OUCH" in admin(*line, stdin=LONG)
     assert lets_in(venue, "student-number-1", Protocol.FIX, LONG)
     assert not lets_in(venue, "student-number-1", Protocol.OUCH, LONG)
     said = admin("user", "add", "anna", "--account", "GST", "--password-stdin", stdin="Pw\n")
-    assert "by FIX only" not in said
+    assert "not usable over OUCH" not in said
     for protocol in (Protocol.FIX, Protocol.OUCH):
         assert lets_in(venue, "ANNA", protocol, "Pw")
     assert not lets_in(venue, "ANNA", Protocol.FIX, "pw")
@@ -102,19 +102,21 @@ def test_a_public_key_is_read_in_every_form(venue: FakeVenue, tmp_path: Path) ->
     file = tmp_path / "key"
     for text, written, place in ((IN_PEM, KEY, 1), (f"{IN_OPENSSH}\n", OTHER, 2)):
         file.write_text(text)
-        assert f"{written} in place {place}" in admin("user", "key", "guest", "--public", str(file))
-        assert "has this key already" in refused("user", "key", "GUEST", "--public", written)
+        assert f"{written} to GUEST as credential {place}" in admin(
+            "user", "key", "guest", "--public", str(file)
+        )
+        assert "already has this key" in refused("user", "key", "GUEST", "--public", written)
         assert written in admin("user", "keys", "guest")
-    assert "nothing in place 1" in admin("user", "keys", "GUEST", "--remove", "1")
+    assert "revoked credential 1" in admin("user", "keys", "GUEST", "--remove", "1")
     assert KEY not in admin("user", "keys", "GUEST")
-    assert "GUEST uses 0, 2" in refused("user", "keys", "GUEST", "--remove", "1")
-    assert "in place 1" in admin("user", "key", "GUEST", "--public", KEY.upper())
+    assert "of GUEST are: 0, 2" in refused("user", "keys", "GUEST", "--remove", "1")
+    assert "as credential 1" in admin("user", "key", "GUEST", "--public", KEY.upper())
     held = {view.place: view for view in user_of(venue, "GUEST").credentials}
     assert held[1].kind == held[2].kind == CredentialKind.ED25519
     assert (held[1].verifier.hex(), held[2].verifier.hex()) == (KEY, OTHER)
     for number in range(3, 8):
         admin("user", "key", "GUEST", "--public", f"{number:064x}")
-    assert "no room for another one" in refused("user", "key", "GUEST", "--public", "9" * 64)
+    assert "maximum number of" in refused("user", "key", "GUEST", "--public", "9" * 64)
 
 
 @pytest.mark.parametrize(
@@ -122,13 +124,13 @@ def test_a_public_key_is_read_in_every_form(venue: FakeVenue, tmp_path: Path) ->
     [
         ("-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----", "a private key"),
         ("-----BEGIN OPENSSH PRIVATE KEY-----\nSECRET", "a private key"),
-        ("ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQDH SECRET", "only Ed25519"),
-        (IN_PEM.replace("K2Vw", "K2Vu"), "only Ed25519"),  # X25519
-        (IN_PEM.replace("ZuE=", ""), "only Ed25519"),
-        (IN_OPENSSH.replace("AAAAC3", "AAAAC3="), "damaged"),
-        (KEY[1:], "neither PEM"),
-        ("SECRET", "neither PEM"),
-        ("", "neither PEM"),
+        ("ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQDH SECRET", "not an Ed25519 key"),
+        (IN_PEM.replace("K2Vw", "K2Vu"), "not an Ed25519 key"),  # X25519
+        (IN_PEM.replace("ZuE=", ""), "not an Ed25519 key"),
+        (IN_OPENSSH.replace("AAAAC3", "AAAAC3="), "not valid base64"),
+        (KEY[1:], "not in PEM"),
+        ("SECRET", "not in PEM"),
+        ("", "not in PEM"),
     ],
 )
 def test_what_is_no_public_key_is_refused_and_not_repeated(
@@ -156,8 +158,8 @@ def test_a_login_uses_the_client_order_ids_of_another(venue: FakeVenue) -> None:
 
 def test_there_is_room_for_more_client_order_ids(venue: FakeVenue) -> None:
     """Their number can be raised, not lowered."""
-    assert "room for 2,000,000" in admin("capacity", "--client-order-ids", "2000000")
-    assert "less than there is room for" in refused("capacity", "--client-order-ids", "1999999")
+    assert "capacity is 2,000,000" in admin("capacity", "--client-order-ids", "2000000")
+    assert "below the current capacity" in refused("capacity", "--client-order-ids", "1999999")
     assert len(venue.submitted) == 4  # with two logins
 
 
@@ -176,14 +178,28 @@ def test_a_session_changes_and_keeps_what_is_not_named(venue: FakeVenue) -> None
     assert (after.options, after.settings) == (before.options - 1, 0)
     for words, why in (
         (("desk-1", "--account", "M1"), "there is no session 'desk-1'"),
-        (("desk-2",), "nothing is to change"),
-        (("desk-2", "--name", "take1"), "take1 is another login"),
-        (("2", "--numbers-begin-at-logon"), "only sessions of FIX"),
-        (("desk-2", "--time-digits", "7"), "times do not have 7 digits"),
-        (("desk-2", "--version", "5.0"), "no session speaks '5.0'"),
-        (("GUEST", "--cancel-on-disconnect"), "name one by its number: "),
+        (("desk-2",), "no change was specified"),
+        (("desk-2", "--name", "take1"), "take1 is the name of another user"),
+        (("2", "--numbers-begin-at-logon"), "only apply to FIX sessions"),
+        (("desk-2", "--time-digits", "7"), "--time-digits 7 is not valid"),
+        (("desk-2", "--version", "5.0"), "'5.0' is not a supported FIX version"),
+        (("GUEST", "--cancel-on-disconnect"), "specify the session by its number: "),
     ):
         assert why in refused("session", "set", *words)
+
+
+@pytest.mark.parametrize(
+    "words",
+    [("--drop-copy", "--reset-seq-on-logon"), ("--reads-copies", "--numbers-begin-at-logon")],
+)
+def test_both_spellings_of_the_session_options_work(
+    venue: FakeVenue, words: tuple[str, str]
+) -> None:
+    open_sessions(session(venue), FIX)
+    admin("session", "add", "GUEST", "--name", "copies", *words)
+    added = venue.engine.directory().sessions[-1]
+    assert added.options & SessionOption.READS_COPIES
+    assert added.settings == SessionSetting.NUMBERS_BEGIN_AT_LOGON
 
 
 def test_a_session_reads_copies_as_it_was_agreed(venue: FakeVenue) -> None:

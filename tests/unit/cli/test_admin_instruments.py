@@ -24,34 +24,36 @@ def test_a_new_instrument_begins_as_the_market_is(venue: FakeVenue, market: Phas
     said = admin(*ADD)
     assert phase_of_the_last(venue) is market
     is_open = market is Phase.CONTINUOUS
-    assert f"YEW: {'it trades now' if is_open else f'it is {market.name}'}\n" in said
+    assert f"YEW: {'trading is open' if is_open else f'its phase is {market.name}'}\n" in said
 
 
 def test_between_two_days_it_is_closed(venue: FakeVenue) -> None:
     """The next day's start moves it with the others."""
     session(venue).execute(EndDay(0, 0, 0, 0))
-    assert "YEW: it is CLOSED" in admin(*ADD)
+    assert "YEW: its phase is CLOSED" in admin(*ADD)
     assert phase_of_the_last(venue) is Phase.CLOSED
 
 
 def test_a_phase_that_is_given_between_two_days_is_the_next_ones_first(venue: FakeVenue) -> None:
-    """`day start` prints "nobody trades yet" only if no instrument trades."""
-    assert "no day is open" not in admin("phase", "all", "CONTINUOUS")
+    """`day start` prints "no instrument is trading yet" only if no instrument trades."""
+    assert "no trading day is open" not in admin("phase", "all", "CONTINUOUS")
     session(venue).execute(EndDay(0, 0, 0, 0))
-    assert "the next one starts in that phase" in admin("phase", "ALDER", "CONTINUOUS")
+    assert "the next day will start in this phase" in admin("phase", "ALDER", "CONTINUOUS")
     said = admin("day", "start")
-    assert "1 of 8 instruments trade: they were CONTINUOUS before the day" in said
-    assert "nobody trades yet" not in said
+    assert (
+        "1 of 8 instruments are trading, because they were set to CONTINUOUS before the day" in said
+    )
+    assert "no instrument is trading yet" not in said
     session(venue).execute(EndDay(0, 0, 0, 0))
-    assert "nobody trades yet" in admin("day", "start")
+    assert "no instrument is trading yet" in admin("day", "start")
 
 
 def test_a_phase_that_is_named_holds(venue: FakeVenue) -> None:
-    assert "YEW: it is HALTED" in admin(*ADD, "--phase", "halted")
+    assert "YEW: its phase is HALTED" in admin(*ADD, "--phase", "halted")
     assert phase_of_the_last(venue) is Phase.HALTED
     session(venue).execute(EndDay(0, 0, 0, 0))
     said = admin("instrument", "add", "PINE", "--phase", "CONTINUOUS")
-    assert "PINE: it trades as soon as a day starts" in said
+    assert "PINE: trading opens when a trading day starts" in said
 
 
 @pytest.mark.usefixtures("venue")
@@ -60,10 +62,10 @@ def test_whoever_types_a_limit_hears_what_it_counts() -> None:
     limit = ("limits", "GST", "--max-order-qty", "10")
     assert "smallest unit" not in admin(*limit)
     said = admin("instrument", "add", "COIN", "--decimals", "2")
-    assert "limits count the smallest unit of a quantity: 100 is 1 COIN\n" in said
-    assert "smallest unit of a quantity: 10 is 0.1 COIN\n" in admin(*limit)
-    assert "2,500 is 25 COIN\n" in admin("set-risk", "--account", "GST", "--long-limit", "2500")
-    assert "10 is 0.1 COIN" in admin("show", "account", "GST")
+    assert "each instrument's smallest unit: 100 allows 1 COIN\n" in said
+    assert "smallest unit: 10 allows 0.1 COIN\n" in admin(*limit)
+    assert "2,500 allows 25 COIN\n" in admin("set-risk", "--account", "GST", "--long-limit", "2500")
+    assert "10 allows 0.1 COIN" in admin("show", "account", "GST")
 
 
 @pytest.mark.usefixtures("venue")
@@ -73,7 +75,7 @@ def test_limits_go_with_a_split() -> None:
     assert "splits" not in admin(*limit)
     for typed in (("phase", "ALDER", "HALTED"), ("split", "ALDER", "3:1")):
         admin(*typed)
-    assert "limits count shares as before all splits: 100 is 300 ALDER\n" in admin(*limit)
-    assert "100 is 300 ALDER" in admin("show", "account", "GST")
+    assert "as they were before all splits: 100 allows 300 ALDER\n" in admin(*limit)
+    assert "100 allows 300 ALDER" in admin("show", "account", "GST")
     admin("split", "ALDER", "1:3")
     assert "splits" not in admin(*limit)

@@ -33,12 +33,12 @@ def test_a_name_that_means_nothing_or_two_is_refused(
     venue: FakeVenue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Nothing is sent for a name that is unknown, taken or ambiguous."""
-    assert "there are VENUE, ONE" in refused("account", "add", "X", "--participant", "WEST")
-    assert "participant TWO exists already" in refused("participant", "add", "TWO")
-    assert "taken for a number" in refused("participant", "add", "77")
+    assert "available: VENUE, ONE" in refused("account", "add", "X", "--participant", "WEST")
+    assert "participant TWO already exists" in refused("participant", "add", "TWO")
+    assert "only of digits" in refused("participant", "add", "77")
     assert "longer than 16" in refused("participant", "add", "N" * 17)
     monkeypatch.setattr(administrator, "participants", lambda *_: {1: "A", 2: "B", 3: "B"})
-    assert "name one by its number: [2, 3]" in refused("account", "add", "X", "--participant", "B")
+    assert "by its number, one of [2, 3]" in refused("account", "add", "X", "--participant", "B")
     assert venue.submitted == []
     assert "there is no participant 99" in refused("account", "add", "X", "--participant", "99")
 
@@ -66,8 +66,10 @@ def test_a_password_that_nobody_could_send_is_refused_and_not_repeated(
 def test_a_login_is_of_one_participant_and_has_its_name_alone(venue: FakeVenue) -> None:
     """Accounts of two participants are refused, and so is a name that is taken."""
     words = ("user", "add", "ANNA", "--account", "M1", "--account", "M2")
-    assert "M1, M2 are not of one participant" in refused(*words)
-    assert "name: blank, taken" in refused("user", "add", "guest", "--account", "GST")
+    assert "M1, M2 belong to different participants" in refused(*words)
+    assert "name: must not be blank, already in use" in refused(
+        "user", "add", "guest", "--account", "GST"
+    )
     assert not [
         item for item in venue.submitted if isinstance(item, AddUser) and b"ANNA" in item.name
     ]
@@ -80,7 +82,7 @@ def test_a_negative_amount_is_an_amount(venue: FakeVenue) -> None:
     admin("deposit", "M1", "--", "-100.50")
     assert venue.cash() == before - 2_010_000
     admin("shares", "M1", "ALDER", "-5")
-    assert "amount: 0" in refused("transfer", "M1", "M2", "-5")
+    assert "amount: must not be 0" in refused("transfer", "M1", "M2", "-5")
     wrong = ["admin", "deposit", "M1", "5", "--currncy", "EUR", "--data", "x"]
     assert CliRunner().invoke(app, wrong).exit_code == 2
 
@@ -101,7 +103,9 @@ def test_the_same_with_the_same_key_is_said_to_have_no_effect(
     """A second "applied" would look as if the money had come twice."""
     assert admin(*words, "--key", "77").startswith("applied (event ")
     before = venue.engine.totals(), venue.engine.account(1)
-    assert admin(*words, "--key", "77").startswith("applied before with key 77, and not again: ")
+    assert admin(*words, "--key", "77").startswith(
+        "already applied with key 77, and not repeated: "
+    )
     assert (venue.engine.totals(), venue.engine.account(1)) == before
 
 
@@ -111,7 +115,7 @@ def test_a_second_day_on_one_date_has_the_next_date(
     """Two lessons on a day; and both ways to write a date."""
     monkeypatch.setattr("time.time_ns", lambda: venue.now_ns)
     today = venue.engine.directory().trading_date
-    assert f"the day {today} is open: end it first" in refused("day", "start")
+    assert f"day {today} is still open; end it" in refused("day", "start")
     for date, words in (
         (today + 1, ()),
         (today + 2, ()),
@@ -120,7 +124,7 @@ def test_a_second_day_on_one_date_has_the_next_date(
     ):
         admin("day", "end")
         said = admin("day", "start", *words)
-        assert f"the day {date} is open" in said
+        assert f"started the trading day {date}" in said
         assert "oms admin phase all CONTINUOUS" in said
         assert venue.engine.directory().trading_date == date
     midnights = {item.midnight_ns for item in venue.submitted if isinstance(item, StartDay)}
@@ -129,9 +133,9 @@ def test_a_second_day_on_one_date_has_the_next_date(
     assert (hours % 24, rest) == (4, 0), "midnight in New York, in summer"
     assert 0 <= venue.now_ns - midnight_ns < 86_400 * 10**9
     admin("day", "end")
-    assert "say --date 20261224 or later" in refused("day", "start", "--date", "2026-12-23")
+    assert "use --date 20261224 or later" in refused("day", "start", "--date", "2026-12-23")
     for text in ("2026-13-01", "2026-1-2", "202612", "tomorrow", "20261301"):
-        assert "as 2026-12-22 or 20261222" in refused("day", "start", "--date", text)
+        assert "the form 2026-12-22 or 20261222" in refused("day", "start", "--date", text)
 
 
 def test_what_concerns_a_login_concerns_all_of_its_sessions(venue: FakeVenue) -> None:
@@ -163,10 +167,10 @@ def test_an_account_is_called_by_either_name(venue: FakeVenue) -> None:
     assert account.cash == 100_000
     assert "Pension fund, growth" in admin("show", "directory")
     for firm, name, why in (
-        ("P2", "Pension fund, growth", "account Pension fund, growth exists already"),
-        ("P2", "GST", "account GST exists already"),
+        ("P2", "Pension fund, growth", "account Pension fund, growth already exists"),
+        ("P2", "GST", "account GST already exists"),
         ("P2", "N" * 33, "longer than 32"),
-        ("P2", "venue", "means something else"),
+        ("P2", "venue", "is a reserved word"),
     ):
         assert why in refused("account", "add", firm, "--participant", "ONE", "--name", name)
     assert len(venue.engine.directory().accounts) == number
@@ -198,10 +202,10 @@ def test_a_login_has_several_sessions_by_name(venue: FakeVenue) -> None:
     assert "desk-1" in shown
     assert "cancel-on-disconnect" in shown
     for words, why in (
-        (("--name", "desk-1"), "is called desk-1"),
-        (("--name", "take1"), "take1 is another login"),
+        (("--name", "desk-1"), "is already named desk-1"),
+        (("--name", "take1"), "take1 is the name of another user"),
         (("--name", "N" * 33), "longer than 32"),
         (("--name", "DESK-22", "--protocol", "ouch"), "longer than 6"),
-        (("--name", "X", "--protocol", "http"), "there are fix, ouch"),
+        (("--name", "X", "--protocol", "http"), "the protocols are fix, ouch"),
     ):
         assert why in refused("session", "add", "GUEST", *words)

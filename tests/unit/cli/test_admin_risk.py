@@ -44,23 +44,23 @@ def test_every_limit_can_follow_the_default_by_its_name() -> None:
     wanted = limits.RiskLimits(follow=",".join(limits.FIELDS))
     command = wanted.command(RiskScope.ACCOUNT, 1, is_cancel=False)
     assert (command.fields, command.defaults) == (0, sum(RiskField))
-    with pytest.raises(SettingsError, match="no limit"):
+    with pytest.raises(SettingsError, match="not a valid limit"):
         limits.RiskLimits(follow="exposure").command(RiskScope.ACCOUNT, 1, is_cancel=False)
 
 
 def test_arguments_that_mean_nothing_are_refused_before_anything_is_sent() -> None:
     """A kill switch without a name must not become the venue's."""
-    with pytest.raises(SettingsError, match="scope is not clear"):
+    with pytest.raises(SettingsError, match="name does not match the scope"):
         risk.kill("account", NOWHERE)
-    with pytest.raises(SettingsError, match="scope is not clear"):
+    with pytest.raises(SettingsError, match="name does not match the scope"):
         risk.kill("venue", NOWHERE, "NRTH")
-    with pytest.raises(SettingsError, match="no scope"):
+    with pytest.raises(SettingsError, match="not a valid scope"):
         risk.unkill("session", NOWHERE, "NRTH")
-    with pytest.raises(SettingsError, match="restriction is not clear"):
+    with pytest.raises(SettingsError, match="either a restriction or --lift"):
         risk.restrict("ALDER", NOWHERE)
-    with pytest.raises(SettingsError, match="no account or user is named"):
+    with pytest.raises(SettingsError, match="exactly one of --account and --user"):
         limits.set_risk(NOWHERE, max_open_orders=1)
-    with pytest.raises(SettingsError, match="no mode"):
+    with pytest.raises(SettingsError, match="not a valid self-trade prevention mode"):
         risk.self_trade("NRTH", "all", NOWHERE)
 
 

@@ -91,16 +91,18 @@ def test_the_next_version_follows(venue: Venue, capsys: pytest.CaptureFixture[st
     """No version can be left out, and without a number the command only prints."""
     work.rules(Path(), None)
     printed = capsys.readouterr().out
-    assert "follows version 4" in printed
-    assert "g1: knows versions up to 99" in printed
+    assert "has rule version 4" in printed
+    assert "g1: supports versions up to 99" in printed
     assert venue.submitted == []
     check_raised(venue)
     venue.known = dict.fromkeys(venue.node_ids, 7)
-    with pytest.raises(SettingsError, match="goes by version 5, and only 6 can follow"):
+    with pytest.raises(SettingsError, match="version 5, which can only be raised to 6"):
         work.rules(Path(), 7)
 
 
-@pytest.mark.parametrize(("known", "said"), [(4, "n3 knows 4 at most"), (None, "n3 does not")])
+@pytest.mark.parametrize(
+    ("known", "said"), [(4, "n3 only supports versions up to 4"), (None, "n3 does not")]
+)
 def test_one_node_that_does_not_know_it_is_enough(
     venue: Venue, known: int | None, said: str
 ) -> None:
@@ -111,7 +113,8 @@ def test_one_node_that_does_not_know_it_is_enough(
 
 @pytest.mark.parametrize("name", ["g1", "history"])
 @pytest.mark.parametrize(
-    ("release", "reason"), [(None, "does not report"), (Release("0.1.0", 4), "knows 4 at most")]
+    ("release", "reason"),
+    [(None, "does not report"), (Release("0.1.0", 4), "only supports versions up to 4")],
 )
 def test_an_old_process_on_this_host_is_enough(
     venue: Venue, name: str, release: Release | None, reason: str
@@ -132,8 +135,8 @@ def test_a_stopped_gateway_on_this_host_counts_as_this_release(venue: Venue) -> 
     [
         (announced(), [], "g1 does not report"),
         (None, [], "g1 does not report"),
-        (announced(5, 4), [], "g1 knows 4 at most"),
-        (announced(5), ["g1"], "g1 does not answer"),
+        (announced(5, 4), [], "g1 only supports versions up to 4"),
+        (announced(5), ["g1"], "g1 does not respond"),
     ],
 )
 def test_a_gateway_on_another_host_must_announce_the_version(

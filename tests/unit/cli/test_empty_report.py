@@ -12,8 +12,11 @@ from oms.lab import Market
 @pytest.mark.parametrize(
     ("asked", "said"),
     [
-        ((), "orders: none of 2026-01-05"),
-        (("--date", "2026-01-04"), "orders: none of 2026-01-04; the tables have 2026-01-05"),
+        ((), "orders: no rows for 2026-01-05"),
+        (
+            ("--date", "2026-01-04"),
+            "orders: no rows for 2026-01-04; the reporting database covers 2026-01-05",
+        ),
     ],
 )
 def test_other_days_are_named_only_where_the_wrong_ones_were_asked_for(

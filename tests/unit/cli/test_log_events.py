@@ -163,7 +163,7 @@ def test_objects_and_rows_say_the_same(
 
 def test_a_day_that_is_not_there_is_said_to_be_so(two_days: NodeFolder) -> None:
     """The refusal names the days that there are."""
-    with pytest.raises(SettingsError, match=r"no events of 2020-01-01(.|\n)*2026-09-21"):
+    with pytest.raises(SettingsError, match=r"no events for 2020-01-01(.|\n)*2026-09-21"):
         log_events.events(two_days.path, None, EventFilter("20200101"), Form.TEXT)
 
 
@@ -176,7 +176,7 @@ def test_events_that_are_still_being_fetched_are_counted(
     data[-256:] = bytes(256)
     file.write_bytes(data)
     assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 1
-    assert "n1: 2 events are not here yet" in capsys.readouterr().err
+    assert "n1: 2 events are still missing" in capsys.readouterr().err
 
 
 def test_what_happened_before_the_command_is_waited_for(
@@ -215,7 +215,7 @@ def test_a_day_between_that_was_moved_away_is_said_to_lack(
     """Changes in the missing events are unknown, so a warning is printed."""
     two_days.events.write_bytes(two_days.events.read_bytes()[5 * 128 :])
     assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 0
-    assert "is not all kept here" in capsys.readouterr().err
+    assert "are missing; prices are correct unless" in capsys.readouterr().err
 
 
 def test_decimals_are_looked_for_in_the_log_only_where_they_changed(two_days: NodeFolder) -> None:

@@ -50,7 +50,7 @@ def test_verify_replays_from_the_snapshot_at_the_base(
     assert line["first_index"] == BASE + 1
     assert line["is_as_written"]
     entries.verify(folder.path)
-    assert f"replayed from log index {BASE + 1}: what was before" in capsys.readouterr().out
+    assert f"replayed from log index {BASE + 1}, because" in capsys.readouterr().out
 
 
 def test_inspect_and_export_begin_where_the_log_does(
@@ -61,13 +61,13 @@ def test_inspect_and_export_begin_where_the_log_does(
     entries.export(folder.path, out=out)
     lines = [json.loads(line) for line in out.read_text().splitlines()]
     assert lines[0]["log_index"] == BASE + 1
-    with pytest.raises(SettingsError, match=f"kept reaches from index {BASE + 1} to"):
+    with pytest.raises(SettingsError, match=f"contains the entries from index {BASE + 1} to"):
         entries.export(folder.path, out=out, from_index=1)
     capsys.readouterr()
     with pytest.raises(Exit) as ended:
         entries.inspect(folder.path, from_index=BASE, count=1)
     assert ended.value.exit_code == 1
-    assert f"kept reaches from index {BASE + 1} to" in capsys.readouterr().err
+    assert f"contains the entries from index {BASE + 1} to" in capsys.readouterr().err
     entries.inspect(folder.path, count=1_000)
     assert capsys.readouterr().out.startswith(f"{BASE + 1}  term 1")
 

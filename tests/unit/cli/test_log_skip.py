@@ -70,11 +70,11 @@ def test_an_entry_that_only_a_minority_has_is_refused(
 ) -> None:
     """It is not committed; another one will stand at its index."""
     last = nodes[2].last_index
-    with pytest.raises(SettingsError, match="no majority"):
+    with pytest.raises(SettingsError, match="majority of the nodes does not have"):
         log_skip.skip(tmp_path, last, hash_at(nodes[2], last), "")
     with pytest.raises(SettingsError, match="the log ends at"):
         log_skip.skip(tmp_path, last + 1, OTHER, "")
-    with pytest.raises(SettingsError, match="own entry"):
+    with pytest.raises(SettingsError, match="internal Raft entry"):
         log_skip.skip(tmp_path, 1, OTHER, "")
     assert ordered(nodes) == [{}] * 3
 
@@ -85,7 +85,7 @@ def test_an_entry_that_a_snapshot_has_behind_it_is_refused(
     """That node has applied the entry, and clients may have seen its outcome."""
     last = nodes[0].last_index
     nodes[1].snapshot_path(last).write_bytes(b"of whatever content")
-    with pytest.raises(SettingsError, match="n2 has applied"):
+    with pytest.raises(SettingsError, match="n2 has already applied"):
         log_skip.skip(tmp_path, last, hash_at(nodes[0], last), "")
     assert ordered(nodes) == [{}] * 3
 

@@ -89,11 +89,11 @@ def test_quantities_with_decimals(tmp_path):
 @pytest.mark.parametrize(
     ("words", "why"),
     [
-        (["ALDR"], "is ALDER meant"),
-        (["ALDER", "--every", "1"], "is no time"),
-        (["ALDER", "--every", "0s"], "is no time"),
-        (["ALDER", "--date", "2020-01-01"], "has no day 2020-01-01"),
-        (["ALDER", "--format", "xlsx"], "no format"),
+        (["ALDR"], "did you mean ALDER"),
+        (["ALDER", "--every", "1"], "is not a valid interval"),
+        (["ALDER", "--every", "0s"], "is not a valid interval"),
+        (["ALDER", "--date", "2020-01-01"], "has no trading day 2020-01-01"),
+        (["ALDER", "--format", "xlsx"], "not a supported format"),
     ],
 )
 def test_what_is_not_there(log, words, why):

@@ -249,6 +249,6 @@ def test_itchfeed_parses_every_message(story, tmp_path):
 
 
 def test_what_is_not_there(story, tmp_path):
-    with pytest.raises(SettingsError, match="has no day 2020-01-01"):
+    with pytest.raises(SettingsError, match="has no trading day 2020-01-01"):
         itch(story, tmp_path / "day.itch", "--date", "2020-01-01")
     assert list(tmp_path.iterdir()) == []

@@ -65,9 +65,9 @@ def test_without_pyarrow_the_extra_is_named(
     log: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, "pyarrow", None)
-    with pytest.raises(SettingsError, match="pyarrow is not there") as refusal:
+    with pytest.raises(SettingsError, match="requires pyarrow") as refusal:
         report("fills", "--file", log, "--store", tmp_path, "--out", tmp_path / "day.parquet")
-    assert "quorate-venue[parquet]" in str(refusal.value)
+    assert "pip install pyarrow" in str(refusal.value)
     assert not list(tmp_path.glob("day*"))
 
 

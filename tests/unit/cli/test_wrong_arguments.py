@@ -39,18 +39,18 @@ def test_an_option_that_nobody_knows_is_named(venue: FakeVenue, words: tuple[str
 )
 def test_a_change_of_nothing_is_refused(venue: FakeVenue, words: tuple[str, ...]) -> None:
     """The answer "applied" would look as if something had changed."""
-    assert "nothing is to change" in refused(*words)
+    assert "no change was specified" in refused(*words)
     assert venue.submitted == []
 
 
 @pytest.mark.parametrize(
     ("words", "meant"),
     [
-        (("deposit", "gst", "1"), "is GST meant?"),
-        (("phase", "ALDR", "HALTED"), "is ALDER meant?"),
-        (("phase", "maple", "HALTED"), "; is MAPLE meant?"),
-        (("kill", "user", "gest"), "is GUEST meant?"),
-        (("account", "add", "X", "--participant", "one"), "is ONE meant?"),
+        (("deposit", "gst", "1"), "did you mean GST?"),
+        (("phase", "ALDR", "HALTED"), "did you mean ALDER?"),
+        (("phase", "maple", "HALTED"), "; did you mean MAPLE?"),
+        (("kill", "user", "gest"), "did you mean GUEST?"),
+        (("account", "add", "X", "--participant", "one"), "did you mean ONE?"),
     ],
 )
 def test_a_name_that_is_almost_right_is_answered_with_the_right_one(
@@ -64,9 +64,9 @@ def test_a_name_that_is_almost_right_is_answered_with_the_right_one(
 def test_thousands_of_names_are_not_all_listed() -> None:
     """The answer would fill the terminal; the one that is meant stands in it all the same."""
     text = there_are([f"A{number}" for number in range(3_000)] + ["NORTH"], "NORHT")
-    assert text.startswith("there are A0, A1, ")
-    assert text.endswith("A19 and 2,981 others; is NORTH meant?")
-    assert there_are([], "X") == "there are none"
+    assert text.startswith("available: A0, A1, ")
+    assert text.endswith("A19 and 2,981 others; did you mean NORTH?")
+    assert there_are([], "X") == "available: none"
 
 
 def test_a_missing_folder_is_asked_for_in_words(monkeypatch: pytest.MonkeyPatch) -> None:

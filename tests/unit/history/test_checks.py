@@ -18,14 +18,14 @@ from oms.history.following import follow, open_projector
 from oms.history.store import Store, summed
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
-ISSUED = "all accounts together have the cash and the shares that were issued"
-OPENING = "a day opens with what the day before closed with"
-CLOSING = "a day's opening and its movements make up its closing"
-BALANCE = "a movement and the balance before it make up the balance behind it"
-OPPOSITE = "what one side of a trade or transfer gives, the other one gets"
-SIDES = "each trade has two sides, equal and opposite"
-FILLED = "an order's fills make up what it has filled, paid and been charged"
-TICKET = "an order's ticket tells its entry, its fills and its cancels, each once"
+ISSUED = "the accounts hold exactly the cash and shares that were issued"
+OPENING = "each day's opening balances equal the previous day's closing balances"
+CLOSING = "each day's opening balances plus its movements equal its closing balances"
+BALANCE = "each balance equals the previous balance plus the movement"
+OPPOSITE = "the debits and credits of each trade and transfer are equal"
+SIDES = "each trade has two equal and opposite sides"
+FILLED = "each order's fills add up to its filled quantity, value and fees"
+TICKET = "each order's history has its entry, fills and cancels exactly once"
 
 
 @pytest.fixture(scope="module")
@@ -145,7 +145,7 @@ def test_a_damaged_table_is_named(store: Store, tmp_path: Path, table: str) -> N
         file.write(b"\xff")
     done = CliRunner().invoke(app, ["report", "check", "--store", str(tmp_path)])
     assert done.exit_code == 1
-    assert done.stdout.startswith(f"no   each table is as it was written: {table}\n")
+    assert done.stdout.startswith(f"no   every table is intact: {table}\n")
     for report in ("orders", "fills", "statement"):
         with contextlib.suppress(SettingsError):
             command = ["report", report, "--account", "NRTH", "--store", str(tmp_path)]

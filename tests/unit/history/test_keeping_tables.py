@@ -57,7 +57,7 @@ def test_tables_that_no_release_has_made_are_made_anew_by_command(store: Path) -
         db.execute("PRAGMA user_version = 1")
     log = ("--file", store / "log.raw", "--store", store)
     for words in (("fills", "--store", store), ("fills", *log)):
-        with pytest.raises(SettingsError, match="an older version") as refusal:
+        with pytest.raises(SettingsError, match="an older release") as refusal:
             said(*words)
         assert "oms report rebuild" in str(refusal.value)
     said("rebuild", *log)
@@ -144,7 +144,7 @@ def test_a_bust_is_kept_of_an_order_that_has_another_number_since(
 def test_tables_of_another_venue_are_left_alone(store: Path) -> None:
     other = DaysByHand("2026-03-02 14:00:00", cluster_id=2).write(store / "other.raw")
     before = rows(store, "executions")
-    with pytest.raises(SettingsError, match=f"they are of the venue {CLUSTER_ID}"):
+    with pytest.raises(SettingsError, match=f"belongs to the venue {CLUSTER_ID}"):
         said("fills", "--file", other, "--store", store)
     assert rows(store, "executions") == before
 
@@ -152,7 +152,7 @@ def test_tables_of_another_venue_are_left_alone(store: Path) -> None:
 def test_tables_of_a_newer_version_are_left_alone(store: Path) -> None:
     with closing(sqlite3.connect(store / FILE)) as db:
         db.execute("PRAGMA user_version = 99")
-    with pytest.raises(SettingsError, match="a newer version"):
+    with pytest.raises(SettingsError, match="a newer release"):
         said("fills", "--file", store / "log.raw", "--store", store)
 
 

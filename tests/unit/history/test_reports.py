@@ -219,24 +219,24 @@ def test_bad_questions_are_answered_by_their_cause(store: Path, tmp_path: Path) 
     for words, why in (
         (("fills", "--account", "NOBODY"), "there is no account 'NOBODY'"),
         (("fills", "--symbol", "X"), "there is no instrument 'X'"),
-        (("fills", "--date", "2026-02-30"), "a date is a day of the calendar"),
-        (("fills", "--date", "2026-03-02", "--from", "2026-03-01"), "--date names one day"),
-        (("fills", "--from", "2026-03-02", "--to", "2026-03-01"), "the other way round"),
+        (("fills", "--date", "2026-02-30"), "a date must be a calendar day"),
+        (("fills", "--date", "2026-03-02", "--from", "2026-03-01"), "--date cannot be combined"),
+        (("fills", "--from", "2026-03-02", "--to", "2026-03-01"), "swap the two dates"),
         (("order", "99"), "there is no order 99"),
-        (("orders", "--format", "xml"), "there is no format 'xml'"),
-        (("orders", "--out", log), "is there already"),
-        (("orders", "--out", "x", "--format", "table"), "a table is for a terminal"),
-        (("orders", "--out", "x.xlsx"), "name a file .csv"),
+        (("orders", "--format", "xml"), "'xml' is not a supported format"),
+        (("orders", "--out", log), "already exists"),
+        (("orders", "--out", "x", "--format", "table"), "table format cannot be written to a file"),
+        (("orders", "--out", "x.xlsx"), "use the extension .csv"),
         (("orders", "--format", "parquet"), "name a file with --out"),
-        (("orders", "--out", "x.csv.gz"), "there is no format .gz"),
-        (("statement",), "a statement is one account's"),
+        (("orders", "--out", "x.csv.gz"), "format .gz is not supported"),
+        (("statement",), "a statement requires an account"),
     ):
         assert why in refused(*words, *place)
     assert log.read_bytes() == b"".join(days.entries)
-    assert "no log of a venue" in refused("fills", "--file", __file__, "--store", store)
-    assert "there is none" in refused("fills", "--store", tmp_path / "elsewhere")
+    assert "not a valid exported log" in refused("fills", "--file", __file__, "--store", store)
+    assert "the file does not exist" in refused("fills", "--store", tmp_path / "elsewhere")
     assert "no venue" in refused("fills", "--data", tmp_path / "elsewhere")
-    assert "a place for its tables" in refused("fills", "--file", log)
+    assert "--file requires a directory" in refused("fills", "--file", log)
     assert not (tmp_path / "elsewhere").exists()
 
 
@@ -281,7 +281,9 @@ def test_tables_of_another_past_are_refused_and_made_anew(store: Path, tmp_path:
     restored.order("EAST", BUY, 10, "10.00")
     other = DaysByHand("2026-03-02 14:00:00", cluster_id=2)
     said("fills", "--file", days.write(tmp_path / "1"), "--store", store)
-    for nth, (log, why) in enumerate(((restored, "another entry"), (other, "of the venue")), 2):
+    for nth, (log, why) in enumerate(
+        ((restored, "a different entry"), (other, "belongs to the venue")), 2
+    ):
         path = log.write(tmp_path / str(nth))
         assert why in refused("orders", "--file", path, "--store", store)
         said("rebuild", "--file", path, "--store", store)
@@ -309,11 +311,11 @@ def test_a_full_disk_is_named_and_loses_nothing(store: Path, tmp_path: Path) -> 
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (40_000, before[1]))
     try:
-        assert "make room there" in refused("orders", *place)
+        assert "free space" in refused("orders", *place)
     finally:
         resource.setrlimit(resource.RLIMIT_FSIZE, before)
     assert said("orders", *place).count(",NRTH,") == 1
-    assert "cannot be written" in refused("orders", "--file", log, "--store", log)
+    assert "cannot write the reporting database" in refused("orders", "--file", log, "--store", log)
 
 
 def test_a_rule_that_is_broken_is_named_with_its_place(store: Path) -> None:
@@ -325,7 +327,7 @@ def test_a_rule_that_is_broken_is_named_with_its_place(store: Path) -> None:
     tables.close()
     done = CliRunner().invoke(app, ["report", "check", "--store", str(store)])
     assert done.exit_code == 1
-    rule = "a day opens with what the day before closed with"
+    rule = "each day's opening balances equal the previous day's closing balances"
     assert f"no   {rule}: NRTH, cash, the last day\n" in done.stdout
 
 

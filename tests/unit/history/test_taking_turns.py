@@ -106,7 +106,7 @@ def made_in_one_go(path: Path, seed: str) -> tuple[list[bytes], dict[str, Any]]:
             try:
                 follow(open_projector(store, CLUSTER_ID, log.entries), log.entries, lambda _: None)
             except SettingsError as error:
-                if "beyond 2^63" not in str(error):
+                if "exceeds 2^63" not in str(error):
                     raise
                 entries = entries[: -len(entries) // 4]
                 continue

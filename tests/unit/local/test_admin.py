@@ -282,7 +282,7 @@ def test_whatever_goes_wrong_a_retry_does_not_fill_the_log() -> None:
         return EVENT.pack(*event._replace(kind=EventKind.COMMAND_EXPIRED))
 
     venue.faults = [expire] * 1_000
-    with pytest.raises(AdminUnavailable, match="too late by the log's time"):
+    with pytest.raises(AdminUnavailable, match="expired before it reached the log"):
         administrator.execute(deposit(500))
     assert len(venue.submitted) < 60
 
@@ -293,5 +293,5 @@ def test_without_a_leader_the_answer_is_unknown_not_no() -> None:
     administrator = session(venue)
     administrator.login()
     venue.leader = "nobody"
-    with pytest.raises(AdminUnavailable, match="may or may not"):
+    with pytest.raises(AdminUnavailable, match="may have been applied"):
         administrator.execute(deposit(500))

@@ -149,19 +149,15 @@ def test_values_that_took_everything_behind_them_along_are_named() -> None:
                 " price; with quantity_scale = 1 it is 2,000,000.00, and prices have 3 decimals"
             ),
         ),
-        (("instruments", 0, "tick_size"), "0", "instrument ALDER, tick_size: 0 is not above 0"),
-        (("instruments", 0, "lot_size"), "0", "instrument ALDER, lot_size: 0 is not above 0"),
-        (
-            ("capacity", "accounts_max"),
-            2,
-            "capacity, accounts_max: it is 2, and there are 3 accounts",
-        ),
+        (("instruments", 0, "tick_size"), "0", "instrument ALDER, tick_size: 0 must be above 0"),
+        (("instruments", 0, "lot_size"), "0", "instrument ALDER, lot_size: 0 must be above 0"),
+        (("capacity", "accounts_max"), 2, "capacity, accounts_max: 2 is too small for 3 accounts"),
         (
             ("capacity", "positions_max"),
             3,
-            "capacity, positions_max: it is 3, and the accounts start with shares in 4 positions",
+            "capacity, positions_max: 3 is too small for the 4 initial positions",
         ),
-        (("users", 0, "password"), "GRÜN", "user ALICE, password: it must be printable ASCII"),
+        (("users", 0, "password"), "GRÜN", "user ALICE, password: must be printable ASCII"),
     ):
         with pytest.raises(SettingsError) as refused:
             genesis.build_genesis(venue_config(changed(whole, path, value)), 5, NOW_NS)

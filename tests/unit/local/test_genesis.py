@@ -359,7 +359,7 @@ def test_defaults_of_limits_are_in_force(make_engine: Callable[[], EngineLike]) 
 def test_limits_that_contradict_themselves_stop_the_start() -> None:
     """A rate that only cancels may use would refuse every order."""
     risk = RiskConfig(sessions=SessionLimitsConfig(order_rate=2, cancel_reserve=2))
-    with pytest.raises(SettingsError, match="cancel_reserve is below order_rate"):
+    with pytest.raises(SettingsError, match="cancel_reserve must be below order_rate"):
         build_genesis(small_config(risk=risk), CLUSTER_ID, NOW_NS)
 
 
@@ -393,22 +393,22 @@ def test_currencies_of_the_configuration(make_engine: Callable[[], EngineLike]) 
 @pytest.mark.parametrize(
     ("changes", "why"),
     [
-        ({"currencies": [CurrencyConfig("EUR", "1.1")]}, "so its rate is 1"),
+        ({"currencies": [CurrencyConfig("EUR", "1.1")]}, "so its rate must be 1"),
         ({"currencies": [CurrencyConfig("eur")]}, "three capital letters"),
-        ({"currencies": [*EUROS, CurrencyConfig("JPY", "0")]}, "not above 0"),
+        ({"currencies": [*EUROS, CurrencyConfig("JPY", "0")]}, "must be above 0"),
         ({"currencies": [*EUROS, CurrencyConfig("JPY", "0.000000001")]}, "0.00000001"),
-        ({"currencies": [*EUROS, CurrencyConfig("EUR", "2")]}, "named twice"),
-        ({"instruments": [InstrumentConfig(symbol="OAK", currency="EUR")]}, "does not define"),
+        ({"currencies": [*EUROS, CurrencyConfig("EUR", "2")]}, "defined twice"),
+        ({"instruments": [InstrumentConfig(symbol="OAK", currency="EUR")]}, "is not defined"),
         (
             {"accounts": [AccountConfig(firm="A", participant="NORTH", balances={"EUR": "1"})]},
-            "does not define",
+            "is not defined",
         ),
         (
             {
                 "currencies": EUROS,
                 "accounts": [AccountConfig(firm="A", participant="NORTH", balances={"USD": "1"})],
             },
-            "is its cash",
+            "must be given as cash",
         ),
         (
             {
@@ -426,17 +426,17 @@ def test_currencies_that_cannot_be(changes: dict[str, object], why: str) -> None
 
 
 def test_account_has_a_longer_name_that_is_its_own(make_engine: Callable[[], EngineLike]) -> None:
-    """The name cannot be another account's firm, nor a word that means something else."""
+    """The name cannot be another account's firm, nor a word that is a reserved word."""
     first, second = small_config().accounts
     named = msgspec.structs.replace(first, name="Pension fund, growth")
     config = small_config(accounts=[named, second])
     directory = applied(make_engine(), config).directory()
     assert [view.name.strip("\0 ") for view in directory.accounts] == [named.name, ""]
     for name, why in (
-        ("BB", "account 'BB' is named twice"),
-        ("default", "means something else"),
-        (" A", "blanks"),
-        ("..", "no address can say"),
+        ("BB", "account 'BB' is defined twice"),
+        ("default", "is a reserved word"),
+        (" A", "leading or trailing spaces"),
+        ("..", "cannot be used in a URL"),
     ):
         bad = small_config(accounts=[msgspec.structs.replace(first, name=name), second])
         with pytest.raises(SettingsError, match=why):

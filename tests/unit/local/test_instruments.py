@@ -54,14 +54,17 @@ CENTS = TickTableConfig(name="CENTS", rows=["0:0.01"])
 @pytest.mark.parametrize(
     ("tables", "words"),
     [
-        ([CENTS, CENTS], "'CENTS' is named twice"),
-        ([TickTableConfig("A", ["1:0.01"])], "tick table A: the first row begins at 0"),
-        ([TickTableConfig("A", ["0"])], "'0' is no row"),
-        ([TickTableConfig("A", ["0:0"])], "a multiple of its tick, which is above 0"),
-        ([TickTableConfig("A", ["0:0.03", "1:0.05"])], "a multiple of the tick before"),
-        ([TickTableConfig("A", [])], "0 rows; a table has 1 to 18"),
-        ([TickTableConfig("A", [*LONG, "9999:1"])], "19 rows"),
-        ([CENTS] * (TICK_TABLES_MAX + 1), "65 tables, at most 64"),
+        ([CENTS, CENTS], "'CENTS' is defined twice"),
+        (
+            [TickTableConfig("A", ["1:0.01"])],
+            "tick table A: the first row must start at the price 0",
+        ),
+        ([TickTableConfig("A", ["0"])], "'0' is not a valid row"),
+        ([TickTableConfig("A", ["0:0"])], "must have a tick above 0"),
+        ([TickTableConfig("A", ["0:0.03", "1:0.05"])], "a multiple of the previous tick"),
+        ([TickTableConfig("A", [])], "must have 1 to 18 rows, not 0"),
+        ([TickTableConfig("A", [*LONG, "9999:1"])], "rows, not 19"),
+        ([CENTS] * (TICK_TABLES_MAX + 1), "65 tables exceed the maximum of 64"),
     ],
 )
 def test_a_table_that_the_engine_would_refuse_is_refused_here(
@@ -79,9 +82,12 @@ def test_a_table_that_the_engine_would_refuse_is_refused_here(
             InstrumentConfig("A", tick_table="NONE"),
             "instrument A, tick_table: there is no tick table 'NONE'",
         ),
-        (InstrumentConfig("A", tick_table="CENTS", quantity_scale=1), "A, tick_table: a table's"),
-        (InstrumentConfig("A", price_collar_bps=1, price_collar_ticks=1), "or in ticks, not in"),
-        (InstrumentConfig("A", market_collar_bps=1, market_collar_ticks=1), "not in both"),
+        (
+            InstrumentConfig("A", tick_table="CENTS", quantity_scale=1),
+            "A, tick_table: a tick table requires",
+        ),
+        (InstrumentConfig("A", price_collar_bps=1, price_collar_ticks=1), "or ticks, not both"),
+        (InstrumentConfig("A", market_collar_bps=1, market_collar_ticks=1), "not both"),
         (InstrumentConfig("A", market_collar_ticks=1_000_001), "or 1000000 ticks"),
     ],
 )

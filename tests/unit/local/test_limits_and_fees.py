@@ -53,12 +53,12 @@ def test_what_the_file_says_of_fees_is_in_force(tmp_path: Path) -> None:
         ([FeesConfig(to="NONE")], "fee schedule 1, to: there is no account 'NONE'"),
         (
             [FeesConfig(to="A"), FeesConfig(to="A", taker="1000.001")],
-            "fee schedule 2, taker: a rate is",
+            "fee schedule 2, taker: a fee or rebate must be",
         ),
-        ([FeesConfig(to="A", maker="-1000.001")], "a rate is at most 1000 basis points"),
-        ([FeesConfig(to="A", maker="0.0001")], "not a whole number of 0.001"),
+        ([FeesConfig(to="A", maker="-1000.001")], "must be at most 1000 basis points"),
+        ([FeesConfig(to="A", maker="0.0001")], "not a multiple of 0.001"),
         ([FeesConfig(to="A", taker="three")], "'three' is not a decimal number"),
-        ([FeesConfig(to="A")] * (FEE_SCHEDULES_MAX + 1), "65 schedules, at most 64"),
+        ([FeesConfig(to="A")] * (FEE_SCHEDULES_MAX + 1), "65 schedules exceed the maximum of 64"),
     ],
 )
 def test_fees_that_the_engine_would_refuse_stop_the_start(

@@ -63,7 +63,7 @@ CASES = [
     (change(RISK, duplicate_window_ns=3_600_001_000_000), "duplicate window ns"),
     (change(RISK, max_exposure=-1), "max exposure"),
     (change(RISK, short_limit=-1), "short limit"),
-    (ac.SetRules(*U, 99), "and only 10 can follow"),
+    (ac.SetRules(*U, 99), "can only be raised to 10"),
     (ac.DepositCash(*U, 1, 0), "amount"),
     (ac.DepositCash(*U, 1, MONEY_MAX), "amount"),
     (ac.DepositShares(*U, 1, 1, 0), "amount"),
@@ -112,15 +112,13 @@ def test_a_day_says_what_to_type() -> None:
     today = venue.engine.directory().trading_date
     tomorrow = today + 1
     start = ac.StartDay(*U, today, 0)
-    assert f"the day {today} is open: end it first, with `oms admin day end`" in refusal_of(
-        venue, start
-    )
+    assert f"day {today} is still open; end it with `oms admin day end`" in refusal_of(venue, start)
     session(venue).execute(ac.EndDay(*U))
-    assert f"the last day was {today}: say --date {tomorrow} or later" in refusal_of(venue, start)
-    assert f"no day is open; the last one was {today}" in refusal_of(venue, ac.EndDay(*U))
+    assert f"day was {today}; use --date {tomorrow} or later" in refusal_of(venue, start)
+    assert f"no trading day is open; the last one was {today}" in refusal_of(venue, ac.EndDay(*U))
     directory = venue.engine.directory()  # as while a long sweep goes on
     later = explain(change(start, trading_date=tomorrow), RejectReason.WRONG_DAY, directory)
-    assert f"the day {today} is ending" in later
+    assert f"day {today} are still expiring" in later
 
 
 def test_what_an_account_has_free_is_said() -> None:
@@ -132,20 +130,20 @@ def test_what_an_account_has_free_is_said() -> None:
     firm, symbol = directory.accounts[0].firm.strip("\0 "), directory.instruments[0].symbol
     cash = account.balances[0].cash
     assert cash > 0
-    free = f"{firm} has {to_text(cash)} free"
+    free = f"{firm} has {to_text(cash)} available"
     assert free in refusal_of(venue, ac.DepositCash(*U, 1, -cash - 1))
     assert free in refusal_of(venue, ac.Transfer(*U, 1, 2, 0, cash + 1))
     held = sum(item.qty for item in account.positions if item.instrument_id == 1)
-    free = f"{firm} has {held:,} {symbol.strip(_BLANKS)} free"
+    free = f"{firm} has {held:,} {symbol.strip(_BLANKS)} available"
     assert free in refusal_of(venue, ac.DepositShares(*U, 1, 1, -held - 1))
 
 
 def test_what_is_not_there_is_named() -> None:
     """A trade that cannot be taken back, and a fee schedule that does not exist."""
     venue = FakeVenue()
-    assert "match 77 is none of this day's last trades" in refusal_of(venue, ac.BustTrade(*U, 77))
-    assert "the next one is 1" in refusal_of(venue, ac.SetFees(*U, 5, 0, 0, 0, 1))
-    assert "there is no schedule 5; there are 0" in refusal_of(venue, ac.SetFees(*U, 5, 1))
+    assert "match 77 is not among the current day's" in refusal_of(venue, ac.BustTrade(*U, 77))
+    assert "the next number is 1" in refusal_of(venue, ac.SetFees(*U, 5, 0, 0, 0, 1))
+    assert "no fee schedule 5; the venue has 0" in refusal_of(venue, ac.SetFees(*U, 5, 1))
 
 
 def test_a_name_that_another_session_has_is_said() -> None:
@@ -154,7 +152,7 @@ def test_a_name_that_another_session_has_is_said() -> None:
     called = ac.SetSession(*U, 2, 0, name=b"DESK")
     session(venue).execute(called)
     said = refusal_of(venue, change(called, opened_session_id=3))
-    assert "another session of the protocol is called DESK" in said
+    assert "another session of this protocol is already named DESK" in said
 
 
 def test_a_number_beyond_every_command_is_not_sent() -> None:
@@ -165,7 +163,7 @@ def test_a_number_beyond_every_command_is_not_sent() -> None:
         (ac.SetBands(*U, 1, 1 << 32, 0, 0), "static bps"),
         (ac.SetLimits(*U, 1, 1 << 64, 0, 0, 0), "max order qty"),
     ):
-        assert f"{name}: no command has room" in refusal_of(venue, command)
+        assert f"{name}: the number is out of range" in refusal_of(venue, command)
     assert venue.submitted == []
 
 
@@ -175,4 +173,4 @@ def test_without_a_directory_the_code_is_explained_in_general() -> None:
         if RejectReason.NOT_ADMIN <= reason <= RejectReason.ALREADY_BUSTED:
             said = explain(ac.EndDay(*U), reason, None)
             assert said.startswith(f"{reason.name}: ")
-            assert "list of reasons" not in said
+            assert "no further detail" not in said

@@ -220,7 +220,7 @@ def test_only_test_venues_can_be_reset(tmp_path: Path) -> None:
     """A wrong path must not cost another venue its orders, cash and shares."""
     config = msgspec.structs.replace(CONFIG, users=[])
     plain = format_folder(tmp_path / "plain", config, node_count=1, gateway_count=1)
-    with pytest.raises(SettingsError, match="it was not made as a test venue") as refused:
+    with pytest.raises(SettingsError, match="it is not a test venue") as refused:
         reset.read_beginning(plain.reset)
     assert str(refused.value).count("\n") == 3
     tests = msgspec.structs.replace(config, test_venue=True)

@@ -60,7 +60,7 @@ def test_zone_that_there_is_not_is_refused(name: str) -> None:
     config = venue_config(
         {"instruments": [], "participants": [], "accounts": [], "users": [], "time_zone": name}
     )
-    with pytest.raises(SettingsError, match="time_zone: there is no"):
+    with pytest.raises(SettingsError, match=r"time_zone: .* is not a known time zone"):
         build_genesis(config, 5, at(2026, 12, 21))
 
 

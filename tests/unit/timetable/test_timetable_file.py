@@ -21,22 +21,25 @@ def test_the_venues_time_zone_holds_where_none_is_named(tmp_path: Path) -> None:
     ("text", "says"),
     [
         ("", "missing required field `day`"),
-        ("[day]", "its last line, and no other, is END"),
-        ('[day]\n"09:00" = "CONTINUOUS"', "its last line, and no other, is END"),
-        ('[day]\n"09:00" = "END"\n"17:00" = "END"', "its last line, and no other, is END"),
-        ('[day]\n"09:00" = "CONTINUOUS"\n"07:00" = "END"', "do not ascend"),
-        ('[day]\n"09:00" = "CONTINUOUS"\n"09:00:00" = "END"', "do not ascend"),
-        ('[day]\n"9:00" = "CONTINUOUS"\n"17:00" = "END"', "'9:00' is no time of a day"),
-        ('[day]\n"09:00" = "CONTINUOUS"\n"24:01" = "END"', "'24:01' is no time of a day"),
-        ('[day]\n"09:60" = "CONTINUOUS"\n"17:00" = "END"', "'09:60' is no time of a day"),
-        ('[day]\n"09:00" = "OPEN"\n"17:00" = "END"', "09:00: 'OPEN' is no phase"),
-        ('time_zone = "Atlantis"\n' + DAY, "there is no 'Atlantis'"),
-        ("weekdays = []\n" + DAY, "no day would ever begin"),
-        ('weekdays = ["Monday"]\n' + DAY, "'Monday' is none"),
-        (DAY + '[holidays]\n2026-02-30 = "x"', "'2026-02-30' is no date"),
-        (DAY + '[holidays]\n20261225 = "x"', "'20261225' is no date"),
-        (DAY + '[half_days]\n2026-12-24 = "x"', "half_day: it begins with a phase"),
-        (DAY.replace("day", "half_day") + DAY + '[half_days]\n2026-12-26 = "x"', "no trading"),
+        ("[day]", "only the last line must be END"),
+        ('[day]\n"09:00" = "CONTINUOUS"', "only the last line must be END"),
+        ('[day]\n"09:00" = "END"\n"17:00" = "END"', "only the last line must be END"),
+        ('[day]\n"09:00" = "CONTINUOUS"\n"07:00" = "END"', "in ascending order"),
+        ('[day]\n"09:00" = "CONTINUOUS"\n"09:00:00" = "END"', "in ascending order"),
+        ('[day]\n"9:00" = "CONTINUOUS"\n"17:00" = "END"', "'9:00' is not a valid time of day"),
+        ('[day]\n"09:00" = "CONTINUOUS"\n"24:01" = "END"', "'24:01' is not a valid time of day"),
+        ('[day]\n"09:60" = "CONTINUOUS"\n"17:00" = "END"', "'09:60' is not a valid time of day"),
+        ('[day]\n"09:00" = "OPEN"\n"17:00" = "END"', "09:00: 'OPEN' is not one of"),
+        ('time_zone = "Atlantis"\n' + DAY, "'Atlantis' is not a known time zone"),
+        ("weekdays = []\n" + DAY, "at least one weekday"),
+        ('weekdays = ["Monday"]\n' + DAY, "'Monday' is not one of"),
+        (DAY + '[holidays]\n2026-02-30 = "x"', "'2026-02-30' is not a valid date"),
+        (DAY + '[holidays]\n20261225 = "x"', "'20261225' is not a valid date"),
+        (DAY + '[half_days]\n2026-12-24 = "x"', "half_day: the first line must be a phase"),
+        (
+            DAY.replace("day", "half_day") + DAY + '[half_days]\n2026-12-26 = "x"',
+            "not a trading weekday",
+        ),
         (DAY + "[holiday]", "unknown field `holiday`"),
         ('metrics = "9100"\n' + DAY, "`$.metrics`"),
         (DAY + '"17:00" = "CLOSED"', "Cannot overwrite a value"),
@@ -61,7 +64,9 @@ def test_a_file_that_is_not_there_is_refused(tmp_path: Path) -> None:
 
 def test_the_manuals_example_is_one(tmp_path: Path) -> None:
     section = (
-        (ROOT / "docs/operating.md").read_text(encoding="utf-8").partition("\n## Timetable\n")[2]
+        (ROOT / "docs/administration.md")
+        .read_text(encoding="utf-8")
+        .partition("\n## Trading schedule\n")[2]
     )
     text = section.partition("```toml\n")[2].partition("```")[0]
     assert timetable(tmp_path, text) == timetable(tmp_path, EXCHANGE)
