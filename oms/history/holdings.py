@@ -116,6 +116,9 @@ class Holdings:
     def write_difference(self, account_id: int, what: str) -> None:
         """As movements: what accounts begin with, which has no answer in the log, and splits."""
         cash, shares = self._engine_amounts(account_id)
+        # A split can reduce an amount to zero, which `_engine_amounts` leaves out.
+        cash |= dict.fromkeys(sorted(self._cash[account_id].keys() - cash.keys()), 0)
+        shares |= dict.fromkeys(sorted(self._shares[account_id].keys() - shares.keys()), 0)
         for currency_id, amount in cash.items():
             change = amount - self._cash[account_id][currency_id]
             if change:

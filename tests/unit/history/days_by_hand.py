@@ -134,6 +134,14 @@ class DaysByHand:
         """Set ALDER's phase."""
         self.say(ac.SetPhase(*self._sign(1), 1, phase))
 
+    def deposit_shares(self, account_id: int, quantity: int) -> None:
+        """Deposit shares of ALDER."""
+        self.say(ac.DepositShares(*self._sign(1), account_id, 1, quantity))
+
+    def split(self, new: int, old: int) -> None:
+        """Split ALDER, which must be halted."""
+        self.say(ac.SplitShares(*self._sign(1), 1, new, old))
+
     def bust(self, match_id: int) -> None:
         """Bust a trade."""
         self.say(ac.BustTrade(*self._sign(1), match_id))
