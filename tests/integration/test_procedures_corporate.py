@@ -1,4 +1,4 @@
-"""What becomes of instruments and their holders: procedures of docs/operating.md, as they stand."""
+"""What becomes of instruments and their holders: procedures of docs/administration.md."""
 
 import pytest
 
@@ -17,7 +17,7 @@ def venue(tmp_path_factory):
 def test_shares_are_split(venue):
     """Everybody has three of each, orders too, and the money is what it was."""
     before = venue.facts()
-    venue.terminal.follow("Split an instrument's shares")
+    venue.terminal.follow("Apply a stock split")
     after = venue.facts()
     number = before.orders[0].instrument_id
     assert after.shares == before.shares | {number: 3 * before.shares[number]}
@@ -34,12 +34,12 @@ def test_a_dividend_is_paid_once(venue):
     before = venue.facts()
     venue.terminal.follow("Pay a dividend")
     again = venue.terminal.run("oms admin deposit GST 250.00 --key 2030060101")
-    assert "and not again" in again.stdout
+    assert "and not repeated" in again.stdout
     assert venue.facts().totals[0] == before.totals[0] + 250 * 10_000
 
 
 def test_a_symbol_is_changed_and_one_leaves(venue):
     """Shares and money are conserved: `show totals` ends with exit code 0."""
-    venue.terminal.follow("Give an instrument another symbol")
-    venue.terminal.follow("Take an instrument off the market")
+    venue.terminal.follow("Change a symbol")
+    venue.terminal.follow("Delist an instrument")
     assert venue.terminal.run("oms admin show totals").returncode == 0

@@ -37,8 +37,8 @@ def test_each_table_and_column_has_its_words() -> None:
 
 
 def test_the_page_names_views_that_there_are() -> None:
-    section = PAGE.partition("\n## The tables\n")[2]
-    named = section.partition("Ask the views ")[2].partition(";")[0]
+    section = PAGE.partition("\n## SQL queries\n")[2]
+    named = section.partition("Query the views ")[2].partition(".")[0]
     views = set(re.findall(r"^CREATE VIEW (\w+) ", SCHEMA, re.MULTILINE))
     assert set(re.findall(r"`(\w+)`", named)) == views - {"cash_moves", "share_moves"}
 
