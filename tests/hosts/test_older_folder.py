@@ -76,7 +76,7 @@ def test_a_released_folder_trades_and_is_looked_after(tmp_path: Path) -> None:
             check_unreadable_settings(data)
         finally:
             LocalVenue.open(data).stop()
-    assert oms("log", "verify", "--data", data).count("as written") == 3
+    assert oms("log", "verify", "--data", data).count(": intact;") == 3
     assert not (data / "cluster.toml").exists()
 
 

@@ -234,9 +234,9 @@ def check_restart_and_rules(machines):
     status = json.loads(oms("status", "--json", *operator))
     releases = {one["id"]: one["release"] for one in status["nodes"] + status["gateways"]}
     assert releases == dict.fromkeys(before, installed_version())
-    assert f"g2: knows versions up to {RULES_KNOWN}" in oms("admin", "rules", *operator)
+    assert f"g2: supports versions up to {RULES_KNOWN}" in oms("admin", "rules", *operator)
     machines.stop("g2")
-    assert "detail: g2 does not answer" in oms("admin", "rules", RULES_KNOWN, *operator, code=1)
+    assert "detail: g2 does not respond" in oms("admin", "rules", RULES_KNOWN, *operator, code=1)
     assert "not healthy: g2" in oms("cluster", "keys", *operator, code=1)
     machines.start("g2")
     machines.wait_healthy()

@@ -71,7 +71,7 @@ def test_an_entry_that_kills_all_nodes_is_reported_and_left_out_by_order(venue):
         assert venue.wait_gone(leader, TIMEOUT_S)
         log_index, entry_hash = wait_until_two_refuse(venue)
         venue.stop()
-        with pytest.raises(SettingsError, match="no majority has that entry"):
+        with pytest.raises(SettingsError, match="majority of the nodes does not have that entry"):
             skip.skip(venue.folder.path, log_index - 1, entry_hash, "")
         skip.skip(venue.folder.path, log_index, entry_hash, "it kills the engine")
         third = venue.nodes[2].node_id

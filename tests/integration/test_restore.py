@@ -130,7 +130,7 @@ def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path, monkeypatch)
         assert "no  " not in run("report", "check", "--data", str(data))
         with contextlib.closing(sqlite3.connect(tables_of(data))) as tables:
             assert ("RESTORE",) in tables.execute("SELECT command FROM admin").fetchall()
-        assert "as written" in run("log", "verify", "--data", str(data))
+        assert ": intact;" in run("log", "verify", "--data", str(data))
 
 
 def until(is_so, what):
@@ -183,7 +183,7 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
         data = str(restored.folder.path)
         assert str(directory(restored).trading_date) == date
         assert "1.00" in run("admin", "show", "orders", "GUEST", "--data", data)
-        assert run("log", "verify", "--data", data).count("as written") == 3
+        assert run("log", "verify", "--data", data).count(": intact;") == 3
         assert len(list((restored.folder.path / "n3/archive").glob("*/events.log"))) == 1
 
 

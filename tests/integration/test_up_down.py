@@ -234,7 +234,7 @@ def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     assert not [item for item in sessions["sessions"] if item["live_orders"]]
     assert show_account(data)["positions"][0]["qty"] == 1_000 + bought
 
-    assert "as its configuration made it" in oms("admin", "reset", "--data", str(data)).stdout
+    assert "reset to its initial configuration" in oms("admin", "reset", "--data", str(data)).stdout
     account = show_account(data)
     assert account["cash"] == 1_000_000 * 10_000
     assert {item["qty"] for item in account["positions"]} == {1_000}
@@ -262,7 +262,7 @@ def test_gateway_moves_while_the_venue_runs(data):
     with Client.connect([("127.0.0.2", port)], "ALICE", "CHANGE-ME1") as client:
         client.enter("ALDER", "BUY", 1, "57.25").outcome(20)
     refused = oms("admin", "reset", "--data", str(data), expect=1).stderr
-    assert "it was not made as a test venue" in refused
+    assert "it is not a test venue" in refused
 
 
 @pytest.mark.before_merge

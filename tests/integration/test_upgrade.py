@@ -121,7 +121,7 @@ def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
             found = [order.leaves_qty for order in client.open_orders()]
         assert found == list(range(1, trader.acknowledged + 1))
         change_long_lived_orders(upgrade, before)
-        assert upgrade.oms(NEW, "log", "verify").count("as written") == len(venue.nodes)
+        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
     finally:
         upgrade.oms(NEW, "down")
     trader.judge(venue.folder.path)
@@ -189,7 +189,7 @@ def change_long_lived_orders(upgrade, before):
         assert upgrade.http("PATCH", path, {"order_qty": "90"})["order_qty"] == "90"
     before[3]["time_in_force"] = "GTD"  # A change keeps the time of expiry, not the duration.
     assert upgrade.open_orders() == before
-    current = int(re.search(r"follows version (\d+)", upgrade.oms(NEW, "admin", "rules"))[1])
+    current = int(re.search(r"has rule version (\d+)", upgrade.oms(NEW, "admin", "rules"))[1])
     for version in range(current + 1, RULES_KNOWN + 1):
         upgrade.oms(NEW, "admin", "rules", version)
     upgrade.change_day(NEW)

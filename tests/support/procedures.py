@@ -25,7 +25,7 @@ _UNKNOWN: Final = re.compile(r"\b(?:FILE|N|HASH|DATE|BACKUP|EVIDENCE|ELSEWHERE)\
 _OF_A_SHELL: Final = frozenset("|<>;&*`(")
 _NODE: Final = re.compile(r"\bn[1-9]\b")
 # Printed when another program, the venue's own history for one, is at the tables at that moment.
-_ASIDE: Final = "another program is writing the tables; this takes a moment\n"
+_ASIDE: Final = "waiting for another process that is writing the reporting database\n"
 _EXIT_CODE: Final = re.compile(r"\s+# exit code (\d)$")
 
 

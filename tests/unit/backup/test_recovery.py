@@ -95,7 +95,7 @@ def test_each_host_receives_the_log_the_archive_and_its_settings(stopped, out, t
         engine.restore(bytes(snapshot_shelf.load_all(node)[1][0].state))
         assert {one.phase for one in engine.directory().instruments} == {Phase.HALTED}
         assert load_node(open_folder(site / name), name).archive_days == (7 if name == "n2" else 0)
-        assert "as written" in run("log", "verify", "--data", site / name)
+        assert ": intact;" in run("log", "verify", "--data", site / name)
 
 
 @pytest.mark.parametrize("damage", ["a changed file", "no restored directory"])

@@ -166,9 +166,9 @@ def test_what_a_client_wrote_is_text(
 @pytest.mark.parametrize(
     ("session", "wanted", "why"),
     [
-        ("U9", MessageFilter(), "there are U1"),
+        ("U9", MessageFilter(), "available: U1"),
         ("U1", MessageFilter(from_number=77), "the last one that the venue sent on that day is 2"),
-        ("U1", MessageFilter("20200101"), "it has those of 2026-09-21, 2026-09-22"),
+        ("U1", MessageFilter("20200101"), "the node has events for 2026-09-21, 2026-09-22"),
         ("U1", MessageFilter(version="5.0"), "FIX.4.2 and FIX.4.4"),
     ],
     ids=["session", "number", "day", "version"],

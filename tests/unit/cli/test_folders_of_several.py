@@ -61,7 +61,7 @@ def files(folder: Path) -> dict[Path, bytes]:
         ("node run", "no node's secret"),
         ("gateway format g1", "each machine has its own secrets alone"),
         ("gateway run g1", "each machine has its own secrets alone"),
-        ("admin timetable show", "only an administrator changes"),
+        ("admin timetable show", "only changed manually"),
     ],
 )
 def test_an_operators_folder_is_of_no_process(site: Path, words: str, why: str) -> None:

@@ -130,7 +130,7 @@ def test_the_command(market, tmp_path):
     for words, why in (
         (["2"], "no log is named"),
         (["a", "b", "c"], "more than a login and a name"),
-        (["2", "--file", str(tmp_path / "day.csv")], "is no log of a venue"),
+        (["2", "--file", str(tmp_path / "day.csv")], "is not a valid exported log"),
     ):
         assert why in str(CliRunner().invoke(app, ["why", *words]).exception)
 

@@ -77,7 +77,7 @@ def test_who_listens_where_it_is_reached_moves_along(
         (lambda text: text.decode().encode("utf-16"), "save it as UTF-8"),
         (lambda text: text.replace(b'"', b"\x94"), "save it as UTF-8"),
         (lambda text: text.replace(b"port = 7001", b'port = "7001"'), "Expected `int`"),
-        (lambda text: text.replace(b'"UTC"', b'"UTC."'), "there is no 'UTC.'"),
+        (lambda text: text.replace(b'"UTC"', b'"UTC."'), "'UTC.' is not a known time zone"),
         (lambda text: text.replace(b'"n1"', b'"n1'), "line 6"),
         (lambda text: text[:-60], "gateway 2"),
         (lambda _text: b"", "missing required field"),
