@@ -8,16 +8,25 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from pytest_quorate import lab as lab_plugin
+from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
 
 PUBLIC_MODULES: Final = ("oms.client", "oms.lab", "oms.local", "oms.errors")
 _LINE_WIDTH: Final = 96
+_PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
 _INTRODUCTION: Final = """\
 # Python API
 
 This page is generated from the source by `make reference`. The public API consists of the names \
 below. Import each name from the module under which it is listed. For introductions, see \
 [Python client](../client.md), [Backtesting](../lab.md) and [Testing](../testing.md)."""
+_OF_FIXTURES: Final = "Installing Quorate makes these fixtures available in every pytest run."
+_FIXTURES: Final = (
+    "market", "moving_market", "venue", "venue_admin", "venue_client", "venue_config", "venue_fix",
+    "venue_logins",
+)  # fmt: skip
+_FIXTURE_TYPES: Final = ("AdminFailed", "Administrator", "ClientMaker", "FixLoginMaker")
 _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
 
 
@@ -30,10 +39,21 @@ def page() -> str:
         blocks += [f"## {module_name}", summary]
         for name in sorted(module.__all__):
             blocks += [f"### {name}", *_describe(name, getattr(module, name))]
-    return "\n\n".join(blocks) + "\n"
+    return "\n\n".join([*blocks, *_fixtures()]) + "\n"
 
 
-def public_members(kind: type) -> dict[str, object]:
+def _fixtures() -> Iterator[str]:
+    yield from ("## pytest fixtures", _OF_FIXTURES)
+    members = vars(lab_plugin) | vars(venue_plugin)
+    for name in _FIXTURES:
+        yield from (f"### Fixture {name}", *parse(inspect.unwrap(members[name]).__doc__).markdown())
+    for name in _FIXTURE_TYPES:
+        yield from (f"### {name}", *_describe(name, members[name]))
+        if call := vars(members[name]).get("__call__"):
+            yield from _describe("__call__", call)
+
+
+def _public_members(kind: type) -> dict[str, object]:
     """Return the methods and properties that a class defines, or inherits from a private base."""
     members: dict[str, object] = {}
     for base in kind.__mro__:
@@ -81,10 +101,10 @@ def _describe_class(name: str, kind: type) -> Iterator[str]:
         yield from parse(constructor.__doc__).markdown()
     if issubclass(kind, enum.Enum) and "Attributes" not in docstring.sections:
         yield "**Values:** " + ", ".join(f"`{value}`" for value in kind.__members__)
-    for member_name, member in public_members(kind).items():
+    for member_name, member in _public_members(kind).items():
         function = _function(member)
         assert function is not None
-        if function.__doc__:
+        if function.__doc__ and _PRIVATE not in function.__doc__:
             yield f"#### {name}.{member_name}"
             yield _code(_decorator(member) + _signature(member_name, function))
             yield from parse(function.__doc__).markdown()

@@ -124,21 +124,21 @@ class RiskLimits:
         typer.Option(min=0, help="The rate limit, in requests per rate window (0: no limit)."),
     ] = None
     cancel_reserve: Annotated[
-        int,
+        int | None,
         typer.Option(
             min=0,
-            help="The number of requests in --order-rate that are reserved for cancels. It is only"
-            " used with --order-rate.",
+            help="With --order-rate: how many of its requests are reserved for cancels (default:"
+            " 0).",
         ),
-    ] = 0
+    ] = None
     rate_window_ms: Annotated[
-        int,
+        int | None,
         typer.Option(
             min=1,
-            help="The length of the rate window, in milliseconds. It is only used with"
-            " --order-rate.",
+            help="With --order-rate: the length of the rate window in milliseconds (default:"
+            f" {_RATE_WINDOW_MS}).",
         ),
-    ] = 1_000
+    ] = None
     duplicate_window_ms: Annotated[
         int | None,
         typer.Option(
@@ -172,6 +172,11 @@ class RiskLimits:
             (self.short_sale, RiskField.SHORT_SALE),
         )
         rate = self.order_rate or 0
+        if self.order_rate is None and (self.cancel_reserve, self.rate_window_ms) != (None, None):
+            raise wrong(
+                "--cancel-reserve and --rate-window-ms require --order-rate",
+                "the three values of a rate limit are always set together",
+            )
         return ac.SetRisk(
             *UNSIGNED,
             scope,
@@ -182,8 +187,8 @@ class RiskLimits:
             short_sale=ShortSale.FORBIDDEN if self.short_sale is False else ShortSale.ALLOWED,
             max_open_orders=self.max_open_orders or 0,
             order_rate=rate,
-            cancel_reserve=self.cancel_reserve if rate else 0,
-            rate_window_ns=self.rate_window_ms * _MS_NS if rate else 0,
+            cancel_reserve=(self.cancel_reserve or 0) if rate else 0,
+            rate_window_ns=(self.rate_window_ms or _RATE_WINDOW_MS) * _MS_NS if rate else 0,
             duplicate_window_ns=(self.duplicate_window_ms or 0) * _MS_NS,
             max_exposure=units(self.max_exposure or "0", "max_exposure"),
             max_order_qty=self.max_order_qty or 0,
