@@ -181,6 +181,8 @@ def _other_complaints(
             f"match {match_id} is not among the current day's recent trades; list them with `oms"
             " log events --fills`"
         )
+        if directory.restored_ns:
+            yield "trades from before a restore cannot be busted"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:
         name = command.name.decode("latin-1").strip(_BLANKS)
         yield f"another session of this protocol is already named {name}"

@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from oms.client.orders import AnyEvent
 from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
@@ -27,6 +28,7 @@ _FIXTURES: Final = (
     "venue_logins",
 )  # fmt: skip
 _FIXTURE_TYPES: Final = ("AdminFailed", "Administrator", "ClientMaker", "FixLoginMaker")
+_TYPE_VARIABLE: Final = re.compile(r"~_?(\w+)")
 _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
 
 
@@ -147,7 +149,8 @@ def _parameter(parameter: inspect.Parameter) -> str:
 
 def _annotation(annotation: object) -> str:
     text = annotation if isinstance(annotation, str) else inspect.formatannotation(annotation)
-    return _MODULE_PATH.sub("", text)
+    text = text.replace(inspect.formatannotation(AnyEvent), "Event")
+    return _MODULE_PATH.sub("", _TYPE_VARIABLE.sub(r"\1", text))
 
 
 def _code(text: str) -> str:

@@ -12,16 +12,19 @@ import urllib.request
 
 import pytest
 
+from oms.backup.checking import verify
 from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
 from oms.client import Client, PriceUnits, VenueRestored
 from oms.history.store import tables_of
+from oms.lab.past import clock
 from oms.local import genesis
 from oms.local.requests import NodeRequests, RequestForbidden
 from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.commands import Login
+from oms.replication.journal_reader import no_progress
 from oms.transport import keys
 from oms.wire import soupbin
 from oms.wire.fix_values import write_time
@@ -169,6 +172,7 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
                 venue.kill(leader)
                 venue.restart(leader)
                 until(lambda: read_backup(backup).is_followed, "the follower starts")
+                first_day_ns = time.time_ns()
                 date = roll(venue)
                 with Client.connect(venue.gateway_addresses, "GUEST", PASSWORDS["GUEST"]) as client:
                     client.enter("ALDER", "BUY", 11, "1.00").outcome(timeout=60)
@@ -179,6 +183,12 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
                 assert "the key has been revoked" in follower.communicate(timeout=60)[1]
             finally:
                 follower.kill()
+    verified = verify(backup, no_progress)
+    assert verified.day_began_ns > first_day_ns
+    too_early = clock(max(0, first_day_ns - verified.engine.directory().midnight_ns))
+    words = "up", "--from", str(backup), "--at", too_early, "--data", str(tmp_path / "early")
+    assert oms_here(*words).returncode == 1
+    assert not (tmp_path / "early").exists()
     with opened(backup, tmp_path / "restored") as restored:
         data = str(restored.folder.path)
         assert str(directory(restored).trading_date) == date

@@ -25,6 +25,7 @@ from oms.messages import link, views
 from oms.messages.enums import LimitOption, RiskField, RiskScope, ShortSale
 
 _DEFAULT = "default"
+_RATE_WINDOW_MS = 1_000
 _MS_NS = 1_000_000
 FIELDS: Final = {
     "max-order-qty": RiskField.MAX_ORDER_QTY,

@@ -43,6 +43,13 @@ def test_a_change_of_nothing_is_refused(venue: FakeVenue, words: tuple[str, ...]
     assert venue.submitted == []
 
 
+@pytest.mark.parametrize("option", ["--cancel-reserve", "--rate-window-ms"])
+def test_a_part_of_a_rate_limit_is_not_ignored(venue, option):
+    words = "set-risk", "--account", "GST", "--max-open-orders", "5", option, "10"
+    assert "require --order-rate" in refused(*words)
+    assert venue.submitted == []
+
+
 @pytest.mark.parametrize(
     ("words", "meant"),
     [

@@ -4,6 +4,7 @@ import asyncio
 import errno
 import io
 import os
+import re
 import ssl
 from collections.abc import Awaitable, Callable
 from pathlib import Path
@@ -96,6 +97,17 @@ def test_the_grpc_gateway_rejects_a_key_that_its_library_cannot_serve(file: Path
     assert "only supports the key types RSA, secp256r1, secp384r1" in certificate.reload_error
     with pytest.raises(SettingsError, match="only supports the key types"):
         certificate_in(file, key_types=key_types)
+
+
+@pytest.mark.parametrize("is_rsa", [True, False])
+def test_a_key_of_another_certificate_is_named_as_the_cause(file, tmp_path, is_rsa):
+    key = rsa.generate_private_key(65537, 2048) if is_rsa else None
+    make_certificate(tmp_path / "other.pem", key=key)
+    block = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
+    certificate = block.search(file.read_text())[0]
+    file.write_text(block.sub(certificate, (tmp_path / "other.pem").read_text()))
+    with pytest.raises(SettingsError, match="does not belong to the certificate"):
+        certificate_in(file)
 
 
 def test_an_unreadable_directory_is_reported_once_and_survived(
