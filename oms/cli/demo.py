@@ -26,6 +26,7 @@ from oms.local.venue import LocalVenue, StartCanceled, VenueError
 from oms.robots.auditor import AuditError
 from oms.robots.demo import Demo, Ending, Line, Plan
 from oms.robots.remote import remote
+from oms.robots.summary import summarize
 
 _STDIN: Final = 0  # the number also holds when Python has closed it
 EXIT_UNCLEAN: Final = 1
@@ -41,18 +42,26 @@ app = typer.Typer()
 def demo(
     *,
     seconds: Annotated[
-        float | None, typer.Option(min=1, help="End after so long (else Ctrl-C ends it).")
+        float | None,
+        typer.Option(min=1, help="Stop after this many seconds (default: run until Ctrl-C)."),
     ] = None,
     kill_leader_every: Annotated[
-        float | None, typer.Option(min=5, help="Kill the leader every so many seconds.")
+        float | None,
+        typer.Option(min=5, help="Kill the leader at this interval in seconds (default: never)."),
     ] = None,
-    seed: Annotated[int, typer.Option(help="Decides instruments, prices, robots.")] = 1,
-    rate: Annotated[float, typer.Option(min=1, help="Orders a second, all robots.")] = 800,
+    seed: Annotated[
+        int, typer.Option(help="Random seed for the prices and the simulated traders.")
+    ] = 1,
+    rate: Annotated[
+        float, typer.Option(min=1, help="Total orders per second of the simulated traders.")
+    ] = 800,
     as_json: Json = False,
 ) -> None:
-    """Run a venue with robot traders; press k to kill its leader.
+    """Run a temporary three-node venue with simulated traders.
 
-    Exit code 1 if anything was lost, duplicated or differs afterwards.
+    Press k to kill the leader, and q or Ctrl-C to stop. At the end, the demo compares the events
+    that the traders received with the logs of all nodes, and deletes its data. The exit code is 1
+    if an event was lost or duplicated, or if the nodes differ.
     """
     plan = Plan(seconds=seconds, kill_leader_every=kill_leader_every, seed=seed, rate=rate)
     config = demo_config(seed)
@@ -73,23 +82,23 @@ def demo(
             raise
         raise _cut_off_error(known.exceptions[0]) from group
     except StartCanceled:
-        say("interrupted; every process and file is gone")
+        say("interrupted; all processes were stopped and all files removed")
         raise typer.Exit(EXIT_INTERRUPTED) from None
     report = run.report(ending)
     is_clean = run.is_clean(ending)
     if as_json:
         print(json.dumps(report))
     else:
-        _summarize(report, is_clean=is_clean)
+        say(summarize(report, is_clean=is_clean))
     if not is_clean:
         raise typer.Exit(EXIT_UNCLEAN)
 
 
 def _cut_off_error(error: Exception) -> VenueError:
     return VenueError(
-        what="the demo was cut off, so nothing is proved",
+        what="the demo ended before its audit was complete",
         why=str(error),
-        do="run it again and wait for its end; under load a lower --rate helps",
+        do="run the demo again and let it finish; on a busy host, use a lower --rate",
         read="docs/proof.md, The demo",
     )
 
@@ -164,7 +173,7 @@ class Screen:
             say(f"{start}{line.last_kill}")
         is_new = bool(line.ending) and not last.ending
         if is_new:
-            say(f"{start}the end: another q or Ctrl-C does not wait for the comparison")
+            say(f"{start}stopping; press q or Ctrl-C again to skip the final audit")
         if self._is_terminal:
             columns = os.get_terminal_size(sys.stderr.fileno()).columns
             text = line.ending or (
@@ -218,7 +227,7 @@ class Keyboard:
         self._saved = termios.tcgetattr(self._fd)
         tty.setcbreak(self._fd)
         loop.add_reader(self._fd, self._act_on_keys)
-        say("keys: k kills the leader with SIGKILL (it comes back after 3 s), q or Ctrl-C ends")
+        say("press k to kill the leader (it restarts after 3 s), or q or Ctrl-C to stop")
 
     def close(self, loop: asyncio.AbstractEventLoop) -> None:
         if self._fd >= 0:
@@ -240,11 +249,11 @@ def _print_addresses(venue: LocalVenue, config: VenueConfig) -> None:
     for gateway in venue.folder.venue.gateways:
         spoken = KINDS[gateway.protocol].spoken
         say(f"  {gateway.name}  pid {pids[gateway.name]}  gateway ({spoken}) {gateway.listen}")
-    say(f"  files in {venue.folder.path}, removed at the end")
+    say(f"  data directory {venue.folder.path} (deleted on exit)")
     host, port = venue.gateway_addresses[0]
     guest = next(user for user in config.users if user.name == GUEST)
     symbol = config.instruments[0]
-    say(f"connect to {host}:{port} as user {guest.name}, password {guest.password}:")
+    say(f"Python (OUCH): connect to {host}:{port} as user {guest.name}, password {guest.password}:")
     say("  from oms.client import Client")
     say(
         f'  Client.connect("{host}:{port}", "{guest.name}", "{guest.password}")'
@@ -252,28 +261,19 @@ def _print_addresses(venue: LocalVenue, config: VenueConfig) -> None:
     )
     fix_host, fix_port = venue.addresses_of("fix")[0]
     say(
-        f"or by FIX 4.4 to {fix_host}:{fix_port}: SenderCompID {guest.name}, TargetCompID QUORATE,"
-        f" Password {guest.password}"
+        f"FIX 4.4: connect to {fix_host}:{fix_port} with SenderCompID {guest.name},"
+        f" TargetCompID QUORATE, Password {guest.password}"
     )
     http_host, http_port = venue.addresses_of("http")[0]
     url = f"http://{http_host}:{http_port}"
     token = _request_token(url, guest)
-    say("or by HTTP, with a token that is good for 15 minutes:")
+    say("REST: place an order with this token, which is valid for 15 minutes:")
     order = '{"symbol": "%s", "side": "BUY", "ord_type": "MARKET", "order_qty": "100"}'
     say(f"  curl {url}/v1/orders -H 'Authorization: Bearer {token}' -d '{order % symbol.symbol}'")
-    say(f"  and the market in your browser: {url}/#token={token}")
+    say(f"Web console: {url}/#token={token}")
 
 
 def _request_token(url: str, user: UserConfig) -> str:
     body = json.dumps({"user": user.name, "password": user.password}).encode()
     with urllib.request.urlopen(f"{url}/v1/tokens", body, timeout=TOKEN_S) as answer:  # noqa: S310
         return str(json.load(answer)["token"])
-
-
-def _summarize(report: dict[str, object], *, is_clean: bool) -> None:
-    say("what the robots wrote down, against the streams that all three nodes replay:")
-    for name, value in report.items():
-        if name != "examples" or value:
-            text = json.dumps(value) if isinstance(value, (list, dict)) else str(value)
-            say(f"  {name:18}{text}")
-    say("nothing lost, nothing duplicated" if is_clean else "NOT CLEAN: see the numbers above")

@@ -149,12 +149,14 @@ def compare(name: str, seen: Sequence[Fact], stream: Sequence[Fact]) -> Finding:
     for fact in stream:
         if _is_repeat(fact, known):
             finding.duplicated += 1
-            finding.note(f"{name}: a second time in the log: {fact}")
+            finding.note(f"{name}: the log contains an event twice: {fact}")
     _compare_counts(finding, name, seen_counts, stream_counts, known)
     in_both = seen_counts & stream_counts
     if _restricted(seen, in_both) != _restricted(stream, in_both):
         finding.disordered += 1
-        finding.note(f"{name}: the same facts in another order than in the log")
+        finding.note(
+            f"{name}: the client received the events in a different order than the log has them"
+        )
     return finding
 
 
@@ -166,7 +168,8 @@ def compare_live(name: str, believed: dict[int, int], live: dict[int, int]) -> F
         if ours != theirs:
             finding.live_mismatched += 1
             finding.note(
-                f"{name}: order {user_ref_num} has {ours} open at the client, {theirs} in the state"
+                f"{name}: order {user_ref_num} has {ours} open at the client, but {theirs} at "
+                "the venue"
             )
     return finding
 
@@ -178,7 +181,7 @@ def compare_sent(name: str, sent: Iterable[int], stream: Iterable[Fact]) -> Find
     for user_ref_num in sent:
         if user_ref_num not in answered:
             finding.unresolved += 1
-            finding.note(f"{name}: order {user_ref_num} was sent and has no outcome in the log")
+            finding.note(f"{name}: order {user_ref_num} was sent but has no outcome in the log")
     return finding
 
 
@@ -189,17 +192,21 @@ def _compare_counts(
         happened = stream[fact]
         if happened == 0:
             finding.lost += count
-            finding.note(f"{name}: seen by the client, not in the log: {fact}")
+            finding.note(
+                f"{name}: an event was received by the client, but is not in the log: {fact}"
+            )
             # The log has this order or match with other numbers: it happened twice.
             finding.duplicated += _is_repeat(fact, known)
         elif count > happened:
             finding.duplicated += count - happened
-            finding.note(f"{name}: delivered {count} times, happened {happened} times: {fact}")
+            finding.note(
+                f"{name}: an event was delivered {count} times, but logged {happened} times: {fact}"
+            )
     for fact, count in stream.items():
         missing = count - seen[fact]
         if missing > 0:
             finding.undelivered += missing
-            finding.note(f"{name}: in the log, not delivered: {fact}")
+            finding.note(f"{name}: an event is in the log, but was not delivered: {fact}")
 
 
 def _is_repeat(fact: Fact, known: set[_Key]) -> bool:

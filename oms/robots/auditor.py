@@ -112,7 +112,7 @@ class Auditor:
             data = self._stream(first, session_id)
             if any(self._stream(node_id, session_id) != data for node_id in others):
                 judgement.streams_differ += 1
-                judgement.finding.note(f"{robot.name}: the nodes replay different streams")
+                judgement.finding.note(f"{robot.name}: the nodes returned different event streams")
             stream = self._facts(robot.name, data)
             judgement.finding.add(audit.compare(robot.name, list(robot.seen), stream))
             judgement.finding.add(audit.compare_sent(robot.name, robot.entered, stream))
@@ -133,7 +133,7 @@ class Auditor:
         next_out_seq = 1
         while True:
             if self.is_hurried:
-                raise AuditError("it was to end before everything was compared")
+                raise AuditError("the final audit was interrupted")
             request = link.ReplaySession(session_id, next_out_seq)
             records = self._ask(node_id, request, link.Records)
             parts.append(records.data)
@@ -148,7 +148,9 @@ class Auditor:
         events = unpack_stream(data)
         for number, event in enumerate(events, 1):
             if event.out_seq != number:
-                raise AuditError(f"{name}: the nodes replay {event.out_seq} where {number} is due")
+                raise AuditError(
+                    f"{name}: the nodes returned event {event.out_seq} instead of {number}"
+                )
         return audit.facts_of_events(events)
 
     def _ask(self, node_id: str, request: link.Request, answer: type[_T]) -> _T:
@@ -159,7 +161,7 @@ class Auditor:
             except (NoAnswer, RequestRefused, NotTheLeader) as error:
                 reason = str(error)
                 time.sleep(RETRY_S)
-        raise AuditError(f"{type(request).__name__} at {node_id}: {reason}")
+        raise AuditError(f"{type(request).__name__} failed on node {node_id}: {reason}")
 
 
 def is_conserved(totals: views.Totals) -> bool:

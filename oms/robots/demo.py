@@ -115,7 +115,7 @@ class Demo:
             looking.append(self._killing)
         try:
             await self._wait_for_end(stop, [reading, trading, *looking])
-            self._ending = "waiting for the last outcomes"
+            self._ending = "waiting for the last responses"
             stop_trading.set()
             await trading
             await self._end_killing()
@@ -161,7 +161,7 @@ class Demo:
         """What is being compared, and how long it will take."""
         facts = sum(len(robot.seen) for robot in self.crowd.robots)
         judged = self._auditor.judged
-        text = f"comparing {facts:,} facts of the robots with the logs of all nodes"
+        text = f"comparing {facts:,} received events with the logs of all nodes"
         if not judged:
             return text
         left_s = (time.monotonic() - self._judging_since) * (facts - judged) / judged
@@ -279,8 +279,8 @@ class Demo:
             await asyncio.sleep(TELL_POLL_S)
         self.killer.remember(killed, self.crowd.tally.recent_ns)
         self._last_kill = (
-            f"{killed} was killed: new orders after {failover_ms:.0f} ms,"
-            f" {self._auditor.lost} lost, {self._auditor.duplicated} twice"
+            f"{killed} was killed: orders were accepted again after {failover_ms:.0f} ms,"
+            f" {self._auditor.lost} lost, {self._auditor.duplicated} duplicated"
         )
 
     async def _end_killing(self) -> None:

@@ -52,12 +52,14 @@ def test_a_key_kills_the_leader_and_another_ends_it(tmp_path):
     terminal = Terminal(tmp_path)
     terminal.wait(r"orders [1-9]")
     terminal.press(b"k")
-    told = terminal.wait(r"(n\d) was killed: new orders after (\d+) ms, 0 lost, 0 twice\r\n")
+    told = terminal.wait(
+        r"(n\d) was killed: orders were accepted again after (\d+) ms, 0 lost, 0 duplicated\r\n"
+    )
     assert int(told[2]) > 0
     terminal.press(b"q")
-    terminal.wait("another q or Ctrl-C does not wait")
-    terminal.wait("waiting for the last outcomes")
-    terminal.wait("nothing lost, nothing duplicated")
+    terminal.wait("again to skip the final audit")
+    terminal.wait("waiting for the last responses")
+    terminal.wait("PASSED: nothing lost, nothing duplicated")
     assert terminal.demo.wait(60) == 0
     assert not list(tmp_path.iterdir())
     assert not processes_of(tmp_path)

@@ -160,7 +160,7 @@ def test_node_that_leaves_out_a_number_is_no_witness() -> None:
     assert auditor(nodes, FakeRobot()).judge().streams_differ == 1
     for node_id in ("n1", "n3"):
         del nodes.streams[node_id][2]
-    with pytest.raises(AuditError, match="the nodes replay 4 where 3 is due"):
+    with pytest.raises(AuditError, match="returned event 4 instead of 3"):
         auditor(nodes, FakeRobot()).judge()
 
 
@@ -168,7 +168,7 @@ def test_an_end_without_a_judgement_is_no_proof() -> None:
     """An auditor that is hurried raises an error: it has not compared everything."""
     judge = auditor(FakeNodes(), FakeRobot())
     judge.is_hurried = True
-    with pytest.raises(AuditError, match="before everything was compared"):
+    with pytest.raises(AuditError, match="the final audit was interrupted"):
         judge.judge()
 
 
