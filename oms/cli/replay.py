@@ -18,6 +18,7 @@ from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.client.reject_codes import reject_text
 from oms.config import SettingsError, VenueConfig
+from oms.errors import CommandRejected, InvalidArgument, VenueUnavailable
 from oms.local.gateway_kinds import new_venues_others
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
@@ -34,9 +35,9 @@ READ: Final = "docs/replay.md"
 SYMBOL: Final = "AAPL"  # the default, if neither the user nor the recording names one
 # Advice for a venue that refuses every order, by its reason.
 _CURES: Final = {
-    RejectReason.BAD_PRICE: "prices are in 10^-4 (585.33 is 5853300), on the venue's tick",
-    RejectReason.UNKNOWN_INSTRUMENT: "name an instrument of the venue with --symbol",
-    RejectReason.NOT_ENTITLED: "name an account that the user may trade for with --firm",
+    RejectReason.BAD_PRICE: "check the tick size, and that prices are in units of 0.0001",
+    RejectReason.UNKNOWN_INSTRUMENT: "specify an instrument of the venue with --symbol",
+    RejectReason.NOT_ENTITLED: "specify an account that the user may trade with --firm",
 }
 
 
@@ -72,48 +73,81 @@ class Pace(msgspec.Struct, frozen=True):
 def replay_verb(
     file: Annotated[
         Path | None,
-        typer.Argument(help="Recorded orders: LOBSTER, ITCH 5.0, Databento; also packed."),
+        typer.Argument(help="A LOBSTER, ITCH 5.0 or Databento file, which may be compressed."),
     ] = None,
     *,
     synthetic: Annotated[
-        int | None, typer.Option(metavar="SEED", help="Generated order flow instead of a file.")
+        int | None,
+        typer.Option(
+            metavar="SEED", help="Generate 100,000 messages from SEED instead of reading a file."
+        ),
     ] = None,
     speed: Annotated[
         float | None,
-        typer.Option(min=0.001, help="Times the recorded pace (else as fast as possible)."),
+        typer.Option(
+            min=0.001, help="Multiple of the recorded speed (default: as fast as possible)."
+        ),
     ] = None,
-    repeat: Annotated[int, typer.Option(min=1, help="Run the flow so many times.")] = 1,
-    sessions: Annotated[int, typer.Option(min=1, max=64, help="Split it over sessions.")] = 1,
+    repeat: Annotated[
+        int, typer.Option(min=1, help="Number of times to replay the order flow.")
+    ] = 1,
+    sessions: Annotated[
+        int, typer.Option(min=1, max=64, help="Number of sessions that share the orders.")
+    ] = 1,
     venue: Annotated[
         str | None,
-        typer.Option(metavar="HOST:PORT", help="A running venue's gateway (else a private one)."),
+        typer.Option(
+            metavar="HOST:PORT",
+            help="OUCH gateway of a running venue (default: start a temporary venue).",
+        ),
     ] = None,
     user: Annotated[
-        list[str] | None, typer.Option(help="With --venue: one for each session.")
+        list[str] | None, typer.Option(help="User name for --venue. Repeat it for each session.")
     ] = None,
     password: Annotated[
-        list[str] | None, typer.Option(help="With --venue: one for each user.")
+        list[str] | None, typer.Option(help="Password for --venue. Repeat it for each --user.")
     ] = None,
     firm: Annotated[
-        list[str] | None, typer.Option(help="With --venue: accounts to enter for.")
+        list[str] | None,
+        typer.Option(
+            help=(
+                "Account for the orders sent to --venue. Can be repeated (default: the session's "
+                "default account)."
+            )
+        ),
     ] = None,
     data: Annotated[
         Path | None,
-        typer.Option(help="Make the private venue in this new folder, and leave it running."),
+        typer.Option(help="Create the venue in this new directory, and leave it running."),
     ] = None,
     symbol: Annotated[
-        str | None, typer.Option(help="The instrument: which of the file's, or AAPL.")
+        str | None,
+        typer.Option(
+            help="Instrument to replay (default: the file's only symbol, or AAPL if it has none)."
+        ),
     ] = None,
     levels: Annotated[
         int | None,
-        typer.Option(min=0, help="Price levels of a LOBSTER file, if its name has none; 0: all."),
+        typer.Option(
+            min=0,
+            help=(
+                "Number of price levels in a LOBSTER file, or 0 for all (default: from the file "
+                "name)."
+            ),
+        ),
     ] = None,
     dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="Print what would be sent, and start nothing.")
+        bool, typer.Option("--dry-run", help="Print what would be sent, without starting a venue.")
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Send recorded order flow through a venue, and report."""
+    """Replay recorded order flow through a venue.
+
+    Reports the throughput, and how many of the recorded executions were reproduced. The exit code
+    is 1 if the file is invalid, no order is accepted, or the nodes differ at the end.
+
+    Example: oms replay --synthetic 1
+    """
     target = parse_target(venue, user or [], password or [], firm or [], data)
     source = Source(file, synthetic, levels)
     pace = Pace(repeat, sessions, speed)
@@ -132,7 +166,9 @@ def replay(
 ) -> int:
     """Run the replay; returns 0 when all nodes agree at the end. Raises: SettingsError."""
     if target.address is not None and len(target.logins) != pace.sessions:
-        raise _usage(f"--sessions {pace.sessions} needs as many of --user and --password")
+        raise _usage(
+            f"--sessions {pace.sessions} requires one --user and one --password per session"
+        )
     if symbol is not None:
         _check_text("--symbol", symbol, SYMBOL_BYTES_MAX)
     _raise_on_first_signal()
@@ -144,13 +180,17 @@ def replay(
         say(preview.price_line(recorded.messages))
         result = _replay_into_venue(source, recorded, target, pace, symbol)
     except KeyboardInterrupt:
-        say("interrupted" if target.data else "interrupted; what was started is gone")
+        say(
+            "interrupted"
+            if target.data
+            else "interrupted; all temporary processes and files were removed"
+        )
         return EXIT_INTERRUPTED
     except (ClientError, ProtocolError) as error:
-        raise SettingsError(
-            what="the replay was cut off",
+        raise VenueUnavailable(
+            what="the replay lost its connection to the venue",
             why=str(error),
-            do="look at the venue's logs, then run the replay again",
+            do="check the venue's logs and the login options, then run the replay again",
             read=READ,
         ) from error
     texts = {code: reject_text(code) for code in result.reject_reasons}
@@ -158,7 +198,7 @@ def replay(
     is_inexact = result.report.executions_exact < result.report.executions_known
     is_explained = result.reject_reasons or pace.sessions > 1
     if recorded.levels is None and is_inexact and not is_explained:
-        notes.append("its name has no number of price levels: add --levels N if it has not all")
+        notes.append("if the file covers only the best N price levels, add --levels N")
     _print(report.to_json(result.report), report.to_text(result, texts), notes, as_json=as_json)
     if not result.report.orders:
         raise _all_refused(result, texts)
@@ -173,14 +213,16 @@ def parse_target(
     data: Path | None = None,
 ) -> Target:
     if venue is None:
+        if users or passwords or firms:
+            raise _usage("--user, --password and --firm require --venue")
         return Target(None, [], [], data)
     if data is not None:
-        raise _usage("--data makes a venue, and --venue names one that runs")
+        raise _usage("--data and --venue cannot be used together")
     host, _, port = venue.rpartition(":")
     if not host or not port.isdigit():
-        raise _usage(f"--venue is {venue!r}, not HOST:PORT")
+        raise _usage(f"--venue must have the form HOST:PORT, not {venue!r}")
     if not users or len(users) != len(passwords):
-        raise _usage("--venue needs --user and --password, as many of the one as of the other")
+        raise _usage("--venue requires --user, and one --password for each --user")
     logins = [Login(user, word) for user, word in zip(users, passwords, strict=True)]
     for user, word in zip(users, passwords, strict=True):
         _check_text("--user", user, SOUP_USER_BYTES)
@@ -192,13 +234,13 @@ def parse_target(
 
 def _check_text(option: str, text: str, longest: int) -> None:
     if not (text.isascii() and text.isprintable() and 1 <= len(text) <= longest):
-        shown = "what you gave" if option == "--password" else repr(text)
-        raise _usage(f"{option} is {shown}, not 1 to {longest} letters and digits")
+        shown = "" if option == "--password" else f", not {text!r}"
+        raise _usage(f"{option} must be 1 to {longest} printable ASCII characters{shown}")
 
 
 def _read_source(source: Source, symbol: str | None) -> Recording:
     if (source.file is None) == (source.seed is None):
-        raise _usage("give either a FILE or --synthetic SEED")
+        raise _usage("specify either FILE or --synthetic SEED")
     if source.file is not None:
         return recording.read(source.file, symbol=symbol, levels=source.levels, bar=_progress_bar)
     return Recording(synthetic.generate(source.seed or 0))
@@ -256,7 +298,7 @@ def _replay_into_venue(
             return replay_past(target.data, config, recorded, flows[0])
         made = LocalVenue.format(target.data, config, others=new_venues_others())
         place = kept_venue(made, config)
-    say("starting a private venue: three nodes and a gateway ...")
+    say("starting a venue with three nodes ...")
     with place as venue:
         return _send_flows(flows, venue.gateway_addresses[0], logins, pace, venue=venue)
 
@@ -282,10 +324,10 @@ def _all_refused(result: ReplayResult, texts: dict[int, str]) -> SettingsError:
     code = max(result.reject_reasons, key=lambda one: result.reject_reasons[one], default=0)
     count = sum(result.reject_reasons.values())
     cures = [cure for reason, cure in _CURES.items() if OUCH_REJECT_CODE[reason] == code]
-    return SettingsError(
-        what=f"the venue accepted none of {count:,} orders",
-        why=f"most were refused for {texts.get(code, 'no reason')}",
-        do="; or ".join(cures) or "look that reason up, and mend the recording or the venue",
+    return CommandRejected(
+        what=f"the venue accepted none of the {count:,} orders",
+        why=f"the most frequent reject reason was {texts.get(code, 'unknown')}",
+        do="; or ".join(cures) or "correct the recording or the venue's configuration",
         read=READ,
     )
 
@@ -310,6 +352,4 @@ def _raise_on_first_signal() -> None:
 
 
 def _usage(why: str) -> SettingsError:
-    return SettingsError(
-        what="these options do not fit together", why=why, do="see `oms replay --help`", read=READ
-    )
+    return InvalidArgument(what="invalid options", why=why, do="see `oms replay --help`", read=READ)

@@ -56,5 +56,5 @@ def _print_how_to_trade(venue: LocalVenue, config: VenueConfig) -> None:
     (password,) = [user.password for user in config.users if user.name == GUEST]
     address = listening.shown(*venue.gateway_addresses[0])
     http = listening.shown(*venue.addresses_of("http")[0])
-    say(f"trade along: user {GUEST}, password {password}, by OUCH at {address}")
-    say(f"the market in your browser: http://{http}/")
+    say(f"to trade, log in as user {GUEST}, password {password}, over OUCH at {address}")
+    say(f"web console: http://{http}/")

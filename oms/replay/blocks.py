@@ -28,12 +28,14 @@ class Blocks:
         self._count += len(messages)
         if self._count > MESSAGES_MAX:
             raise refusal(
-                self._name, f"it has more than {MESSAGES_MAX:,} messages", "cut it in two"
+                self._name,
+                f"the file has more than {MESSAGES_MAX:,} messages",
+                "split it into smaller files",
             )
         if self._on_block is not None:
             self._on_block()
 
     def joined(self) -> Messages:
         if not self._count:
-            raise refusal(self._name, "it has no messages")
+            raise refusal(self._name, "the file has no messages")
         return np.concatenate(self._blocks)

@@ -22,7 +22,7 @@ from oms.replay.refusal import refusal
 
 BLOCK: Final = 1 << 16  # records
 SIGN: Final = b"DBN"
-AS_CSV: Final = "save it as CSV with Databento's library (`to_csv`), then give that file"
+AS_CSV: Final = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
 _SCHEMA_AT: Final = 24  # after sign, version, length and name of the data set
 _ORDERS_TYPE: Final = 0xA0
 PRICE_UNIT: Final = 100_000  # 10^-9 in 10^-4
@@ -121,10 +121,10 @@ def read_dbn(stream: io.BufferedReader, name: str, on_block: Callable[[], None])
     head = stream.read(8)
     described = stream.read(int.from_bytes(head[4:], "little"))
     if len(described) < _SCHEMA_AT:
-        raise refusal(name, "it is a DBN file that ends in its own description", AS_CSV)
+        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
     if described[_SCHEMA_AT - 8 :][:2] != bytes(2):
-        why = "it is a DBN file of another schema than `mbo`: it has no single orders"
-        raise refusal(name, why, "ask Databento for the schema `mbo`")
+        why = "the schema of the DBN file is not `mbo`, so it has no individual orders"
+        raise refusal(name, why, "download the data from Databento with the schema `mbo`")
     orders = Orders()
     blocks = Blocks(name, on_block)
     instruments: set[int] = set()
@@ -132,22 +132,22 @@ def read_dbn(stream: io.BufferedReader, name: str, on_block: Callable[[], None])
         records = np.frombuffer(data[: len(data) // _RECORD.itemsize * _RECORD.itemsize], _RECORD)
         instruments.update(np.unique(records["instrument_id"]).tolist())
         if not _is_valid(records):
-            why = "it has records that no such file has"
-            raise refusal(name, why, "fetch it again: it is damaged")
+            why = "the DBN file contains invalid records"
+            raise refusal(name, why, "download the file again, because it is damaged")
         actions = records["action"].astype("U1")
         has_price = np.isin(actions, list(PRICED))
         prices = np.where(has_price, records["price"] // PRICE_UNIT, 0)
         is_exact = (prices * PRICE_UNIT == records["price"]) | ~has_price
         has_time = (records["flags"] & IN_SNAPSHOT == 0) & (records["ts_event"] != NO_TIME)
         if len(data) % _RECORD.itemsize or not (records["rtype"] == _ORDERS_TYPE).all():
-            raise refusal(name, "it is a DBN file with other records than orders", AS_CSV)
+            raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
         if len(instruments) > 1:
-            raise refusal(name, "it is a DBN file of several instruments", AS_CSV)
+            raise refusal(name, "the DBN file contains several instruments", AS_CSV)
         if (prices[has_price] <= 0).any():
-            why = "it has orders at a price of zero or below"
-            raise refusal(name, why, "replay an instrument, not a spread")
+            why = "the file has orders with a zero or negative price"
+            raise refusal(name, why, "replay an outright instrument instead of a spread")
         if not is_exact.all():
-            why = "it has orders without a price, or with one finer than 10^-4"
+            why = "the file has orders without a price, or with more than four decimal places"
             raise refusal(name, why, "replay another instrument")
         columns = [np.where(has_time, records["ts_event"], 0).tolist(), actions.tolist()]
         columns += [records["side"].astype("U1").tolist(), prices.tolist()]

@@ -66,7 +66,7 @@ _READERS: Final[dict[str, tuple[Callable[[str], object], str]]] = {
     "size": (_size, "a whole number"),
     "order_id": (_whole, "a whole number"),
     # The last one, because some records have none.
-    "price": (_price, "dollars or 10^-9 of them, above zero and no finer than 10^-4"),
+    "price": (_price, "a positive multiple of $0.0001, in dollars or in units of 10^-9 dollars"),
 }
 
 
@@ -88,12 +88,12 @@ def read_csv(
         (0, None),
     )
     if found is None:
-        raise refusal(name, f"it has no line that names the columns {', '.join(COLUMNS)}")
+        raise refusal(name, f"the file has no header with the columns {', '.join(COLUMNS)}")
     separator, names = found
     rows = _rows(file, separator, len(names), name, above)
     first = list(itertools.islice(rows, databento.BLOCK))
     if not first:
-        raise refusal(name, "it has no messages")
+        raise refusal(name, "the file has no messages")
     symbol_at = names.index("symbol") if "symbol" in names else None
     if symbol_at is not None:
         symbol = choose_symbol({row[symbol_at] for _, row in first}, symbol, name)
@@ -154,4 +154,4 @@ def _what_is_wrong(row: list[str], names: list[str]) -> str:
             read(row[place])
         except (LookupError, ValueError, ArithmeticError):
             return f"column {place + 1} ({column}) is {printed(row[place])}, not {expected}"
-    return f"flags are {printed(row[names.index('flags')])}, not a whole number"
+    return f"the flags column is {printed(row[names.index('flags')])}, not a whole number"

@@ -94,8 +94,8 @@ def read(
     blocks = Blocks(name, on_block)
     data = stream.read(BLOCK_BYTES)
     if not data[1]:
-        why = "it looks like ITCH 5.0, but its messages have a length of 0 before them"
-        raise refusal(name, why, "give the day file as the exchange offers it")
+        why = "the file looks like ITCH 5.0, but the length prefix of its messages is 0"
+        raise refusal(name, why, "use the exchange's original day file")
     symbol, locate = _choose(data, name, symbol)
     others = _messages_of_others(locate)
     try:
@@ -113,12 +113,12 @@ def read(
             orders.rows.clear()
             more = stream.read(BLOCK_BYTES)
             if not more and at < len(data):
-                why = "it ends in the middle of a message"
-                raise refusal(name, why, "fetch the file again, the download was cut off")
+                why = "the file ends in the middle of a message"
+                raise refusal(name, why, "download the file again, because it is truncated")
             data = data[at:] + more
     except (struct.error, OverflowError) as error:
-        why = "it has messages that no such file has"
-        raise refusal(name, why, "fetch the file again, it is damaged") from error
+        why = "the file contains invalid ITCH messages"
+        raise refusal(name, why, "download the file again, because it is damaged") from error
     return symbol, blocks.joined()
 
 

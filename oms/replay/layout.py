@@ -152,26 +152,26 @@ def _what_it_is(lines: Sequence[str], name: str) -> SettingsError:
         ((at, row) for at, row in enumerate(rows[start:], start + 1) if row), (0, list[str]())
     )
     if not row:
-        return refusal(name, f"it has no lines of {', '.join(COLUMNS)}")
+        return refusal(name, f"the file has no lines with the columns {', '.join(COLUMNS)}")
     header = " ".join(rows[start - 1]).lower() if start else ""
     is_of_numbers = all(_NUMBER.fullmatch(cell) for cell in row)
     if ("bid" in header and "ask" in header) or (is_of_numbers and len(row) % LEVEL_COLUMNS == 0):
-        why = (
-            f"its {len(row)} columns are price levels, as in LOBSTER's orderbook files, not orders"
-        )
-        return refusal(name, why, "give the message file that belongs to it (message in its name)")
+        why = f"the {len(row)} columns are price levels, as in a LOBSTER orderbook file, not orders"
+        return refusal(name, why, "use the matching message file, which has `message` in its name")
     names = set(_names(_header(rows[:start])))
     missing = [column for column, known in zip(COLUMNS, _NAMES, strict=True) if not known & names]
     if names and missing:
-        why = f"its header does not say which columns are {', '.join(missing)}"
-        return refusal(name, why, f"name them {', '.join(COLUMNS)}, in whatever order they stand")
+        why = f"the header does not identify the columns {', '.join(missing)}"
+        return refusal(name, why, f"name the columns {', '.join(COLUMNS)}, in any order")
     if is_of_numbers and _is_message([".".join(row[:2]), *row[2:]], PLAIN):
-        why = f"in line {line} commas part the columns and the decimals of the time, too"
-        return refusal(name, why, "save it with `;` between the columns, or with decimal points")
+        why = f"line {line} uses commas both between columns and as the decimal separator"
+        return refusal(
+            name, why, "save the file with `;` between the columns, or with decimal points"
+        )
     if wrong := count_wrong(row, PLAIN):
         return refusal(name, f"line {line} {wrong}: {', '.join(COLUMNS)}", DO)
     try:
         parse_cells(row)
     except WrongCell as error:
         return refusal(name, wrong_cell(error, PLAIN, line), DO)
-    return refusal(name, f"its columns are not {', '.join(COLUMNS)}", DO)
+    return refusal(name, f"the columns of the file are not {', '.join(COLUMNS)}", DO)

@@ -82,7 +82,7 @@ def parse_cells(cells: Sequence[str]) -> Row:
     order_id = _integer(cells, 2, id_range, "a whole number of at most 18 digits")
     size = _integer(cells, 3, range(_SIZE_MAX + 1), "a whole number of shares")
     price_range = range(1, _PRICE_MAX + 1) if is_of_book else id_range
-    price = _integer(cells, 4, price_range, "a price in 10^-4 (585.33 is 5853300)")
+    price = _integer(cells, 4, price_range, "a price in units of 0.0001 (585.33 is 5853300)")
     direction = _integer(cells, 5, _BYTE, "1 (buy) or -1 (sell)")
     if is_of_book and direction not in (1, -1):
         raise WrongCell(5, cells[5], "1 (buy) or -1 (sell)")
@@ -120,7 +120,7 @@ def _time_ns(text: str) -> int:
     else:
         time_s = Decimal(-1)
     if not (0 <= time_s < 2 * DAY_S or EPOCH_S <= time_s < _TIME_END_S):
-        raise WrongCell(0, text, "seconds after midnight, as 34200.017459617")
+        raise WrongCell(0, text, "seconds after midnight, such as 34200.017459617")
     return int((time_s * NS).to_integral_value())
 
 

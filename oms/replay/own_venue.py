@@ -22,8 +22,11 @@ def venue_config(messages: Messages, name: str, *, symbol: str, session_count: i
     """The venue for these messages. Raises: SettingsError when no share has such prices."""
     most = int(messages["price"][messages["kind"] == Kind.NEW].max())
     if most < CENT:
-        why = f"prices are in 10^-4 dollars, so its highest one, {most}, is {most / DOLLAR:.4f}"
-        raise refusal(name, why, "write them in 10^-4 dollars: 585.33 is 5853300")
+        why = (
+            f"prices are read in units of $0.0001, so the highest price, {most}, is only "
+            f"${most / DOLLAR:.4f}"
+        )
+        raise refusal(name, why, "write the prices in units of $0.0001 (585.33 is 5853300)")
     config = replay_config(symbol=symbol, account_count=ACCOUNT_COUNT, session_count=session_count)
     instruments: list[InstrumentConfig] = [
         msgspec.structs.replace(one, tick_table=_TICKS.name) for one in config.instruments

@@ -29,17 +29,17 @@ _OPENERS: Final[dict[bytes, Callable[[io.BufferedReader], io.BufferedIOBase]]] =
     b"BZh": bz2.BZ2File,
     b"\xfd7zXZ\x00": lzma.LZMAFile,
 }
-_UNPACK: Final = "unpack it ({}), then give the message file"
-_AS_CSV: Final = "save the messages as CSV ({}), then give that file"
+_UNPACK: Final = "extract it ({}), and use the message file"
+_AS_CSV: Final = "save the messages as CSV ({}), and use that file"
 _REFUSED: Final = {
     b"7z\xbc\xaf\x27\x1c": ("a 7z archive", _UNPACK.format("7z x FILE")),
-    b"\x28\xb5\x2f\xfd": ("packed by Zstandard", _UNPACK.format("zstd -d FILE")),
+    b"\x28\xb5\x2f\xfd": ("compressed with Zstandard", _UNPACK.format("zstd -d FILE")),
     b"Rar!": ("a rar archive", _UNPACK.format("unrar x FILE")),
     b"PAR1": ("a Parquet file", _AS_CSV.format("pandas: read_parquet, to_csv")),
     b"\x89HDF": ("an HDF5 file", _AS_CSV.format("pandas: read_hdf, to_csv")),
     b"\xd0\xcf\x11\xe0": ("an Excel workbook", _AS_CSV.format("File, Save As")),
-    b"\xd4\xc3\xb2\xa1": ("a packet capture", "give the exchange's day file instead"),
-    b"\x0a\x0d\x0d\x0a": ("a packet capture", "give the exchange's day file instead"),
+    b"\xd4\xc3\xb2\xa1": ("a packet capture", "use the exchange's day file instead"),
+    b"\x0a\x0d\x0d\x0a": ("a packet capture", "use the exchange's day file instead"),
 }
 # Errors from unpacking a damaged or unknown file.
 UNPACK_ERRORS: Final = (
@@ -83,24 +83,27 @@ def _message_file(archive: zipfile.ZipFile, path: str) -> tuple[str, io.Buffered
     paths = [PurePosixPath(name) for name in archive.namelist() if not name.endswith("/")]
     paths = [one for one in paths if "__MACOSX" not in one.parts and one.name[0] != "."]
     if any(one.name == "workbook.xml" for one in paths):
-        raise refusal(path, "it is an Excel workbook", _AS_CSV.format("File, Save As"))
+        raise refusal(path, "the file is an Excel workbook", _AS_CSV.format("File, Save As"))
     named = [one for one in paths if "message" in one.name.lower()] or [
         one for one in paths if one.suffix.lower() not in {".txt", ".md", ".pdf"}
     ]
     if len(named) != 1:
         names = ", ".join(one.name for one in named[:5]) or "no data"
-        why = f"it is a zip file with {len(named)} files that could be meant: {names}"
-        raise refusal(path, why, "unpack it, then give one message file")
+        why = (
+            f"the zip archive must contain one message file, but has {len(named)} candidates: "
+            f"{names}"
+        )
+        raise refusal(path, why, "extract the archive, and use one message file")
     if archive.getinfo(str(named[0])).flag_bits & 1:
-        raise refusal(path, "it is a zip file with a password", "unpack it, then give the file")
+        raise refusal(path, "the zip archive is encrypted", "extract it, and use the message file")
     return named[0].name, cast("io.BufferedIOBase", archive.open(str(named[0])))
 
 
 def _refuse_foreign(head: bytes, path: str) -> None:
     if not head:
-        raise refusal(path, "it is empty")
+        raise refusal(path, "the file is empty")
     if head[_TAR_AT:].startswith(b"ustar"):
-        raise refusal(path, "it is a tar archive", _UNPACK.format("tar xf FILE"))
+        raise refusal(path, "the file is a tar archive", _UNPACK.format("tar xf FILE"))
     for begin, (kind, do) in _REFUSED.items():
         if head.startswith(begin):
-            raise refusal(path, f"it is {kind}", do)
+            raise refusal(path, f"the file is {kind}", do)

@@ -67,7 +67,7 @@ def to_text(one: Preview) -> list[str]:
         f"time        {_clock(one.first_ns)} to {_clock(one.last_ns)}",
         _price_line(one.lowest_price, one.highest_price),
         f"would send  {sent}",
-        f"executions  {one.executions_known:,} known ones to compare",
+        f"executions  {one.executions_known:,} recorded executions to compare",
     ]
 
 

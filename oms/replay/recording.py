@@ -36,7 +36,7 @@ Bar = Callable[[str, int, str], AbstractContextManager[Progress]]
 
 
 class Recording(msgspec.Struct, frozen=True):
-    """A recording. `levels`: price levels of the file; 0: all; None: unknown."""
+    """A recording. `levels`: price levels in the file; 0: all; None: unknown."""
 
     messages: Messages
     symbol: str | None = None  # None: the file has none
@@ -48,22 +48,22 @@ class Recording(msgspec.Struct, frozen=True):
         notes = []
         highest = int(self.messages["price"][self.messages["kind"] == Kind.NEW].max())
         if highest < DOLLAR:
-            meant = "a text file has them in 10^-4: if these are dollars, multiply them by 10,000"
+            meant = "if the file has prices in whole dollars, multiply them by 10,000"
             notes.append(f"no price is above {highest / DOLLAR:.4f}; {meant}")
         if self.levels:
-            gone = f"orders taken out that had left them unseen: {self.taken_out:,}"
-            notes.append(f"price levels of the file: {self.levels}; {gone}")
+            gone = f"stale orders canceled: {self.taken_out:,}"
+            notes.append(f"price levels in the file: {self.levels}; {gone}")
         by_order = np.argsort(self.messages["order_id"], kind="stable")
         ids, kinds = self.messages["order_id"][by_order], self.messages["kind"][by_order]
         is_again = (ids[1:] == ids[:-1]) & (kinds[1:] == Kind.NEW) & (kinds[:-1] != Kind.DELETE)
         again = ids[1:][is_again]
         if len(again):
-            count = f"{len(np.unique(again)):,} such orders in all"
-            meant = "what follows is about the later one"
+            count = f"{len(np.unique(again)):,} duplicate IDs in total"
+            meant = "later messages apply to the second order"
             notes.append(f"order {again[0]} was entered twice ({count}); {meant}")
         back = int((np.diff(self.messages["time_ns"]) < 0).sum())
         if back:
-            notes.append(f"messages earlier than the one before: {back:,}; is the file in order?")
+            notes.append(f"timestamps that go backward: {back:,}; check that the file is sorted")
         return notes
 
 
@@ -100,18 +100,18 @@ def read(
                         levels = int(found[1])
                     recording = Recording(messages, levels=levels)
             else:
-                raise refusal(str(path), "it is neither text nor a known binary form")
+                raise refusal(str(path), "the file is neither text nor a supported binary format")
     except UNPACK_ERRORS as error:
         why = str(error) or type(error).__name__
-        do = "see whether the file is whole and may be read; if it is packed, unpack it first"
+        do = "check that the file is complete and readable; if it is compressed, extract it first"
         raise refusal(str(path), why, do) from error
     if not (messages["kind"] == Kind.NEW).any():
-        raise refusal(str(path), "it enters no order: all its messages are about earlier ones")
+        raise refusal(str(path), "the file has no new orders, only messages about earlier orders")
     midnight_ns = _take_midnight(messages["time_ns"], name)
     recording = msgspec.structs.replace(recording, midnight_ns=midnight_ns)
     if not recording.levels:
         return recording
-    with bar("looking for leftovers", len(messages), "messages") as progress:
+    with bar("finding stale orders", len(messages), "messages") as progress:
         messages, taken_out = take_out_leftovers(messages, recording.levels, progress)
     return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
 

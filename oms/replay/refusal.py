@@ -7,15 +7,16 @@ from collections.abc import Collection
 from typing import Final
 
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 
 PRINTED_MAX: Final = 60
 LISTED_MAX: Final = 40
-MEND: Final = "mend the line or take it out; nothing was sent"
-DO: Final = "give a message file of LOBSTER, a day file in ITCH 5.0 or orders of Databento (`mbo`)"
+MEND: Final = "correct or remove the line; no orders were sent"
+DO: Final = "use a LOBSTER message file, an ITCH 5.0 day file or a Databento `mbo` file"
 
 
 def refusal(name: str, why: str, do: str = DO) -> SettingsError:
-    return SettingsError(what=f"cannot replay {name}", why=why, do=do, read="docs/replay.md")
+    return InvalidArgument(what=f"cannot replay {name}", why=why, do=do, read="docs/replay.md")
 
 
 def printed(text: str) -> str:
@@ -31,6 +32,8 @@ def choose_symbol(symbols: Collection[str], wanted: str | None, name: str) -> st
         return next(iter(symbols))
     listed = ", ".join(sorted(symbols)[:LISTED_MAX])
     rest = f" and {len(symbols) - LISTED_MAX:,} more" if len(symbols) > LISTED_MAX else ""
-    missing = "" if wanted is None else f" {wanted} is not among them."
-    why = f"symbols it has orders of: {len(symbols):,}.{missing} They are: {listed}{rest}"
-    raise refusal(name, why, "choose one with --symbol")
+    missing = (
+        "no symbol was specified" if wanted is None else f"the file has no orders for {wanted}"
+    )
+    why = f"{missing}; the symbols in the file are: {listed or 'none'}{rest}"
+    raise refusal(name, why, "choose a symbol with --symbol, or with symbol= in Market.day")

@@ -78,7 +78,7 @@ def to_text(result: ReplayResult, reject_text: dict[int, str]) -> list[str]:
         for node in report.nodes
     ]
     if len(report.nodes) > 1:
-        verdict = "one digest at one index" if result.is_converged else "THE NODES DIFFER"
+        verdict = "all have the same state" if result.is_converged else "THE NODES DIFFER"
         lines.append(f"nodes       {verdict}")
     return lines
 
@@ -86,6 +86,9 @@ def to_text(result: ReplayResult, reject_text: dict[int, str]) -> list[str]:
 def _exact(report: ReplayReport) -> str:
     known = report.executions_known
     if not known:
-        return "the recording knows none to compare with"
+        return "the recording has none to compare with"
     share = report.executions_exact / known
-    return f"{report.executions_exact:,} of {known:,} known ones reproduced exactly ({share:.2%})"
+    return (
+        f"{report.executions_exact:,} of {known:,} recorded executions reproduced exactly "
+        f"({share:.2%})"
+    )

@@ -61,7 +61,9 @@ class SessionStream:
         try:
             data = self.socket.recv(READ_BYTES)
         except TimeoutError as error:
-            raise ConnectionLost(f"the venue said nothing for {LOGIN_S} s") from error
+            raise ConnectionLost(
+                f"the venue did not respond to the login within {LOGIN_S} s"
+            ) from error
         return self._frames(data, time.monotonic_ns())
 
     def settle(self, packets: bytes) -> None:
@@ -126,7 +128,7 @@ class SessionStream:
     def tick(self, now_ns: int) -> None:
         """Send a heartbeat when due. Raises: ConnectionLost when the venue is silent."""
         if self._connection.is_silent(now_ns):
-            raise ConnectionLost("the venue was silent for 15 s")
+            raise ConnectionLost("no data was received from the venue for 15 s")
         # Only between packets: the socket may have sent a part of one.
         if self._sent_bytes == self._offsets[self._sent_count]:
             heartbeat = self._connection.tick(now_ns)

@@ -132,7 +132,7 @@ def test_a_venue_that_is_kept_has_the_book_and_a_guest(tmp_path):
     try:
         assert run.returncode == 0, run.stderr
         assert f"oms down --data {data}" in run.stderr
-        (said,) = re.findall(r"user (\w+), password (\w+), by OUCH at (\S+)", run.stderr)
+        (said,) = re.findall(r"user (\w+), password (\w+), over OUCH at (\S+)", run.stderr)
         user, password, address = said
         with Client.connect(address, user, password) as client:
             order = client.enter("AAPL", "SELL", 70, "49.99")
@@ -167,4 +167,4 @@ def test_a_dry_run_starts_no_venue(tmp_path):
     done = oms_here("replay", str(path), "--levels", "10", "--dry-run", environment={})
     assert done.returncode == 0
     assert "would send  11 messages: 9 orders, 2 cancels" in done.stdout
-    assert "price levels of the file: 10" in done.stdout
+    assert "price levels in the file: 10" in done.stdout

@@ -122,7 +122,7 @@ def test_the_symbol_is_chosen_as_in_other_files(tmp_path: Path) -> None:
     other = as_csv(day()[:5], is_pretty=True, symbol="OTHER")
     path = written(tmp_path, "two.csv", HEADER + other + as_csv(day(), is_pretty=True))
     assert result(read(path, symbol="TEST")) == RESULT
-    with pytest.raises(SettingsError, match=r"OTHER, TEST\ndo: .*--symbol"):
+    with pytest.raises(SettingsError, match=r"OTHER, TEST\nhint: .*--symbol"):
         read(path)
 
 
@@ -155,11 +155,15 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
 @pytest.mark.parametrize(
     ("content", "why", "cure"),
     [
-        (b"DBN\x03", "ends in its own description", "save it as CSV"),
-        (dbn(day(), schema=1), "another schema than `mbo`", "schema `mbo`"),
-        (dbn(day(), instruments=(5, 6)), "several instruments", "save it as CSV"),
-        (dbn(day())[:-9], "other records than orders", "save it as CSV"),
-        (dbn(FINE).replace(struct.pack("<q", 100_000), struct.pack("<q", 100_001)), "finer", ""),
+        (b"DBN\x03", "ends within its metadata", "convert the file to CSV"),
+        (dbn(day(), schema=1), "is not `mbo`", "schema `mbo`"),
+        (dbn(day(), instruments=(5, 6)), "several instruments", "convert the file to CSV"),
+        (dbn(day())[:-9], "records that are not orders", "convert the file to CSV"),
+        (
+            dbn(FINE).replace(struct.pack("<q", 100_000), struct.pack("<q", 100_001)),
+            "more than four decimal places",
+            "",
+        ),
         (HEADER + as_csv(FINE, is_pretty=True).replace(",A,", ",A,B,", 1), "line 2 has 16", ""),
         (
             HEADER + as_csv(FINE, is_pretty=True).replace("0.0001", "0.00011"),
@@ -171,8 +175,8 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
             "column 2 (ts_event) is",
             "",
         ),
-        (HEADER, "it has no messages", "give"),
-        ("Orders\v" + HEADER.removeprefix("ts_recv,"), "no line that names the columns", ""),
+        (HEADER, "the file has no messages", "use a LOBSTER"),
+        ("Orders\v" + HEADER.removeprefix("ts_recv,"), "no header with the columns", ""),
         (
             HEADER + as_csv(day(), is_pretty=True).replace(",TEST", ',"TEST', 1),
             "line 2 has a quo",

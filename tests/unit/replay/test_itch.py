@@ -31,10 +31,10 @@ def test_without_a_symbol_the_answer_lists_them(tmp_path: Path) -> None:
     """One that is not there is answered alike; an only one needs no choice."""
     path = written(tmp_path, "day", DAY)
     with pytest.raises(
-        SettingsError, match=r"symbols it has orders of: 2. They are: OTHER, TEST\ndo: .*--symbol"
+        SettingsError, match=r"no symbol was specified; .* are: OTHER, TEST\nhint: .*--symbol"
     ):
         read(path)
-    with pytest.raises(SettingsError, match=r"AAPL is not among them. They are: OTHER, TEST"):
+    with pytest.raises(SettingsError, match=r"no orders for AAPL; .* are: OTHER, TEST"):
         read(path, symbol="AAPL")
     assert read(written(tmp_path, "day", itch_day({"TEST": 1}))).symbol == "TEST"
 
@@ -82,7 +82,7 @@ def test_replaced_and_crossed_orders_are_followed(tmp_path: Path) -> None:
     ("content", "why"),
     [
         (DAY[:-5], "ends in the middle of a message"),
-        (b"\0\0S" + bytes(60), "length of 0 before them"),
+        (b"\0\0S" + bytes(60), "length prefix of its messages is 0"),
     ],
 )
 def test_a_day_file_that_cannot_be_read_is_refused(

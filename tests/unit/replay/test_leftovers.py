@@ -38,9 +38,7 @@ def test_in_a_file_of_one_level_every_message_is_about_the_best_price(tmp_path: 
     recording = recorded(tmp_path, 1, ONE_LEVEL)
     assert taken_out(recording, ONE_LEVEL) == [1]
     assert result(recording)[5:7] == (1, 1)
-    assert recording.notes() == [
-        "price levels of the file: 1; orders taken out that had left them unseen: 1"
-    ]
+    assert recording.notes() == ["price levels in the file: 1; stale orders canceled: 1"]
 
 
 @pytest.mark.parametrize(

@@ -51,7 +51,7 @@ def test_below_a_dollar_a_tick_is_a_hundredth_of_a_cent(price: int, *, is_accept
 def test_prices_below_a_cent_are_dollars_by_mistake() -> None:
     """The highest one decides: a fall to nothing is a recording like any other."""
     venue_config(messages(3, 100), "day", symbol="TEST", session_count=1)
-    with pytest.raises(SettingsError, match=r"10\^-4 dollars"):
+    with pytest.raises(SettingsError, match=r"units of \$0\.0001"):
         venue_config(messages(3, 99), "day", symbol="TEST", session_count=1)
 
 

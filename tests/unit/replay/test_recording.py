@@ -153,50 +153,70 @@ def test_a_recording_may_come_through_a_pipe() -> None:
 REFUSED = {
     "price levels": ("500100,200,500000,100\n" * 5, "4 columns are price levels", "message file"),
     "named levels": ("bid,bid size,ask,ask size,time\n1,2,3,4,5\n", "price levels", "message file"),
-    "decimals behind commas": (LINES.replace(".", ","), "commas part the columns and", "`;`"),
+    "decimals behind commas": (LINES.replace(".", ","), "commas both between columns and", "`;`"),
     "dollars": (
         joined(",", lambda row: [*row[:4], f"{int(row[4]) / 10_000:.2f}", row[5]]),
-        "line 1, column 5 (price) is '50.00', not a price in 10^-4",
-        "give a message file",
+        "line 1, column 5 (price) is '50.00', not a price in units of 0.0001",
+        "use a LOBSTER message file",
     ),
     "rounded ids": (
         joined(",", lambda row: [*row[:2], f"{int(row[2]):.0E}", *row[3:]]),
         "line 1, column 3 (order id) is '1E+02', not a whole number",
-        "give a message file",
+        "use a LOBSTER message file",
     ),
     "thousands": (
         joined(";", lambda row: [*row[:4], f"{int(row[4]):,}", row[5]]),
         "column 5 (price) is '500,000'",
-        "give a message file",
+        "use a LOBSTER message file",
     ),
     "milliseconds": (
         joined(",", lambda row: [f"{float(row[0]) * 1000:.0f}", *row[1:]]),
         "column 1 (time) is '34200100', not seconds after midnight",
-        "give a message file",
+        "use a LOBSTER message file",
     ),
     "names of another trade": (
         "when,what,number,paid,amount,way\n" + LINES,
-        "its header does not say which columns are time, type, order id, size, price, direction",
-        "name them time, type",
+        "the header does not identify the columns time, type, order id, size, price, direction",
+        "name the columns time, type",
     ),
     "two names that may have changed places": (
         "Time,Type,Order,Paid,Amount,Side\n\n" + LINES,
-        "its header does not say which columns are size, price",
-        "name them time, type",
+        "the header does not identify the columns size, price",
+        "name the columns time, type",
     ),
-    "a trade list": ("time,price,size\n34200.1,500000,10\n", "line 2 has 3 columns, not 6", "give"),
-    "prose": ("Dear Sir,\nplease find attached ...\n", "no lines of time, type, order id", "give"),
-    "only a header": ("Time,Type,OrderId,Size,Price,Direction\n", "no lines of time, type", "give"),
-    "old orders only": ("34200.1,3,7,10,500000,1\n", "enters no order", "give"),
-    "nothing": ("", "it is empty", "give"),
+    "a trade list": (
+        "time,price,size\n34200.1,500000,10\n",
+        "line 2 has 3 columns, not 6",
+        "use a LOBSTER",
+    ),
+    "prose": (
+        "Dear Sir,\nplease find attached ...\n",
+        "no lines with the columns time, type, order id",
+        "use a LOBSTER",
+    ),
+    "only a header": (
+        "Time,Type,OrderId,Size,Price,Direction\n",
+        "no lines with the columns time, type",
+        "use a LOBSTER",
+    ),
+    "old orders only": ("34200.1,3,7,10,500000,1\n", "has no new orders", "use a LOBSTER"),
+    "nothing": ("", "the file is empty", "use a LOBSTER"),
     "7z": (b"7z\xbc\xaf\x27\x1c\0\4", "a 7z archive", "7z x FILE"),
-    "Zstandard": (b"\x28\xb5\x2f\xfd" + bytes(20), "packed by Zstandard", "zstd -d FILE"),
+    "Zstandard": (b"\x28\xb5\x2f\xfd" + bytes(20), "compressed with Zstandard", "zstd -d FILE"),
     "tar": (gzip.compress(bytes(257) + b"ustar" + bytes(250)), "a tar archive", "tar xf FILE"),
     "Parquet": (b"PAR1" + bytes(20), "a Parquet file", "to_csv"),
-    "a picture": (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "neither text nor a known", "give"),
-    "a cut archive": (gzip.compress(LINES.encode())[:-12], "ended before", "whole and may be read"),
-    "a damaged zip": (zipped(SAMPLE)[:-30], "zip", "whole and may be read"),
-    "two days": (zipped({"a_message_5.csv": LINES, "b_message_5.csv": LINES}), "2 files", "unpack"),
+    "a picture": (
+        b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR",
+        "neither text nor a supported",
+        "use a LOBSTER",
+    ),
+    "a cut archive": (gzip.compress(LINES.encode())[:-12], "ended before", "complete and readable"),
+    "a damaged zip": (zipped(SAMPLE)[:-30], "zip", "complete and readable"),
+    "two days": (
+        zipped({"a_message_5.csv": LINES, "b_message_5.csv": LINES}),
+        "2 candidates",
+        "extract",
+    ),
     "a workbook": (zipped({"xl/workbook.xml": "<x/>"}), "an Excel workbook", "Save As"),
 }
 
@@ -274,5 +294,5 @@ def test_more_messages_than_memory_is_meant_for_are_refused(
 def test_a_missing_file_and_a_folder_are_refused(tmp_path: Path) -> None:
     """The refusal has a line with what to do."""
     for path in (tmp_path, tmp_path / "missing.csv"):
-        with pytest.raises(SettingsError, match="do: "):
+        with pytest.raises(SettingsError, match="hint: "):
             read(path)

@@ -39,13 +39,13 @@ def test_a_dry_run_says_what_would_be_sent_and_starts_nothing(
         "time        9:30:00.100000 to 9:30:01.200000",
         "prices      49.9900 to 50.0200",
         "would send  11 messages: 9 orders, 2 cancels",
-        "executions  4 known ones to compare",
-        "recording   price levels of the file: 5; orders taken out that had left them unseen: 0",
+        "executions  4 recorded executions to compare",
+        "recording   price levels in the file: 5; stale orders canceled: 0",
     ]
     assert replay(path, PRIVATE, is_dry_run=True, as_json=True) == 0
     said = capsys.readouterr()
     assert json.loads(said.out)["messages"] == 11
-    assert "price levels of the file: 5" in said.err
+    assert "price levels in the file: 5" in said.err
 
 
 def test_what_was_taken_out_is_not_said_to_be_recorded(
@@ -66,10 +66,10 @@ def test_an_order_that_is_entered_twice_is_worth_a_line(
     """Its executions belong to the second one, and times that go back are no less odd."""
     text = "9,1,7,10,500000,1\n8,1,7,20,500000,1\n9,1,8,20,500000,1\n9,1,8,20,500000,1\n"
     assert replay(written(tmp_path, "day.csv", text), PRIVATE, is_dry_run=True) == 0
-    later = "what follows is about the later one"
+    later = "later messages apply to the second order"
     assert capsys.readouterr().out.splitlines()[-2:] == [
-        f"recording   order 7 was entered twice (2 such orders in all); {later}",
-        "recording   messages earlier than the one before: 1; is the file in order?",
+        f"recording   order 7 was entered twice (2 duplicate IDs in total); {later}",
+        "recording   timestamps that go backward: 1; check that the file is sorted",
     ]
 
 
@@ -80,7 +80,9 @@ def test_a_run_in_which_nothing_was_accepted_is_a_failure(
     path = written(tmp_path, "day.csv", "1,1,7,13,500000,1\n1,1,8,13,500000,1\n")
     with FakeServer() as server:
         target = Target(server.address, [Login("user", "SECRET")], ["R01"])
-        with pytest.raises(SettingsError, match=r"accepted none of 2 orders\nwhy: .*BAD_QUANTITY"):
+        with pytest.raises(
+            SettingsError, match=r"accepted none of the 2 orders\ndetail: .*BAD_QUANTITY"
+        ):
             replay(path, target)
         out = capsys.readouterr().out
         assert "0 orders accepted" in out
@@ -91,7 +93,7 @@ def test_a_run_in_which_nothing_was_accepted_is_a_failure(
 def test_prices_that_no_share_has_are_refused_before_a_venue_starts(tmp_path: Path) -> None:
     """Dollars instead of 10^-4 dollars; a named venue decides for itself."""
     path = written(tmp_path, "day.csv", "1,1,1,10,50,1\n1,1,2,10,51,-1\n1,4,1,10,50,1\n")
-    with pytest.raises(SettingsError, match=r"in 10\^-4 dollars, .* 51, is 0.0051"):
+    with pytest.raises(SettingsError, match=r"units of \$0.0001, .* 51, is only \$0.0051"):
         replay(path, PRIVATE)
     with FakeServer() as server:
         target = Target(server.address, [Login("user", "SECRET")], ["R01"])
@@ -104,7 +106,7 @@ def test_prices_that_look_like_dollars_are_worth_a_line(
     """A dry run and a real one show what was read."""
     cheap = LINES.replace("500000", "585").replace("500100", "586").replace("500200", "587")
     path = written(tmp_path, "day.csv", cheap.replace("499900", "584"))
-    doubt = "no price is above 0.0587; a text file has them in 10^-4: if these are dollars, "
+    doubt = "no price is above 0.0587; if the file has prices in whole dollars, "
     replay(path, PRIVATE, is_dry_run=True)
     assert doubt in capsys.readouterr().out
     with FakeServer() as server:
@@ -117,14 +119,14 @@ def test_prices_that_look_like_dollars_are_worth_a_line(
 def test_names_that_do_not_fit_the_wire_are_refused_at_once(tmp_path: Path) -> None:
     """Before a long file is read, and never with a stack trace."""
     for symbol in ("TOOLONGNAME", "ÄÖ", ""):
-        with pytest.raises(SettingsError, match=r"--symbol is .*, not 1 to 8"):
+        with pytest.raises(SettingsError, match=r"--symbol must be 1 to 8 "):
             verb.replay(
                 Source(tmp_path / "missing", None), PRIVATE, ONCE, symbol=symbol, as_json=False
             )
     for user, password, firm, option in (
-        ("SEVENTH", "WORD", "R01", "--user is 'SEVENTH', not 1 to 6"),
-        ("USER", "LONGPASSWORD", "R01", "--password is what you gave, not 1 to 10"),
-        ("USER", "WORD", "FIRST", "--firm is 'FIRST', not 1 to 4"),
+        ("SEVENTH", "WORD", "R01", "--user must be 1 to 6 .*, not 'SEVENTH'"),
+        ("USER", "LONGPASSWORD", "R01", "--password must be 1 to 10 printable ASCII characters\n"),
+        ("USER", "WORD", "FIRST", "--firm must be 1 to 4 .*, not 'FIRST'"),
     ):
         with pytest.raises(SettingsError, match=option):
             verb.parse_target("127.0.0.1:1", [user], [password], [firm])
@@ -132,7 +134,7 @@ def test_names_that_do_not_fit_the_wire_are_refused_at_once(tmp_path: Path) -> N
 
 def test_a_venue_is_made_or_named_not_both(tmp_path: Path) -> None:
     """`--data` makes one, `--venue` names one."""
-    with pytest.raises(SettingsError, match="--data makes a venue, and --venue names one"):
+    with pytest.raises(SettingsError, match="--data and --venue cannot be used together"):
         verb.parse_target("127.0.0.1:1", ["USER"], ["WORD"], ["R01"], tmp_path)
     assert verb.parse_target(None, [], [], [], tmp_path).data == tmp_path
 
@@ -159,3 +161,10 @@ def test_the_only_symbol_of_a_day_file_is_the_instrument(tmp_path: Path) -> None
         assert replay(written(tmp_path, "day", itch_day({"TEST": 3})), target) == 0
         symbols = {accepted.symbol for accepted, _, _ in server.venue.open.values()}
     assert [symbol.strip() for symbol in symbols] == [b"TEST"]
+
+
+@pytest.mark.parametrize("given", [(["USER"], [], []), ([], ["WORD"], []), ([], [], ["R01"])])
+def test_login_options_without_a_venue_are_rejected(given) -> None:
+    """They would have no effect, because the temporary venue has its own users."""
+    with pytest.raises(SettingsError, match="require --venue"):
+        verb.parse_target(None, *given)
