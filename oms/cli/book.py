@@ -15,6 +15,7 @@ from oms.cli.options import Data, JsonLines
 from oms.client.errors import ClientError
 from oms.client.market_data import Book, MarketData, Records
 from oms.config import SettingsError
+from oms.errors import VenueUnavailable
 from oms.local.decimals import SCALE, price_text, quantity_text
 from oms.local.venue import LocalVenue
 from oms.messages.words import NS_PER_S
@@ -30,14 +31,18 @@ app = typer.Typer()
 
 @app.command()
 def book(
-    symbol: Annotated[str, typer.Argument(help="The instrument.")],
+    symbol: Annotated[str, typer.Argument(help="The symbol of the instrument.")],
     data: Data,
-    levels: Annotated[int, typer.Option(min=1, max=1_000, help="Prices of a side.")] = 10,
+    levels: Annotated[
+        int, typer.Option(min=1, max=1_000, help="Number of price levels to show on each side.")
+    ] = 10,
     *,
-    once: Annotated[bool, typer.Option("--once", help="As it is now, and end.")] = False,
+    once: Annotated[
+        bool, typer.Option("--once", help="Print the current book once and exit.")
+    ] = False,
     as_json: JsonLines = False,
 ) -> None:
-    """Show an instrument's book and last trades as they change.
+    """Show an instrument's live order book and latest trades.
 
     Example: oms book ALDER
     """
@@ -46,10 +51,9 @@ def book(
     venue, picture = LocalVenue.open(data), _as_json if as_json else _ladder
     publishers = venue.addresses_of("itch")
     if not publishers:
-        why = "it has no gateway that publishes market data"
+        why = "the venue has no market data gateway"
         raise _no_books(
-            why,
-            f"`oms gateway add --protocol itch --data {shlex.quote(str(data))}`, then this again",
+            why, f"add one with `oms gateway add --protocol itch --data {shlex.quote(str(data))}`"
         )
     is_screen = sys.stdout.isatty() and not (once or as_json)
     try:
@@ -59,7 +63,11 @@ def book(
         ):
             while True:
                 text = picture(market[symbol], levels, scale)
-                state = "" if market.is_current else "\nnobody tells what happens now"
+                state = (
+                    ""
+                    if market.is_current
+                    else "\nno market data is arriving, so this book may be stale"
+                )
                 print(f"{_CLEAR}{text}{state}" if is_screen else text, flush=True)
                 if once:
                     return
@@ -70,11 +78,15 @@ def book(
                     while market.next(0):
                         pass
     except ClientError as error:
-        raise _no_books(str(error), "`oms status` shows whether they run") from error
+        raise _no_books(
+            str(error), "check with `oms status` that a market data gateway is running"
+        ) from error
 
 
 def _no_books(why: str, do: str) -> SettingsError:
-    return SettingsError(what="nobody tells the books of this venue", why=why, do=do, read=_READ)
+    return VenueUnavailable(
+        what="cannot receive the venue's market data", why=why, do=do, read=_READ
+    )
 
 
 def _ladder(book: Book, levels: int, scale: int) -> str:
@@ -93,7 +105,7 @@ def _ladder(book: Book, levels: int, scale: int) -> str:
         seconds, rest = divmod(time_ns, NS_PER_S)
         at = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}.{rest // 10**6:03}"
         what = f"{quantity_text(qty, scale)} at {price_text(price, scale)}"
-        lines.append(f"{at}  {side.decode() or 'CALL':<4}  {what}")
+        lines.append(f"{at}  {side.decode() or 'AUCTION':<4}  {what}")
     return "\n".join(lines)
 
 

@@ -15,29 +15,33 @@ from oms.lab.search.story import story
 
 LOOK_S: Final = 1.0  # between two lines of progress
 
-app = typer.Typer(
-    help="A market in memory: find where a trading program loses count.", no_args_is_help=True
-)
+app = typer.Typer(help="Test a trading program in a simulated market.", no_args_is_help=True)
 
 
 @app.callback()
 def lab() -> None:
-    """Verbs of the lab (docs/lab.md)."""
+    """Test a trading program in a simulated market."""
 
 
 @app.command("search")
 def lab_search(
     program: Annotated[
-        Path, typer.Argument(help="A Python file with `trade(client, day)` and `believes()`.")
+        Path,
+        typer.Argument(help="A Python file that defines `trade(client, day)` and `believes()`."),
     ],
-    seeds: Annotated[int, typer.Option(min=1, help="Days to play, each another one.")] = 1_000,
+    seeds: Annotated[
+        int, typer.Option(min=1, help="Number of different days to simulate.")
+    ] = 1_000,
     replay: Annotated[
-        Path | None, typer.Option(help="Play one day that was found before, and tell it.")
+        Path | None,
+        typer.Option(help="Instead of searching, rerun the day in this .day.json file."),
     ] = None,
 ) -> None:
-    """Find the moment at which your trading program loses count.
+    """Find errors in a trading program's position tracking.
 
-    Exit code 1 when there is one.
+    Runs the program on short simulated days with delays, disconnects, day changes and restarts,
+    and compares its position with the venue's. The exit code is 1 if the program fails.
+    See docs/position-errors.md.
 
     Example: oms lab search my_bot.py --seeds 10000
     """
@@ -58,12 +62,11 @@ def lab_search(
     if found is None:
         played = f"{tally.days:,} days, {tally.requests:,} requests, {took_s:.0f} s"
         if tally.checks:
-            print(f"{played}: asked {tally.checks:,} times, your program always knew what it has")
+            print(f"{played}: the position was correct in all {tally.checks:,} checks")
         else:
             print(
-                f"{played}: your program did not fail by itself. Nothing was compared: it has no "
-                "function `believes()` that returns its shares by symbol, or it never let itself "
-                "be asked"
+                f"{played}: the program did not fail, but its position was never checked. It must "
+                "define `believes()`, and be idle long enough for a check."
             )
         return
     print(f"day {tally.days:,} ({found.what.value}): {found.failure}")
@@ -75,17 +78,20 @@ def _hand_back(program: Program, found: Found, path: Path) -> int:
     if another := difference(program, found):
         write_day(path, found.day)
         print(
-            f"your program does not do the same twice on one day: {another}\n"
-            "What decides that is outside of the lab (the date, a file, the order of a set); it "
-            f"can only be looked for by you. The day is in {path}"
+            f"the program is not deterministic, so the day cannot be minimized: {another}\n"
+            "Check whether it depends on the real date, a file or the iteration order of a set. "
+            f"The complete day is saved in {path}"
         )
         return 1
     day = shortest(program, found)
     write_day(path, day)
-    print(f"{len(found.day.entries)} entries made {len(day.entries)}; they are in {path}")
+    print(
+        f"reduced the day from {len(found.day.entries)} to {len(day.entries)} steps, and "
+        f"saved it in {path}"
+    )
     code = _print_story(program, day)
     print(
-        f"Mend this one, and search again: it may hide others.\nThe same day once more: "
+        f"Fix this error and search again, because it may hide others.\nTo rerun this day: "
         f"oms lab search {program.path.name} --replay {path.name}"
     )
     return code
@@ -95,7 +101,7 @@ def _print_story(program: Program, day: Day) -> int:
     play = Play(program, day, is_told=True)
     failure = play.run()
     if failure is None:
-        print("your program does not fail on this day any more")
+        print("the program no longer fails on this day")
         return 0
     print("\n".join(story(play, failure)))
     return 1

@@ -4,9 +4,10 @@ from typing import Annotated
 
 import typer
 
-from oms.cli.report.places import Data, File, ReportPaths, wrong
+from oms.cli.report.places import Data, File, ReportPaths
 from oms.cli.report.tables import log_of
 from oms.cli.texts import plain
+from oms.errors import InvalidArgument
 from oms.lab import Market
 from oms.lab.why import explain
 
@@ -15,21 +16,22 @@ app = typer.Typer()
 
 @app.command(context_settings={"ignore_unknown_options": True})
 def at(
-    time: Annotated[str, typer.Argument(help="As 10:15 or 10:15:03.250, since midnight.")],
+    time: Annotated[str, typer.Argument(help="A time of day, such as 10:15 or 10:15:03.250.")],
     words: Annotated[
-        list[str], typer.Argument(help="The words behind `oms admin`, as `show account GST`.")
+        list[str], typer.Argument(help="An `oms admin` command, such as `show account GST`.")
     ],
     data: Data = None, file: File = None,
 ) -> None:  # fmt: skip
-    """Show the venue as it was at a time of its last day.
+    """Show the venue's state at an earlier time of its last day.
 
-    The log is played up to there, in this process; nothing is changed.
+    Replays the log in memory up to that time, and runs an `oms admin` command on the result. The
+    venue and the log are not changed.
 
     Example: oms at 10:15 show account GST
     """
     path = file or data
     if path is None:
-        raise wrong("no log is named", "add --data DIR or --file FILE")
+        raise _usage("no log was specified", "add --data DIR or --file FILE")
     print(Market.open(path, at=time).admin(*words), end="")
 
 
@@ -37,18 +39,26 @@ def at(
 def why(
     order: Annotated[
         list[str],
-        typer.Argument(help="Its number; or the login, and what its client calls it: GUEST 17."),
+        typer.Argument(help="An order ID, or a user and a client order ID or UserRefNum."),
     ],
     data: Data = None, file: File = None,
 ) -> None:  # fmt: skip
-    """Tell why an order was refused, or did not trade.
+    """Explain why an order was rejected or not filled.
 
-    Its queue through time, and the same order at other prices; nothing is changed.
+    Prints the reject reason, or the order's queue position over time and the fills that it would
+    have had at other prices. The venue and the log are not changed.
 
     Example: oms why GUEST 17
     """
     if len(order) > 2:
-        raise wrong(f"{' '.join(order)!r} is more than a login and a name", "quote what has blanks")
+        raise _usage(
+            f"expected at most a user and an order, but got {' '.join(order)!r}",
+            "put a client order ID that contains spaces in quotes",
+        )
     with log_of(ReportPaths(data, None, file)) as log:
         told = explain(log.entries, order[-1], "".join(order[:-1]))
     print("\n".join(map(plain, str(told).splitlines())))
+
+
+def _usage(why: str, do: str) -> InvalidArgument:
+    return InvalidArgument(what="invalid arguments", why=why, do=do, read="docs/lab.md")

@@ -18,6 +18,7 @@ import uvloop
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
+from oms.errors import InvalidConfiguration
 from oms.local.admin import AdminSession
 from oms.local.folder import load_gateway
 from oms.local.processes import ROBOTS
@@ -40,17 +41,17 @@ def trade(data: Path) -> None:
     sample = demo_config(SAMPLE_SEED)
     users = with_passwords(sample.users, data / LOGINS_FILE)
     known = RobotsConfig(SAMPLE_RATE, SAMPLE_SEED, sample.instruments, users)
-    print("robots trade on all instruments; Ctrl-C ends them, the venue stays")
+    print("simulated traders are trading; Ctrl-C stops them and leaves the venue running")
     try:
         uvloop.run(_trade(known, LocalVenue.open(data), lambda: None))
     except* ClientError as group:
         raise VenueError(
-            what="the robots have ended",
+            what="the simulated traders stopped because of an error",
             why=str(group.exceptions[0]),
-            do="look at `oms status`, and give the command again",
+            do="check the venue with `oms status`, then run the command again",
             read=_READ,
         ) from group
-    print("the robots have left")
+    print("the simulated traders have stopped")
 
 
 def always(settings: Path, say: CountedLog) -> None:
@@ -114,10 +115,10 @@ def with_passwords(users: list[UserConfig], logins: Path) -> list[UserConfig]:
     try:
         rows = [line.split() for line in read_utf8(logins).splitlines()[1:]]
     except (OSError, ValueError) as error:
-        raise _no_sample(f"there is no {logins}") from error
+        raise _no_sample(f"{logins} cannot be read") from error
     passwords = {row[0]: row[1] for row in rows if len(row) > 1}
     if not passwords.keys() >= {*MAKERS, *TAKERS}:
-        raise _no_sample(f"{logins} has no logins for them")
+        raise _no_sample(f"{logins} does not list the simulated traders")
     return [
         msgspec.structs.replace(user, password=passwords.get(user.name, user.password))
         for user in users
@@ -125,10 +126,13 @@ def with_passwords(users: list[UserConfig], logins: Path) -> list[UserConfig]:
 
 
 def _no_sample(why: str) -> SettingsError:
-    return SettingsError(
-        what="there are no robots for this venue",
-        why=f"{why}: they trade on sample venues alone, with the logins that were written there",
-        do="make one with `oms up --robots --data NEW`, or name `robots` in its configuration",
+    return InvalidConfiguration(
+        what="cannot start simulated traders on this venue",
+        why=f"{why}, and --robots works only with a sample venue and its generated passwords",
+        do=(
+            "create a sample venue with `oms up --robots --data NEW`, or set `robots` in the "
+            "configuration of a new venue"
+        ),
         read=_READ,
     )
 

@@ -15,7 +15,7 @@ from oms.node.queries import CannotAnswer
 from oms.node.requests import find_outcome
 from oms.transport.keys import Role
 
-NO_FOLDER: Final = "/a market of oms.lab has no folder"  # for verbs that need one
+NO_FOLDER: Final = "/an in-process market has no data directory"  # for verbs that need one
 # Fields that administrators fill at random. The log of a market is reproducible: they are zero.
 _DRAWN: Final = {"salt": SALT_BYTES, "key_hash": KEY_BYTES, "verifier": KEY_BYTES}
 _T = TypeVar("_T", bound=msgspec.Struct)
@@ -48,7 +48,7 @@ class InMemory:
         command = msgspec.structs.replace(command, **drawn)
         record = find_outcome(command, self._venue.administer(command))
         if not record:
-            raise CannotAnswer("no effect: another administrator has logged in")
+            raise CannotAnswer("the command had no effect, because another administrator logged in")
         return link.Outcome(record)
 
 

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from itertools import accumulate
 from typing import Final
 
-from oms.config import SettingsError
 from oms.drawing import LEFT, WIDTH, across, down, grid, line, round_values, svg, time_axis
+from oms.errors import InvalidArgument
 from oms.lab.venue import Venue
 from oms.local.decimals import price_text, quantity_text
 from oms.messages.enums import EventKind, Side
@@ -29,10 +29,12 @@ def draw(venue: Venue, instrument_id: int, account_id: int) -> str:
     ]
     trades = records[records["kind"] == int(EventKind.TRADE)]
     if not len(trades):
-        raise SettingsError(
-            what="there is nothing to draw", why="nothing was traded on this day",
-            do="name another symbol, or draw later", read="docs/lab.md, A chart",
-        )  # fmt: skip
+        raise InvalidArgument(
+            what="cannot draw the chart",
+            why="the instrument has no trades on this trading day",
+            do="choose another symbol, or draw the chart after the first trade",
+            read="docs/lab.md, A chart",
+        )
     is_fill = records["kind"] == int(EventKind.ORDER_EXECUTED)
     fills = records[is_fill & (records["account_id"] == account_id)]
     instruments = venue.engine.directory().instruments

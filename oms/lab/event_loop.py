@@ -11,7 +11,7 @@ import selectors
 from collections.abc import Callable
 from typing import Final, NoReturn
 
-from oms.config import SettingsError
+from oms.errors import CommandRejected
 from oms.lab.venue import Venue
 from oms.lab.wire import Wire
 
@@ -111,10 +111,13 @@ class MarketLoop(asyncio.SelectorEventLoop):
         return transport, protocol
 
     def run_in_executor(self, *_work: object) -> NoReturn:
-        """Refused: raises SettingsError."""
-        raise SettingsError(
-            what="a program in the lab cannot have threads",
-            why="they would go on in this machine's time, and the market has its own",
-            do="call it without a thread, or use the pytest fixture `venue`",
+        """Always raises CommandRejected."""
+        raise CommandRejected(
+            what="a program in an in-process market cannot use threads",
+            why="a thread would run in real time, but the market runs in simulated time",
+            do=(
+                "call the function directly, or test against real processes with the `venue` "
+                "fixture"
+            ),
             read="docs/lab.md, Time",
         )

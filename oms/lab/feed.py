@@ -21,7 +21,12 @@ _TIME, _NUMBER = attrgetter("timestamp_ns"), attrgetter("event_seq")
 
 
 class Feed:
-    """The subscribed topics, and the reader's position. Messages come in the venue's order."""
+    """A reader of the market data and executions of an in-process market.
+
+    Create it with `Market.feed`. It is used like `oms.client.FeedReader`: call `next`, or iterate
+    over it. Messages arrive in the order in which the venue produced them, after the market's
+    network delay.
+    """
 
     def __init__(
         self,
@@ -30,7 +35,7 @@ class Feed:
         from_seq: int | None,
         back_ns: int,
     ) -> None:
-        """`back_ns`: delay of each message. Raises: ValueError for an unknown topic."""
+        # `back_ns` is the delay of each message. An unknown topic raises ValueError.
         self._venue = venue
         self._back_ns = back_ns
         self._next_seqs = dict.fromkeys(read_topics(topics), from_seq or 0)
@@ -41,7 +46,17 @@ class Feed:
             self._next_seqs[topic] = next_seq or last_seq + 1
 
     def next(self, timeout: float | None = None) -> FeedMessage | None:
-        """The next message of any topic, or None when there is none for `timeout` seconds."""
+        """Return the next message of any subscribed topic, advancing simulated time if necessary.
+
+        Args:
+            timeout: The maximum simulated time to wait, in seconds. None waits without a limit.
+
+        Returns:
+            The message, or None if the timeout expired.
+
+        Raises:
+            CommandRejected: The market has had no activity for six hours of simulated time.
+        """
         until_ns = None if timeout is None else self._venue.now_ns + round(timeout * _NS)
         while not self.has_news:
             left_ns = PATIENCE_NS if until_ns is None else until_ns - self._venue.now_ns
@@ -55,10 +70,22 @@ class Feed:
             yield message
 
     def next_seq(self, topic: str | bytes) -> int:
+        """Return the position of the reader in a topic.
+
+        Args:
+            topic: One of the subscribed topics.
+
+        Returns:
+            The sequence number of the next message that the reader will fetch from the market.
+            Messages with lower numbers may still be waiting in the reader.
+
+        Raises:
+            KeyError: The topic is not subscribed.
+        """
         return self._next_seqs[topic.encode("ascii") if isinstance(topic, str) else topic]
 
     def close(self) -> None:
-        """Does nothing: no resource is held."""
+        """Do nothing. The method exists so that code written for `FeedReader` runs unchanged."""
 
     def __enter__(self) -> Self:
         return self
@@ -68,6 +95,7 @@ class Feed:
 
     @property
     def has_news(self) -> bool:
+        """Whether `next` can return a message without waiting."""
         self._fetch_new_messages()
         arrived_ns = self._venue.now_ns - self._back_ns
         return bool(self._ready) and _TIME(self._ready[0]) <= arrived_ns

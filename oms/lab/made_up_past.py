@@ -15,6 +15,7 @@ from typing import Final, Unpack
 import msgspec
 
 from oms.config import AccountConfig, SettingsError, VenueConfig
+from oms.errors import InvalidArgument
 from oms.lab.administrator import Administrator
 from oms.lab.past import FOREVER_NS
 from oms.lab.venue import GATEWAY_ID, Venue
@@ -48,8 +49,9 @@ def format_with_past(
     count = len(config.instruments)
     if hours * count > HOURS_MAX:
         raise _no_past(
-            f"{hours:,} hours of {count} instruments are more than {HOURS_MAX:,} together",
-            f"ask for at most {HOURS_MAX // count:,} hours, or list fewer instruments",
+            f"{hours:,} hours for {count} instruments exceed the limit of {HOURS_MAX:,} "
+            "instrument-hours",
+            f"use at most {HOURS_MAX // count:,} hours, or configure fewer instruments",
         )
     until_ns = time.time_ns()
     since_ns = wanted["now_ns"] = until_ns - hours * 3_600 * _NS
@@ -61,7 +63,10 @@ def with_trader(config: VenueConfig) -> VenueConfig:
     """The configuration with PAST, and room for it. Raises: SettingsError."""
     names = [one.name.upper() for one in config.users] + [one.firm for one in config.accounts]
     if PAST in names + config.participants:
-        raise _no_past(f"the configuration has the name {PAST}", "name that one otherwise")
+        raise _no_past(
+            f"the configuration uses the reserved name {PAST}",
+            "rename that user, account or participant",
+        )
     account = AccountConfig(
         firm=PAST, participant=PAST, cash=_RICH, all_shares=10_000_000, max_order_qty=1 << 31,
         max_order_value=_RICH, balances={one.code: _RICH for one in config.currencies[1:]},
@@ -86,7 +91,10 @@ def trade(genesis: bytes, config: VenueConfig, moments_ns: range) -> list[bytes]
     venue.play(enumerate(split_entries(genesis), 1))
     views = venue.directory.views.instruments
     if not any(map(_is_traded, views)):
-        raise _no_past("no instrument trades", "give one a reference price, and phase CONTINUOUS")
+        raise _no_past(
+            "no instrument is open for trading",
+            "give at least one instrument a reference price and the phase CONTINUOUS",
+        )
     draw = random.Random(config.seed)  # noqa: S311 - repeatable prices, not a secret
     market = Market(
         config.instruments, draw, reach_bps=config.robots_reach_bps,
@@ -145,8 +153,8 @@ class _Trader:
         for refused in events[events["kind"] == EventKind.ORDER_REJECTED]:
             symbol = venue.directory.symbols[int(refused["instrument_id"])].decode().strip()
             raise _no_past(
-                f"an order for {symbol} was refused: {RejectReason(refused['reason']).name}",
-                "widen that limit in the configuration; `oms admin` narrows it afterwards",
+                f"an order for {symbol} was rejected: {RejectReason(refused['reason']).name}",
+                "raise that limit in the configuration, and lower it afterwards with `oms admin`",
             )
         assert (events["kind"] == EventKind.TRADE).sum() == len(trades), "each pair has traded"
 
@@ -168,4 +176,6 @@ class _Trader:
 
 
 def _no_past(why: str, do: str) -> SettingsError:
-    return SettingsError(what="cannot make a venue with this past", why=why, do=do, read=_READ)
+    return InvalidArgument(
+        what="cannot generate the trading history for --past", why=why, do=do, read=_READ
+    )

@@ -14,7 +14,8 @@ from weakref import WeakSet
 from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
-from oms.config import SettingsError, VenueConfig, venue_config
+from oms.config import VenueConfig, venue_config
+from oms.errors import InvalidArgument
 from oms.faults import Wish, Wishes
 from oms.lab import saving
 from oms.lab.administrator import Administrator
@@ -43,7 +44,30 @@ T = TypeVar("T")
 
 
 class Market:
-    """See the module's header."""
+    """An exchange that runs inside your Python process, in simulated time.
+
+    It uses the matching engine, the OUCH session and the client of a real venue, but no server,
+    disk or network. Simulated time passes only while your program waits for a client or calls
+    `sleep` or `run`. The same calls always produce the same events.
+
+    Args:
+        config: The instruments, accounts and users, as a `VenueConfig`, a dict, or the path of a
+            TOML configuration file. The default is the sample venue of `oms demo`.
+        latency_ms: The one-way network delay in milliseconds, from 0 to 10,000. A pair gives the
+            delay to the venue and the delay back.
+        robots: The number of orders per second that eight simulated traders send in total, from 1
+            to 100,000. With 0, there are no simulated traders.
+        seed: The random seed of the simulated traders.
+
+    Attributes:
+        config: The `VenueConfig` that the market was created from. It is empty for a market that
+            was opened from a log.
+
+    Raises:
+        InvalidConfiguration: The configuration is invalid, or the simulated traders cannot trade
+            one of its instruments.
+        ValueError: `latency_ms` or `robots` is out of range.
+    """
 
     def __init__(
         self,
@@ -53,14 +77,12 @@ class Market:
         robots: float = 0.0,
         seed: int = 1,
     ) -> None:
-        """`config`: by default the venue of `oms demo`; otherwise in the forms of the fixture
-        `venue_config`. `latency_ms`: delay of messages to the venue and back. `robots`: orders a
-        second that robots send, chosen by `seed`. Raises: SettingsError.
-        """
         self.config = demo_config(SEED) if config is None else venue_config(config)
         if robots:
             if not 1 <= robots <= ROBOTS_MAX:
-                raise ValueError(f"robots={robots}: they send 1 to {ROBOTS_MAX:,} orders a second")
+                raise ValueError(
+                    f"robots must be 0, or 1 to {ROBOTS_MAX:,} orders per second, not {robots}"
+                )
             self.config = with_logins(self.config)
         self._latency = read_latency(latency_ms)
         venue = open_venue(self.config)
@@ -79,52 +101,132 @@ class Market:
         recording: Path | str | None = None, *, symbol: str | None = None,
         latency_ms: float | tuple[float, float] = 0.0, at: str | None = None,
     ) -> "RecordedDay":  # fmt: skip
-        """A recorded day to trade in, from its beginning or from a time such as "10:15". The file
-        is a message file of LOBSTER, a day in ITCH 5.0 (`symbol` chooses the instrument), orders of
-        Databento, a venue's log or data folder. None: a generated day. Raises: SettingsError.
+        """Load a recorded trading day for a backtest.
+
+        Args:
+            recording: A LOBSTER message file, an ITCH 5.0 day file or a Databento `mbo` file, or
+                the saved log or data directory of a Quorate venue. The default is a generated
+                recording of AAPL that lasts about 200 seconds.
+            symbol: The instrument to select from an ITCH file, a Databento CSV file or a log. For a
+                file without symbols, it is the name to give the instrument (default: "AAPL"). For a
+                log, the default is the first instrument.
+            latency_ms: The one-way network delay of your clients in milliseconds, from 0 to 10,000.
+                A pair gives the delay to the venue and the delay back.
+            at: The time of day at which to start, such as "10:15" or "10:15:03.250". The default is
+                the start of the recording.
+
+        Returns:
+            A market that replays the recorded orders as simulated time passes.
+
+        Raises:
+            QuorateError: The file cannot be read, does not contain `symbol`, or does not cover the
+                time `at`.
+            ValueError: `latency_ms` is out of range.
         """
         from oms.lab.recorded import read_day  # noqa: PLC0415 - it is a market itself
 
         return read_day(recording, symbol=symbol, latency_ms=latency_ms, at=at)
 
     def client(self, user: str = GUEST, *, from_seq: int = 1) -> Client:
-        """A logged-in client. Its waits move the market's time alone. Raises: SettingsError."""
+        """Log in and return a blocking client, whose waits advance simulated time.
+
+        Args:
+            user: The user name. No password is required.
+            from_seq: The sequence number of the first message to receive. With 1, the client
+                receives all of the session's messages of the trading day.
+
+        Returns:
+            A connected `oms.client.Client`.
+
+        Raises:
+            InvalidArgument: The user does not exist.
+        """
         self._check_user(user)
         return Client.connect(ADDRESS, user, "", from_seq=from_seq, outside=self)
 
     def _check_user(self, user: str) -> None:
         users = [one.name.strip("\0 ") for one in self._venue.directory.views.users[1:]]
         if user.upper() not in users:
-            raise SettingsError(
+            raise InvalidArgument(
                 what=f"there is no user {user!r} in this market",
-                why=f"there are {', '.join(users) or 'none'}",
-                do="take one of these, or add yours to the market's configuration",
+                why=f"the available users are: {', '.join(users) or 'none'}",
+                do="use one of these users, or add the user to the market's configuration",
                 read=_READ,
             )
 
     def provoke(self, user: str, fault: str, *, ms: int = 0, reason: str = "") -> str:
-        """Cause a fault on demand for one login; returns its description. Raises: SettingsError."""
+        """Inject a fault into the connection of one user.
+
+        Args:
+            user: The user name.
+            fault: "late", "lost", "half", "cut", "stall" or "refuse", as for `oms provoke`. "none"
+                withdraws the faults that have not happened yet.
+            ms: The duration of a "late" or "stall" fault in milliseconds. 0 means 1,000.
+            reason: The reject reason of a "refuse" fault, for example "HALTED".
+
+        Returns:
+            A sentence that describes the fault.
+
+        Raises:
+            QuorateError: The user does not exist, an argument is invalid, or the fault requires a
+                connection and the user has none.
+        """
         self._check_user(user)
         wish = Wish(user, fault, ms, reason)
         told = self._wishes.hear(wish, self._wires)
         if told.why_not:
-            raise refused(wish, told.why_not, "ask for another one")
+            raise refused(
+                wish,
+                told.why_not,
+                "check the fault and its arguments, and that the user is connected",
+            )
         return told.does
 
     def admin(self, *words: object) -> str:
-        """Run a verb of `oms admin`, as `market.admin("phase", "ALDER", "HALTED")`; returns what it
-        prints. Raises: SettingsError.
+        """Run an `oms admin` command on this market.
+
+        Args:
+            *words: The arguments that follow `oms admin`, for example `"phase", "ALDER", "HALTED"`.
+
+        Returns:
+            The text that the command prints.
+
+        Raises:
+            QuorateError: The command is invalid, was rejected, or requires a data directory.
         """
         return self._administrator.run(*words)
 
     async def async_client(self, user: str = GUEST, *, from_seq: int = 1) -> AsyncClient:
-        """A logged-in asyncio client, for programs under `run_async`. Raises: SettingsError."""
+        """Log in and return an asyncio client. Call this in a coroutine that `run_async` runs.
+
+        Args:
+            user: The user name. No password is required.
+            from_seq: The sequence number of the first message to receive. With 1, the client
+                receives all of the session's messages of the trading day.
+
+        Returns:
+            A connected `oms.client.AsyncClient`.
+
+        Raises:
+            InvalidArgument: The user does not exist.
+        """
         self._check_user(user)
         return await AsyncClient.connect(ADDRESS, user, "", from_seq=from_seq)
 
     def run_async(self, main: Coroutine[object, object, T]) -> T:
-        """Run a coroutine like `asyncio.run`, with every sleep and time-out in the market's time.
-        Where a loop runs already, as in a notebook, use `client` instead.
+        """Run a coroutine as `asyncio.run` does, with all sleeps and timeouts in simulated time.
+
+        Every connection that the coroutine opens leads to this market, whatever its address.
+
+        Args:
+            main: The coroutine to run.
+
+        Returns:
+            The result of the coroutine.
+
+        Raises:
+            CommandRejected: The coroutine calls `asyncio.to_thread` or `run_in_executor`.
+            RuntimeError: An event loop is already running, as in a notebook. Use `client` there.
         """
         with asyncio.Runner(loop_factory=lambda: MarketLoop(self._venue, self._dial)) as runner:
             return runner.run(main)
@@ -132,36 +234,90 @@ class Market:
     def feed(
         self, topics: Sequence[str | bytes] | str | bytes, *, from_seq: int | None = None
     ) -> Feed:
-        """A reader of market data and executions, like `oms.client.FeedReader`: from now on, or
-        from a number. Raises: ValueError for an unknown topic.
+        """Subscribe to market data or executions, as `oms.client.FeedReader` does.
+
+        Args:
+            topics: One topic or a list of topics. `md.SYMBOL|` has the market data of an
+                instrument, and `exec.ACCOUNT_ID|` has the executions of an account.
+            from_seq: The sequence number of the first message to read on each topic. Use 1 to read
+                from the beginning. By default, only new messages are read.
+
+        Returns:
+            A reader of these topics.
+
+        Raises:
+            ValueError: A topic is invalid, or names an instrument that does not exist.
         """
         return Feed(self._venue, topics, from_seq, self._latency.back_ns)
 
     def market_data(self, *symbols: str) -> MarketData:
-        """The books of these instruments, or of all, like `oms.client.MarketData`."""
+        """Follow order books as a subscriber of the market data gateway does.
+
+        Args:
+            *symbols: The instruments to follow. The default is all instruments.
+
+        Returns:
+            An `oms.client.MarketData` whose waits advance simulated time.
+        """
         return MarketData(ItchFeed(self._venue, self._latency.back_ns), symbols)
 
     def book(self, symbol: str, depth: int = 10) -> BookView:
-        """The best levels of each side; prices in 0.0001. Raises: SettingsError."""
+        """Return the current order book of an instrument, without any network delay.
+
+        Args:
+            symbol: The instrument, for example "ALDER".
+            depth: The maximum number of price levels on each side.
+
+        Returns:
+            The best price levels, with prices in units of 0.0001.
+
+        Raises:
+            InvalidArgument: The instrument does not exist.
+        """
         instruments = self._venue.directory.instruments
         found = self._venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
         return found
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
-        """Cash, positions and limits of an account. Raises: SettingsError."""
+        """Return the current cash, positions and limits of an account.
+
+        Args:
+            firm: The account's code.
+
+        Returns:
+            The state of the account, with money in units of 0.0001.
+
+        Raises:
+            InvalidArgument: The account does not exist.
+        """
         accounts = self._venue.directory.accounts
         found = self._venue.engine.account(number_of(firm, accounts, "account"))
         assert found is not None, "the directory has it"
         return found
 
     def digest(self) -> str:
-        """The digest of the whole log, as nodes compute it. Equal markets have equal digests."""
+        """Return the digest of the market's log, computed as the nodes of a venue compute it.
+
+        Returns:
+            16 hexadecimal digits. Markets with the same history have the same digest.
+        """
         return f"{self._venue.engine.digest():016x}"
 
     def why(self, order: BlockingOrder | int | str, *, user: str = "") -> "Why":
-        """Explains why an order was not filled, or was refused. `order`: of a client, a number of
-        the venue, or `user`'s name for it. Raises: SettingsError (unknown order).
+        """Explain why an order was rejected or not filled.
+
+        Args:
+            order: An order that a blocking client returned, an order ID, or a client order ID. If
+                `user` is given, it is that user's client order ID or UserRefNum. If several orders
+                match, the latest is explained.
+            user: The user who entered the order.
+
+        Returns:
+            The explanation, which can be printed.
+
+        Raises:
+            InvalidArgument: The log has no such order.
         """
         from oms.lab.why import explain  # noqa: PLC0415 - few ask
 
@@ -171,14 +327,17 @@ class Market:
         return explain(self._venue.entries, str(order), user)
 
     def chart(self, path: Path | str, symbol: str = "", firm: str = GUEST_FIRM) -> None:
-        """Draw a day as an SVG: the price, and an account's trades and position.
+        """Write an SVG chart of the trading day, with the price and an account's fills and
+        position.
 
         Args:
             path: The file to write. An existing file is replaced.
             symbol: The instrument. The default is the first instrument.
-            firm: The account.
+            firm: The account's code.
 
         Raises:
+            InvalidArgument: The instrument or account does not exist, or the instrument has no
+                trades on this day.
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
         from oms.lab.chart import draw  # noqa: PLC0415 - few want one
@@ -190,33 +349,62 @@ class Market:
         saving.save(Path(path), [drawing.encode()], saving.is_chart)
 
     def sleep(self, seconds: float) -> None:
+        """Advance simulated time, and process everything that happens in that period.
+
+        Args:
+            seconds: The simulated time to pass, in seconds.
+        """
         self._venue.wait(round(seconds * _NS))
 
     def run(self, seconds: float = 60.0, *, until: Callable[[], bool] = lambda: False) -> bool:
-        """Let time pass until `until()` is true, or for so long. Returns whether it became true."""
+        """Advance simulated time until a condition is true.
+
+        Args:
+            seconds: The maximum simulated time to pass, in seconds.
+            until: A function without arguments that is called after each step of the simulation. By
+                default, the full time passes.
+
+        Returns:
+            True if `until` returned true, or False if the time ran out.
+        """
         end_ns = self._venue.now_ns + round(seconds * _NS)
         return self._venue.run(end_ns, until)
 
     def monotonic(self) -> float:
-        """Seconds since the market began."""
+        """Read the simulated clock.
+
+        Returns:
+            The simulated time since the market was created or opened, in seconds.
+        """
         return self.monotonic_ns() / _NS
 
     def monotonic_ns(self) -> int:
-        """The same clock in nanoseconds."""
+        """Read the simulated clock as an integer.
+
+        Returns:
+            The simulated time since the market was created or opened, in nanoseconds.
+        """
         return self._venue.monotonic_ns
 
     def fork(self) -> Self:
-        """A copy of the market that continues from this moment. Clients have to log in to it."""
+        """Copy the market, to try something without affecting the original.
+
+        Returns:
+            An independent market with the same orders, accounts and time of day. It has no
+            connected clients and no running simulated traders.
+        """
         fork = copy(self)
         fork._use_venue(self._venue.fork())  # noqa: SLF001 - it is of this class
         return fork
 
     def save(self, path: Path | str) -> None:
-        """Write the log to a file, as `oms log export --raw` does; `oms report --file` reads it.
+        """Write the market's log to a file, in the format of `oms log export --raw`.
+
+        `Market.open`, `Market.day`, `oms report`, `oms at` and `oms why` can read the file.
 
         Args:
-            path: The file to write. An existing file is replaced, even the log that this market
-                was opened from.
+            path: The file to write. An existing file is replaced, even the log that this market was
+                opened from.
 
         Raises:
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
@@ -225,14 +413,31 @@ class Market:
 
     @staticmethod
     def open(log: Path | str, *, at: str | None = None) -> "Market":
-        """The venue of a saved log, as it was at its end or at a time of its last day, such as
-        "10:15:03". It continues from there, without clients. Raises: SettingsError.
+        """Rebuild a venue from its log, as it was at a given time.
+
+        You can inspect the result and trade in it. Later entries of the log are not replayed; use
+        `Market.day` for that. The source is not changed.
+
+        Args:
+            log: A saved log, the data directory of a venue, or a backup.
+            at: A time of day on the log's last trading day, such as "10:15" or "10:15:03.250". The
+                default is the end of the log.
+
+        Returns:
+            A market in that state, without connected clients.
+
+        Raises:
+            QuorateError: The log cannot be read, or does not cover the time `at`.
         """
         from oms.lab.past import PastMarket  # noqa: PLC0415 - it is a market itself
 
         return PastMarket(Path(log), at)
 
     def connect(self, _address: tuple[str, int], *, has_others: bool) -> Wire:
+        """Open an in-memory connection. The client library calls this instead of opening a socket.
+
+        :meta private:
+        """
         del has_others
         return self._dial()
 
@@ -249,16 +454,18 @@ def read_latency(latency_ms: float | tuple[float, float]) -> Latency:
             0 <= there <= LATENCY_MS_MAX and 0 <= back <= LATENCY_MS_MAX
         ):
             return Latency(round(there * _MS), round(back * _MS))
-    raise ValueError(f"latency_ms is {latency_ms!r}: each way takes 0 to {LATENCY_MS_MAX:,} ms")
+    raise ValueError(
+        f"latency_ms must be 0 to {LATENCY_MS_MAX:,} ms in each direction, not {latency_ms!r}"
+    )
 
 
 def number_of(name: str, known: Mapping[bytes, int], what: str) -> int:
     number = known.get(name.encode())
     if number is None:
-        raise SettingsError(
+        raise InvalidArgument(
             what=f"there is no {what} {name!r} in this market",
-            why=f"there are {', '.join(one.decode() for one in known) or 'none'}",
-            do="take one of these, or add yours to the market's configuration",
+            why=f"the available {what}s are: {', '.join(one.decode() for one in known) or 'none'}",
+            do=f"use one of these {what}s, or add the {what} to the market's configuration",
             read=_READ,
         )
     return number

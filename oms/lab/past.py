@@ -18,6 +18,7 @@ from oms._core.engine import Engine, Tape
 from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
 from oms.config import SettingsError, VenueConfig
+from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
 from oms.lab.events import Events
 from oms.lab.market import Market
@@ -97,7 +98,7 @@ def moment_of(at: str, midnight_ns: int, between: tuple[int, int]) -> int:
     """A time of day in nanoseconds, which must lie `between` two moments. Raises: SettingsError."""
     found = _TIME.fullmatch(at)
     if found is None:
-        raise _no_such_moment(at, "a time is written as 10:15, 10:15:03 or 10:15:03.250")
+        raise _no_such_moment(at, "the time must have the form 10:15, 10:15:03 or 10:15:03.250")
     hours, minutes, seconds, fraction = (found[number] or "0" for number in range(1, 5))
     whole_s = int(hours) * 3_600 + int(minutes) * 60 + int(seconds)
     moment_ns = midnight_ns + whole_s * _NS + int(fraction.ljust(9, "0"))
@@ -108,7 +109,7 @@ def moment_of(at: str, midnight_ns: int, between: tuple[int, int]) -> int:
 
 
 class PastMarket(Market):
-    """See the module's header."""
+    """The `Market` that `Market.open` returns: a venue as it was at a given time of its log."""
 
     def __init__(self, path: Path, at: str | None) -> None:
         """`at`: a time of the log's last day. Raises: SettingsError."""
@@ -151,10 +152,13 @@ def _read_folder(path: Path) -> bytes:
         data / "journal", cluster_id=int(cluster_id, 16), node_id=name, archive=data / ARCHIVE
     ) as reader:
         if reader.first_index > 1:
-            raise SettingsError(
-                what=f"the log in {path} has no beginning",
-                why=f"{name} keeps it from entry {reader.first_index:,} on",
-                do="take the folder of a node that has its archive, or a file written before",
+            raise StorageError(
+                what=f"the log in {path} does not start at the first entry",
+                why=f"the oldest entry on node {name} is {reader.first_index:,}",
+                do=(
+                    "use the directory of a node that has the complete archive, or a log that "
+                    "was exported earlier"
+                ),
                 read="docs/operating.md, The log",
             )
         if last is not None and reader.last_index < last:
@@ -207,6 +211,9 @@ def clock(since_midnight_ns: int) -> str:
 
 
 def _no_such_moment(at: str, why: str) -> SettingsError:
-    return SettingsError(
-        what=f"there is no {at!r} in this log", why=why, do="name another time", read="docs/lab.md"
+    return InvalidArgument(
+        what=f"cannot open the log at the time {at!r}",
+        why=why,
+        do="specify a time of day that is within the last day of the log",
+        read="docs/lab.md",
     )

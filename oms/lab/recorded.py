@@ -18,7 +18,8 @@ import numpy as np
 
 from oms._core.engine import Tape
 from oms.client.blocking import Client
-from oms.config import SettingsError, VenueConfig
+from oms.config import VenueConfig
+from oms.errors import CommandRejected
 from oms.lab.awake import awake
 from oms.lab.market import Market, number_of, read_latency
 from oms.lab.past import Past, clock, is_log, moment_of
@@ -56,41 +57,64 @@ class DayOver(BaseException):
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The result of a day. Money in 0.0001."""
+    """The result of a backtest. Printing it gives a summary.
+
+    Attributes:
+        symbol: The instrument that the report covers.
+        fills: The number of fills of your orders.
+        bought: The number of shares that you bought.
+        sold: The number of shares that you sold.
+        position: `bought` minus `sold`.
+        profit: Your profit after fees, in units of 0.0001. The position is valued at the last trade
+            price.
+        gave_way: The number of recorded shares that were canceled because you took their
+            counterparty.
+        not_traded: The number of recorded trades that did not happen, or had another quantity.
+        trades: The number of trades in the recording so far.
+        different: The fraction of the time, from 0 to 1, in which the best bid or ask differed from
+            the recording. Your own orders are left out of the comparison.
+    """
 
     symbol: str
     fills: int
     bought: int
     sold: int
     position: int
-    profit: int  # at the last price
-    gave_way: int  # canceled shares of others, whose executions you took
-    not_traded: int  # recorded trades that did not happen, or only in part
-    trades: int  # recorded trades so far
-    different: float  # share of time with other best prices than recorded, without your orders
+    profit: int
+    gave_way: int
+    not_traded: int
+    trades: int
+    different: float
 
     def __str__(self) -> str:
+        fills = "1 fill" if self.fills == 1 else f"{self.fills:,} fills"
         lines = [
-            f"{self.fills:,} fills: {self.bought:,} {self.symbol} bought, {self.sold:,} sold",
+            f"{fills}: {self.bought:,} {self.symbol} bought, {self.sold:,} sold",
             f"position {self.position:+,}, profit {to_text(self.profit)} at the last price",
-            f"{self.gave_way:,} shares of others gave way to you",
-            f"of {self.trades:,} recorded trades {self.not_traded:,} did not happen as they were",
-            f"the best prices were others than recorded in {self.different:.1%} of the time",
-            "Others did what they did that day; nobody reacted to you.",
+            f"{self.gave_way:,} recorded shares were canceled because you took their counterparty",
+            f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
+            f"the best prices differed from the recording {self.different:.1%} of the time",
+            "Note: the recorded orders do not react to your orders.",
         ]
         if self.different > DIFFERENT_SHARE_MAX:
-            lines.append("This is much: the result is about another market than the recorded one.")
+            lines.append("Warning: your orders changed the market, so the result is unreliable.")
         return "\n".join(lines)
 
 
 class RecordedDay(Market):
-    """See the module's header."""
+    """A market that replays a recorded day, in which you backtest a strategy.
+
+    Create it with `Market.day`. It has all methods of `Market`. The recorded orders arrive at their
+    original times, and your orders queue and trade among them. If you take the counterparty of a
+    recorded order, the quantity that this order could not trade is canceled. The recorded orders do
+    not react to your orders in any other way.
+    """
 
     def __init__(
         self, venue: Venue, tape: Tape, config: VenueConfig,
         latency_ms: float | tuple[float, float], alone: Alone | None = None,
     ) -> None:  # fmt: skip
-        """`alone`: the result of the day without the strategy, if it is known."""
+        # `alone` is the result of the day without the strategy, if it is known.
         self.config = config
         self._latency = read_latency(latency_ms)
         self._begin = venue.engine.snapshot()
@@ -102,6 +126,7 @@ class RecordedDay(Market):
 
     @property
     def is_over(self) -> bool:
+        """Whether all recorded messages have been replayed."""
         return self._tape.is_over
 
     @property
@@ -111,11 +136,24 @@ class RecordedDay(Market):
 
     @property
     def best(self) -> tuple[int, int]:
-        """The best bid and ask without your orders, in 0.0001; 0: none."""
+        """The best bid and the best ask, in units of 0.0001, not counting your own orders.
+
+        The price of an empty side is 0.
+        """
         return self._tape.bid, self._tape.ask
 
     def trader(self, user: str = GUEST) -> Trader:
-        """A trader without a client: ten times as fast, but without answers."""
+        """Log in and return a trader, which enters orders faster than a client does.
+
+        Args:
+            user: The user name.
+
+        Returns:
+            A trader for the recorded instrument. It receives no responses and has no network delay.
+
+        Raises:
+            InvalidArgument: The user does not exist.
+        """
         self._check_user(user)
         views = self._venue.engine.directory()
         user_id = next(one.user_id for one in views.users if one.name.strip("\0 ") == user.upper())
@@ -126,7 +164,21 @@ class RecordedDay(Market):
         )  # fmt: skip
 
     def play(self, strategy: Callable[[Client], object]) -> Report:
-        """Run the strategy as GUEST until the recording ends, even if it loops without end."""
+        """Run a strategy as the user GUEST until the recording ends.
+
+        The strategy may loop forever, because it is stopped at its first wait after the end. If it
+        returns earlier, the rest of the day is replayed with its open orders in the book. An
+        exception from the strategy is raised again, with the report so far attached as a note.
+
+        Args:
+            strategy: A function that takes a connected `oms.client.Client`.
+
+        Returns:
+            The report for the complete recording.
+
+        Raises:
+            CommandRejected: The strategy used 20 seconds of CPU time without waiting.
+        """
         client = self.client()
         self._venue.before_wait = self._end_if_over
         try:
@@ -136,7 +188,7 @@ class RecordedDay(Market):
             pass
         except Exception as error:
             now = clock(self._venue.now_ns - self._venue.engine.directory().midnight_ns)
-            error.add_note(f"Up to {now} of the recorded day:\n{self.report()}")
+            error.add_note(f"Backtest report up to {now}:\n{self.report()}")
             raise
         finally:
             self._venue.before_wait = None
@@ -156,15 +208,20 @@ class RecordedDay(Market):
                 frame = caller.f_back  # the product's caller: at last that is the strategy
             caller = caller.f_back
         now = clock(self._venue.now_ns - self._venue.directory.midnight_ns)
-        at = f"{frame.f_code.co_filename}, line {frame.f_lineno}" if frame else "it"
-        raise SettingsError(
-            what=f"your strategy stands still at {now} of the recorded day",
-            why=f"it has computed for {STILL_S:.0f} s without letting time pass: {at}",
-            do="have its loop wait for something, if only by `client.sleep(0.1)`",
+        at = f"{frame.f_code.co_filename}, line {frame.f_lineno}" if frame else "an unknown line"
+        raise CommandRejected(
+            what=f"the strategy stopped making progress at {now} of the recorded day",
+            why=f"it used {STILL_S:.0f} s of CPU time without letting simulated time pass, at {at}",
+            do="add a wait to the loop, for example `client.sleep(0.1)`",
             read="docs/lab.md, Time",
         )
 
     def report(self) -> Report:
+        """Compute the result of the backtest.
+
+        Returns:
+            The report up to the current simulated time, for all users that you have logged in.
+        """
         alone, now_ns = self._without_strategy, self._venue.now_ns
         tape, fills = self._tape, fills_of(self._venue.events.open())
         recorded = alone.trades[alone.times_ns <= now_ns]

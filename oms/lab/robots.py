@@ -5,7 +5,8 @@ from functools import partial
 from typing import Final
 
 from oms.client.blocking import Client
-from oms.config import SettingsError, VenueConfig
+from oms.config import VenueConfig
+from oms.errors import InvalidConfiguration
 from oms.lab.venue import Venue
 from oms.robots.crowd import Crowd
 from oms.robots.robot import BURST_MAX, Robot
@@ -33,10 +34,13 @@ def make_a_market(
     for instrument in config.instruments:
         number = venue.directory.instruments[instrument.symbol.encode()]
         if not venue.run(venue.now_ns + WARM_NS, partial(_has_both_sides, venue, number)):
-            raise SettingsError(
-                what=f"the robots make no market in {instrument.symbol}",
-                why=f"{crowd.tally.rejected:,} of their {crowd.tally.sent:,} orders were refused",
-                do="have its phase CONTINUOUS, a reference price, and lots of at most 50",
+            raise InvalidConfiguration(
+                what=f"the simulated traders cannot make a market in {instrument.symbol}",
+                why=f"{crowd.tally.rejected:,} of their {crowd.tally.sent:,} orders were rejected",
+                do=(
+                    "give the instrument the phase CONTINUOUS, a reference price, and a lot size "
+                    "of at most 50"
+                ),
                 read="docs/lab.md, Robots",
             )
     start_trading(crowd.takers)

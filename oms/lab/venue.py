@@ -11,7 +11,8 @@ from typing import Final, Protocol
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
-from oms.config import SettingsError, VenueConfig
+from oms.config import VenueConfig
+from oms.errors import CommandRejected
 from oms.history.log_files import numbered
 from oms.lab.events import Events
 from oms.link.directory import DirectoryIndex
@@ -50,16 +51,28 @@ class Member:
     """A connection that is logged in to a session, or wants to be. Ignores what it is sent."""
 
     def logged_in(self, login: LoggedIn) -> None:
-        """The login is in the log."""
+        """Called when the login is in the log.
+
+        :meta private:
+        """
 
     def voided(self, reason: str) -> None:
-        """The login has ended."""
+        """Called when the login has ended.
+
+        :meta private:
+        """
 
     def deliver(self, data: bytes, start: int, end: int) -> None:
-        """The records from `start` to `end` have events of the session."""
+        """Called with the events of the session, which are the records from `start` to `end`.
+
+        :meta private:
+        """
 
     def use_directory(self, directory: DirectoryIndex) -> None:
-        """Names, users or sessions have changed."""
+        """Called when names, users or sessions have changed.
+
+        :meta private:
+        """
 
 
 class Reader(Protocol):
@@ -80,7 +93,7 @@ def open_venue(config: VenueConfig, now_ns: int = START_NS) -> "Venue":
 
 
 class Venue:
-    """See the module's header."""
+    """The matching engine with its log, a simulated clock, and a queue of timed calls."""
 
     def __init__(self, now_ns: int, events: Events | None = None) -> None:
         self.engine = Engine()
@@ -173,10 +186,10 @@ class Venue:
                 return
         self.now_ns = max(self.now_ns, until_ns)
         if reader is not None and self.now_ns - self.engine.last_timestamp_ns > QUIET_NS_MAX:
-            raise SettingsError(
-                what="what your program waits for does not come",
-                why="for six hours of the market nobody has done anything",
-                do="give the wait a timeout, or have somebody trade: Market(robots=100)",
+            raise CommandRejected(
+                what="the program is waiting for an event that will not arrive",
+                why="the market has had no activity for six hours of simulated time",
+                do="pass a timeout to the wait, or add simulated traders with Market(robots=100)",
                 read="docs/lab.md, Time",
             )
 

@@ -16,7 +16,7 @@ import numpy.typing as npt
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
 from oms.lab.tape import Rows, fills_of, play_alone
 from oms.local.decimals import SCALE, price_text, quantity_text
@@ -26,6 +26,7 @@ from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState, happened
 from oms.messages.queue_places import quantity_ahead, stands_at
+from oms.messages.reasons import CancelReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 
@@ -39,8 +40,9 @@ _ENTERED: Final = ENTERS | {_REJECTED}
 _DIGITS_MAX: Final = 18  # of a number
 _BLANKS: Final = "\0 "
 _DAY_MS: Final = 86_400_000
-_AT_ONCE_NS: Final = 500_000  # shown as "at once"
+_AT_ONCE_NS: Final = 500_000  # shown as "immediately"
 _FOREVER_NS: Final = 1 << 62
+_IOC_CANCELED: Final = f"canceled ({cancel_text(CancelReason.IOC_REMAINDER)})"  # It needs no time.
 _EVENT: Final = pick("kind", "session_id", "user_ref_num", "leaves_qty", "orig_user_ref_num")
 _CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED}
 _COMMAND: Final = LAYOUTS[CommandKind.NEW_ORDER]
@@ -62,7 +64,7 @@ def explain(entries: Entries, name: str, user: str = "") -> "Why":
         engine.apply(log_index, entry)
     why = Why(engine, order)
     if refusal:
-        why.became = f"refused: {refusal}"
+        why.became = f"rejected: {refusal}"
     else:
         why.follow_order(entries(found_at))
     return why
@@ -89,11 +91,13 @@ def _find_latest(entries: Entries, name: str, user: str) -> tuple[int, OrderStat
     owners = {one.session_id: users[one.user_id] for one in directory.sessions}
     mine = [one for at, one in found.items() if user in ("", owners[at])]
     if not mine:
-        is_known = user in ("", *users.values())
-        raise SettingsError(
-            what=f"this log has no order {name} of {user or 'anybody'}",
-            why="none was entered" if is_known else f"its logins are {', '.join(users.values())}",
-            do="take a number or a name from `oms report orders`, or the log of another day",
+        why = "no order was entered with this order ID or client order ID"
+        if user not in ("", *users.values()):
+            why = f"the user does not exist; the users are {', '.join(users.values())}"
+        raise InvalidArgument(
+            what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
+            why=why,
+            do="look up the order with `oms report orders`, or use the log of another day",
             read="docs/lab.md, Why was it not filled?",
         )
     return max(mine, key=lambda one: one[0])
@@ -113,10 +117,20 @@ def _quantity_scale(engine: Engine, instrument_id: int) -> int:
 
 
 class Why:
-    """The explanation; `str` gives it as text."""
+    """The explanation of why an order was rejected, filled or not filled.
+
+    `Market.why` returns it. Printing it gives the same text as `oms why`. The wording is meant for
+    people, and may change between releases.
+
+    Attributes:
+        became: The outcome, for example "not filled, still open at the end of the log".
+        lines: The details, as pairs of a label and a text. The label is a time of day for an event
+            in the order's life, or "at PRICE" for the result that the order would have had at
+            another limit price.
+    """
 
     def __init__(self, engine: Engine, order: OrderState) -> None:
-        """`engine` has the state right before the order's entry."""
+        # The engine has the state immediately before the order's entry.
         self.became = ""
         self.lines: list[tuple[str, str]] = []  # time of day or price, and the result
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
@@ -126,20 +140,28 @@ class Why:
         self._ahead: int | None = -1
         self._level: set[tuple[int, int]] = set()  # orders at the same price
         if book := engine.book(order.instrument_id, 1):
-            best = [self._price(side[0].price) if side else "-" for side in (book.bids, book.asks)]
-            self._add_line(order.created_ns, f"the market is at {' / '.join(best)}")
+            bid, ask = (
+                self._price(side[0].price) if side else "none" for side in (book.bids, book.asks)
+            )
+            self._add_line(order.created_ns, f"best bid {bid}, best ask {ask}")
 
     def __str__(self) -> str:
         lines = [f"  {when:12}  {what}" for when, what in self.lines]
         return "\n".join((f"{self.order}: {self.became}", *lines))
 
+    def __repr__(self) -> str:
+        return str(self)
+
     @property
     def order(self) -> str:
+        """A description of the order, for example "BUY 100 ALDER at 108.00"."""
         order, instruments = self._order, self._directory.instruments
         symbols = {one.instrument_id: one.symbol.strip(_BLANKS) for one in instruments}
-        at = self._price(order.limit) if order.limit else "the market"
-        stop = f" from {self._price(order.terms.stop_price)} on" if order.terms.stop_price else ""
-        what = f"{self._quantity(self._qty)} {symbols.get(order.instrument_id, 'of nothing known')}"
+        at = self._price(order.limit) if order.limit else "market"
+        stop = (
+            f", stop price {self._price(order.terms.stop_price)}" if order.terms.stop_price else ""
+        )
+        what = f"{self._quantity(self._qty)} {symbols.get(order.instrument_id, '(unknown symbol)')}"
         return f"{words.SIDES[order.side]} {what} at {at}{stop}"
 
     def _price(self, price: int) -> str:
@@ -154,7 +176,10 @@ class Why:
         self.lines.append((clock, what))
 
     def follow_order(self, entries: Iterator[tuple[int, bytes]]) -> None:
-        """Follow the order to its end or the log's. If it was not filled, try other prices."""
+        """Follow the order to its end or the log's. If it was not filled, try other prices.
+
+        :meta private:
+        """
         engine, order, log = Engine(), self._order, bytearray()
         engine.restore(self._before)
         is_open, end = True, "replaced"
@@ -179,14 +204,14 @@ class Why:
             if not self._level or self._level & touched:
                 self._note_place_in_queue(engine)
         took = _delay_text(engine.last_timestamp_ns - order.created_ns)
-        traded = f"{self._quantity(self._qty - self._left)} traded"
+        traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
-            end, took = "still open", "when the log ends"
+            end, took = "still open", "at the end of the log"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
-        self.became = text if end.endswith("at once)") else f"{text} {took}"
+        self.became = text if end == _IOC_CANCELED else f"{text} {took}"
         if len(self.lines) > LINES_MAX:
             half, more = LINES_MAX // 2, len(self.lines) - LINES_MAX
-            self.lines[half:-half] = [("...", f"{more:,} more")]
+            self.lines[half:-half] = [("...", f"{more:,} more events")]
         if not self._left:
             self.became = f"filled {took}"
         elif order.ord_type == OrdType.LIMIT:
@@ -200,13 +225,16 @@ class Why:
         """Add an event of the order to the lines; returns how it ended so far."""
         if event.kind == EXECUTED:
             self._left -= event.qty
-            text = f"trades {self._quantity(event.qty)} at {self._price(event.price)}"
-            self._add_line(event.timestamp_ns, f"{text}, {self._quantity(self._left)} left")
+            text = f"filled {self._quantity(event.qty)} at {self._price(event.price)}"
+            self._add_line(event.timestamp_ns, f"{text}, {self._quantity(self._left)} open")
         elif event.kind == CANCELED and event.leaves_qty:
             self._qty, self._left = self._qty - event.qty, event.leaves_qty
-            self._add_line(event.timestamp_ns, f"is reduced, {self._quantity(self._left)} left")
+            self._add_line(event.timestamp_ns, f"reduced, {self._quantity(self._left)} open")
         elif event.kind == CANCELED:
-            end = f"canceled ({cancel_text(event.reason)})"
+            is_requested = event.reason == CancelReason.USER
+            end = (
+                "canceled on request" if is_requested else f"canceled ({cancel_text(event.reason)})"
+            )
             self._add_line(event.timestamp_ns, end)
         return end
 
@@ -221,8 +249,8 @@ class Why:
         }
         if ahead != self._ahead:
             self._ahead = ahead
-            text = f"stands behind {self._quantity(ahead)}" if ahead else "stands first"
-            text = "waits for its stop price" if ahead is None else text
+            text = f"{self._quantity(ahead)} ahead in the queue" if ahead else "first in the queue"
+            text = "waiting for the stop price" if ahead is None else text
             self._add_line(engine.last_timestamp_ns, text)
 
     def _try_price(self, tape: Tape, price: int) -> None:
@@ -232,13 +260,13 @@ class Why:
         engine.play(tape, _FOREVER_NS, 0, None, events)
         fills = fills_of(events)
         mine = fills[self._is_own(fills)]
-        text = "nothing"
+        text = "would not fill"
         if len(mine):
             first = _delay_text(int(mine["timestamp_ns"][0]) - self._order.created_ns)
             traded, qty = (self._quantity(int(mine["qty"].sum())), self._quantity(self._qty))
-            text = f"{traded} of {qty}, the first {first}"
+            text = f"would fill {traded} of {qty}, starting {first}"
         if tape.gave_way:
-            text += f"; {self._quantity(tape.gave_way)} of others gave way"
+            text += f" (displaces {self._quantity(tape.gave_way)} of other orders)"
         self.lines.append((f"at {self._price(price)}", text))
 
     def _is_own(self, rows: Rows) -> npt.NDArray[np.bool_]:
@@ -275,5 +303,5 @@ class Why:
 
 def _delay_text(duration_ns: int) -> str:
     if duration_ns < _AT_ONCE_NS:
-        return "at once"
+        return "immediately"
     return f"after {duration_ns / words.NS_PER_S:,.3f}".rstrip("0").rstrip(".") + " s"

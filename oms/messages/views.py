@@ -10,15 +10,29 @@ import msgspec
 
 
 class LimitsView(msgspec.Struct, frozen=True, array_like=True):
-    """Limits of an account or a session, or their defaults (SET_RISK); 0: no limit."""
+    """The risk limits of an account or a session. A limit of 0 means that there is no limit.
 
-    own: int  # RiskField: the limits that do not follow the default
-    short_sale: int  # ShortSale
+    Attributes:
+        own: A bit mask of the limits that were set explicitly, and do not follow the venue's
+            defaults.
+        short_sale: 0 if short sales are allowed, or 1 if they are forbidden.
+        max_open_orders: The maximum number of open orders.
+        max_exposure: The maximum total value of open orders, in units of 0.0001 of the venue's
+            first currency.
+        duplicate_window_ns: The period in which an identical order is rejected as a duplicate, in
+            nanoseconds.
+        order_rate: The maximum number of requests in each rate window.
+        cancel_reserve: The part of `order_rate` that only cancel requests may use.
+        rate_window_ns: The length of the rate window, in nanoseconds.
+    """
+
+    own: int
+    short_sale: int
     max_open_orders: int
     max_exposure: int
     duplicate_window_ns: int
-    order_rate: int  # commands within the window
-    cancel_reserve: int  # how many of these only cancels may use
+    order_rate: int
+    cancel_reserve: int
     rate_window_ns: int
 
 
@@ -160,21 +174,44 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True):
-    """An account's position in an instrument. Units: shares, 10^-4 currency."""
+    """An account's position in one instrument.
+
+    Quantities are in the instrument's smallest unit (normally one share). Money is in units of
+    0.0001 of the instrument's currency.
+
+    Attributes:
+        instrument_id: The number of the instrument, counted from 1 in the order of listing.
+        qty: The position. It is negative for a short position.
+        open_buy_qty: The total quantity of open buy orders.
+        open_sell_qty: The total quantity of open sell orders.
+        held_qty: The part of the position that is reserved for open sell orders.
+        cost: The cost of the position. A negative value is the proceeds of a short sale.
+        realised: The profit on closed quantities, before fees.
+        unrealised: The profit on the position at the last price, or else at the reference price. It
+            is 0 while the instrument has neither.
+        restriction: A bit mask of the account's restrictions in this instrument: 1 (no buying), 2
+            (no selling), 4 (no short sales) and 8 (closing orders only).
+    """
 
     instrument_id: int
     qty: int
     open_buy_qty: int
     open_sell_qty: int
     held_qty: int
-    cost: int = 0  # of the position; below zero: the proceeds of a short sale
-    realised: int = 0  # profit of closed quantities, without fees
-    unrealised: int = 0  # at the last price, or the reference price; 0 while there is neither
-    restriction: int = 0  # Restriction, of this account in this instrument
+    cost: int = 0
+    realised: int = 0
+    unrealised: int = 0
+    restriction: int = 0
 
 
 class BalanceView(msgspec.Struct, frozen=True, array_like=True):
-    """An account's cash and holds in one currency, in 10^-4 of its units."""
+    """An account's cash in one currency.
+
+    Attributes:
+        currency_id: The number of the currency. The venue's first currency is 1.
+        cash: The balance, in units of 0.0001.
+        hold: The part of the balance that is reserved for open orders, in units of 0.0001.
+    """
 
     currency_id: int
     cash: int
@@ -182,9 +219,28 @@ class BalanceView(msgspec.Struct, frozen=True, array_like=True):
 
 
 class AccountView(msgspec.Struct, frozen=True, array_like=True):
-    """The present state of an account. Units: 10^-4 currency units, shares.
+    """The cash, positions and limits of an account at one moment.
 
-    `cash` and `hold` are those of the venue's first currency; `balances` has all of them.
+    Quantities are in an instrument's smallest unit (normally one share). Money is in units of
+    0.0001, so 1000000 means 100.00.
+
+    Attributes:
+        account_id: The number of the account.
+        cash: The balance in the venue's first currency.
+        hold: The part of `cash` that is reserved for open orders.
+        max_order_qty: The maximum quantity of one order.
+        max_order_value: The maximum value of one order.
+        long_limit: The maximum long position in each instrument.
+        short_limit: The maximum short position in each instrument.
+        positions: The positions, as a list of `PositionView`.
+        applied_index: The index of the last log entry that this state includes.
+        is_killed: Whether the account's kill switch is on.
+        live_orders: The number of open orders.
+        exposure: The total value of the open orders in the first currency, capped at 2^63 - 1.
+        limits: The other risk limits, as a `LimitsView`.
+        fee_schedule: The number of the fee schedule for new orders, or 0 if there are no fees.
+        is_overdrawn: Whether fees or a bust have taken the cash of a currency below its hold.
+        balances: The cash in every currency, as a list of `BalanceView` ordered by currency number.
     """
 
     account_id: int
@@ -195,14 +251,14 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     long_limit: int
     short_limit: int
     positions: list[PositionView]
-    applied_index: int = 0  # where it was read
+    applied_index: int = 0
     is_killed: bool = False
     live_orders: int = 0
-    exposure: int = 0  # value of the live orders, in the first currency; at most 2^63 - 1
+    exposure: int = 0
     limits: LimitsView | None = None
-    fee_schedule: int = 0  # of its new orders; 0: none
-    is_overdrawn: bool = False  # fees or a bust took cash of some currency below its hold
-    balances: list[BalanceView] = []  # by currency_id, from 1
+    fee_schedule: int = 0
+    is_overdrawn: bool = False
+    balances: list[BalanceView] = []
 
 
 class OrderView(msgspec.Struct, frozen=True, array_like=True):
@@ -230,7 +286,13 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
 
 
 class LevelView(msgspec.Struct, frozen=True, array_like=True):
-    """All orders at one price on one side."""
+    """One price level on one side of an order book.
+
+    Attributes:
+        price: The price in units of 0.0001, so 900000 means 90.00.
+        qty: The total quantity at this price, in the instrument's smallest unit.
+        order_count: The number of orders at this price.
+    """
 
     price: int
     qty: int
@@ -238,12 +300,19 @@ class LevelView(msgspec.Struct, frozen=True, array_like=True):
 
 
 class BookView(msgspec.Struct, frozen=True, array_like=True):
-    """The best levels of a book, best first."""
+    """The best price levels of an order book at one moment.
+
+    Attributes:
+        instrument_id: The number of the instrument, counted from 1 in the order of listing.
+        bids: The buy side, as a list of `LevelView` with the highest price first.
+        asks: The sell side, as a list of `LevelView` with the lowest price first.
+        applied_index: The index of the last log entry that this state includes.
+    """
 
     instrument_id: int
     bids: list[LevelView]
     asks: list[LevelView]
-    applied_index: int = 0  # where it was read
+    applied_index: int = 0
 
 
 class CurrencyTotals(msgspec.Struct, frozen=True, array_like=True):

@@ -54,12 +54,12 @@ def test_a_venue_that_runs_one_that_is_stopped_and_its_log(venue, tmp_path):
         taker.enter("ALDER", "SELL", 80, "108.00").wait(timeout=60)
         why = told("why", number, "--data", data)
         book = told("report", "book", "--symbol", "ALDER", "--every", "1ms", "--data", data)
-    assert why.startswith("BUY 100 ALDER at 108.00: 20 traded, still open when the log ends")
-    assert "stands behind 60\n" in why
-    assert "at 108.01     80 of 100, " in why
-    assert "; 60 of others gave way\n" in why
+    assert why.startswith("BUY 100 ALDER at 108.00: 20 filled, still open at the end of the log")
+    assert "60 ahead in the queue\n" in why
+    assert "at 108.01     would fill 80 of 100, " in why
+    assert " (displaces 60 of other orders)\n" in why
     assert refusal in told("why", "GUEST", "g2", "--data", data)
-    assert "needs 10,800,000.00" in refusal
+    assert "10,800,000.00 required" in refusal
     assert {row.split(",")[4] for row in book.splitlines()[1:]} >= {"60", "160"}
     venue.stop()
     told("log", "export", "--raw", "--out", log, "--data", data)

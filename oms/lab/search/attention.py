@@ -108,10 +108,10 @@ class Attention:
         self.checks += 1
         shares, open_qty = self.belief()
         if shares != self.shares:
-            text = f"you believe {shares:+,} {SYMBOL} since the start, the venue has"
+            text = f"the program reports a position of {shares:+,} {SYMBOL}, but the venue has"
             raise Failure("shares", f"{text} {self.shares:+,}")
         if open_qty is not None and open_qty != self.holding().open_qty:
-            text = f"you believe {open_qty:,} {SYMBOL} to be open in the market, the venue has"
+            text = f"the program reports {open_qty:,} {SYMBOL} in open orders, but the venue has"
             raise Failure("open", f"{text} {self.holding().open_qty:,}")
 
     def belief(self) -> tuple[int, int | None]:
@@ -125,6 +125,7 @@ class Attention:
                 return shares, open_qty
         raise Failure(
             "no belief",
-            f"your believes() returns {said!r}: return shares by symbol, as {{{SYMBOL!r}: 100}}, "
-            f"or shares and open quantity, as {{{SYMBOL!r}: (100, 50)}}",
+            f"believes() returned {said!r}, but must return the position by symbol, such as "
+            f"{{{SYMBOL!r}: 100}}, or the position and the open quantity, such as "
+            f"{{{SYMBOL!r}: (100, 50)}}",
         )

@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
+from oms.errors import InvalidArgument, StorageError
 from oms.output_files import check_replaceable, replaced_file
 
 VERSION: Final = 1  # of the entries' meaning; files of another version are refused
@@ -30,10 +31,10 @@ _QTYS: Final = (1, 3, 5, 10, 20, 50)
 class Round(Enum):
     """The kinds of faults of a day. A restart alone would hide other mistakes."""
 
-    CONNECTION = "late bytes and lost connections"
+    CONNECTION = "delays and disconnects"
     NEW_DAY = "a new trading day"
-    RESTART = "restarts of your program"
-    ALL = "all of it"
+    RESTART = "program restarts"
+    ALL = "all kinds of faults"
 
 
 class Enter(msgspec.Struct, frozen=True, tag="enter"):
@@ -175,10 +176,10 @@ def _is_day_file(path: Path) -> bool:
 
 
 def _unwritable(path: Path, error: OSError) -> SettingsError:
-    return SettingsError(
-        what=f"a day cannot be saved as {path}",
+    return StorageError(
+        what=f"cannot save the failing day as {path}",
         why=error.strerror or str(error),
-        do="move that file away, or copy the program to another directory",
+        do="move that file away, or copy the program to a writable directory",
         read="docs/lab.md, Search",
     )
 
@@ -189,15 +190,18 @@ def read_day(path: Path) -> Day:
     except (OSError, msgspec.DecodeError) as error:
         raise _unplayable(path, str(error)) from error
     if day.version != VERSION:
-        why = f"it is of version {day.version}, and this program plays days of version {VERSION}"
+        why = (
+            f"the file has format version {day.version}, but this release requires version "
+            f"{VERSION}"
+        )
         raise _unplayable(path, why)
     return day
 
 
 def _unplayable(path: Path, why: str) -> SettingsError:
-    return SettingsError(
-        what=f"{path} is no day that can be played",
+    return InvalidArgument(
+        what=f"{path} is not a valid day file",
         why=why,
-        do="name a file that `oms lab search` has written, or search again",
+        do="pass a file that `oms lab search` wrote, or run the search again",
         read="docs/lab.md, Search",
     )

@@ -15,6 +15,7 @@ from types import FrameType, ModuleType
 from typing import Final, NoReturn
 
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.lab.awake import awake
 from oms.lab.venue import Venue
 
@@ -27,7 +28,7 @@ _OWN_TIME: Final = (
     (subprocess.Popen, "__init__", "a process"),
     (os, "fork", "a process"),
     (os, "system", "a process"),
-    (socket.socket, "connect", "a connection"),
+    (socket.socket, "connect", "a network connection"),
 )
 
 
@@ -67,14 +68,14 @@ class Program:
         sys.modules[NAME] = module
         exec(self._code, vars(module))  # noqa: S102 - what the command is for
         if not callable(getattr(module, "trade", None)):
-            raise self._unsearchable("it has no function `trade(client, day)`")
+            raise self._unsearchable("the file has no function `trade(client, day)`")
         return module
 
     def _unsearchable(self, why: str) -> SettingsError:
-        return SettingsError(
-            what=f"{self.path.name} cannot be searched",
+        return InvalidArgument(
+            what=f"cannot load the program {self.path.name}",
             why=why,
-            do="write `def trade(client, day):`, which trades for as long as it is let",
+            do="pass a Python file that defines `trade(client, day)`",
             read="docs/lab.md, Search",
         )
 
@@ -88,8 +89,8 @@ class Program:
         """The program computes without ever waiting. Raises: Failure."""
         raise Failure(
             "stands still",
-            f"your program computed for {CPU_S_MAX:.0f} s without letting time pass, in line "
-            f"{self.line_of(frame)}: a loop has to wait for something, if only by `client.poll()`",
+            f"the program used {CPU_S_MAX:.0f} s of CPU time without waiting, in line "
+            f"{self.line_of(frame)}; add a wait to the loop, for example `client.poll()`",
         )
 
     def failure_of(self, error: Exception) -> Failure:
@@ -97,7 +98,7 @@ class Program:
         where = [one for one in frames if one.filename == str(self.path)]
         at = f", in line {where[-1].lineno}: {where[-1].line}" if where else ""
         kind = f"raised {type(error).__name__}"
-        return Failure(kind, f"your program raised {type(error).__name__}: {error}{at}")
+        return Failure(kind, f"the program raised {type(error).__name__}: {error}{at}")
 
 
 @contextlib.contextmanager
@@ -135,7 +136,7 @@ def _function_that_refuses(what: str) -> Callable[[object], NoReturn]:
     def refuse(*_arguments: object, **_options: object) -> NoReturn:
         raise Failure(
             "refused",
-            f"your program starts {what}, which has a time of its own: test it with the pytest "
+            f"the program started {what}, which cannot run in simulated time; use the pytest "
             "fixture `venue` (docs/testing.md, A venue in your tests)",
         )
 

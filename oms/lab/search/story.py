@@ -22,12 +22,12 @@ def story(play: Play, failure: Failure) -> list[str]:
     at = sum(one.when_ns <= play.right_ns for one in said)
     lines = [_line_of_story(*one) for one in said[max(0, at - BEFORE) : at]]
     if at > BEFORE:
-        lines.insert(0, f"  ... {at - BEFORE} lines before ...")
+        lines.insert(0, f"  ... {at - BEFORE} earlier lines ...")
     if play.right_ns:
-        lines.append("  ------  until here you were right")
+        lines.append("  ------  the program's position was correct up to here")
     lines += [_line_of_story(*one) for one in said[at : at + BEHIND]]
     if len(said) > at + BEHIND:
-        lines.append(f"  ... {len(said) - at - BEHIND} lines more ...")
+        lines.append(f"  ... {len(said) - at - BEHIND} more lines ...")
     return [*lines, _line_of_story(play.venue.now_ns, "RESULT", str(failure))]
 
 
@@ -46,14 +46,14 @@ def _event_in_words(event: Event) -> str:
     order = f"order {event.user_ref_num}"
     match event.kind:
         case EventKind.ORDER_ACCEPTED:
-            return f"{order} is in the market"
+            return f"{order} accepted"
         case EventKind.ORDER_REPLACED:
-            return f"{order} takes the place of order {event.orig_user_ref_num}"
+            return f"{order} replaces order {event.orig_user_ref_num}"
         case EventKind.ORDER_EXECUTED:
-            return f"{order} trades {event.qty:,} at {to_text(event.price)}"
+            return f"{order}: {event.qty:,} filled at {to_text(event.price)}"
         case EventKind.ORDER_CANCELED:
             return f"{order}: {event.qty:,} canceled"
         case EventKind.ORDER_REJECTED:
-            return f"{order} is refused"
+            return f"{order} rejected"
         case _:
             return ""

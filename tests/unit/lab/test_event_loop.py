@@ -53,7 +53,7 @@ def test_threads_are_refused():
     async def main():
         await asyncio.to_thread(print)
 
-    with pytest.raises(SettingsError, match="cannot have threads"):
+    with pytest.raises(SettingsError, match="cannot use threads"):
         Market().run_async(main())
 
 
@@ -61,5 +61,5 @@ def test_a_program_that_waits_for_nothing_is_told():
     async def main():
         await asyncio.Event().wait()
 
-    with pytest.raises(SettingsError, match="nobody has done anything"):
+    with pytest.raises(SettingsError, match="no activity for six hours"):
         Market().run_async(main())

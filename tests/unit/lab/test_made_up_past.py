@@ -107,14 +107,14 @@ def test_prices_move_as_the_robots_settings_have_it():
     ("config", "hours", "why"),
     [
         (EXAMPLE, HOURS_MAX // 2 + 1, f"at most {HOURS_MAX // 2} hours"),
-        (config_with(OAK | {"price_collar_ticks": 1}), 1, "for OAK was refused: PRICE_COLLAR"),
-        (config_with({"symbol": "OAK"}), 1, "no instrument trades"),
-        (config_with(), 1, "no instrument trades"),
-        (config_with(OAK, risk={"sessions": {"order_rate": 1}}), 1, "for OAK was refused"),
-        (config_with(OAK, risk={"accounts": {"order_rate": 1}}), 1, "for OAK was refused"),
-        (config_with(OAK, risk={"accounts": {"max_open_orders": 1}}), 1, "for OAK was refused"),
-        (config_with(OAK, risk={"accounts": {"max_exposure": "1"}}), 1, "for OAK was refused"),
-        (config_with(OAK, participants=[PAST]), 1, f"has the name {PAST}"),
+        (config_with(OAK | {"price_collar_ticks": 1}), 1, "for OAK was rejected: PRICE_COLLAR"),
+        (config_with({"symbol": "OAK"}), 1, "no instrument is open for trading"),
+        (config_with(), 1, "no instrument is open for trading"),
+        (config_with(OAK, risk={"sessions": {"order_rate": 1}}), 1, "for OAK was rejected"),
+        (config_with(OAK, risk={"accounts": {"order_rate": 1}}), 1, "for OAK was rejected"),
+        (config_with(OAK, risk={"accounts": {"max_open_orders": 1}}), 1, "for OAK was rejected"),
+        (config_with(OAK, risk={"accounts": {"max_exposure": "1"}}), 1, "for OAK was rejected"),
+        (config_with(OAK, participants=[PAST]), 1, f"uses the reserved name {PAST}"),
     ],
 )
 def test_a_past_that_cannot_be_had_leaves_no_folder(tmp_path, config, hours, why):

@@ -6,6 +6,7 @@ from oms.client import OrderRejected
 from oms.client.orders import Canceled, DayBegan, Executed
 from oms.client.terms import Terms
 from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.history.log_files import LogFile
 from oms.lab import Market
 from oms.node.engine import make_engine
@@ -58,9 +59,9 @@ def test_who_only_looks_lets_time_pass_too():
 def test_who_waits_for_ever_in_an_empty_market_is_told():
     market = Market()
     guest = market.client()
-    with pytest.raises(SettingsError, match="nobody has done anything"):
+    with pytest.raises(SettingsError, match="no activity for six hours"):
         list(guest.events())
-    with pytest.raises(SettingsError, match="nobody has done anything"):
+    with pytest.raises(SettingsError, match="no activity for six hours"):
         next(iter(market.feed("md.ALDER|")))
 
 
@@ -81,14 +82,14 @@ def test_a_name_that_is_not_there_is_answered_with_those_that_are():
         lambda: market.book("NOSUCH"),
         lambda: market.account("NOSUCH"),
     ):
-        with pytest.raises(SettingsError, match=r"there are .*(GUEST|ALDER|GST)"):
+        with pytest.raises(InvalidArgument, match=r"the available \w+ are: .*(GUEST|ALDER|GST)"):
             wrong()
     with pytest.raises(ValueError, match="is not a valid topic"):
         market.feed("ALDER")
     with pytest.raises(ValueError, match="there is no instrument 'NOSUCH'"):
         market.feed("md.NOSUCH|", from_seq=1)
     for latency_ms in (-1, (1, 2, 3), "5"):
-        with pytest.raises(ValueError, match="each way takes"):
+        with pytest.raises(ValueError, match="latency_ms must be 0 to 10,000 ms"):
             Market(latency_ms=latency_ms)
     with pytest.raises(ValueError, match="1 to 100,000 orders"):
         Market(robots=-5)
@@ -124,9 +125,9 @@ def test_the_administrator_has_the_words_of_the_command_line():
 def test_verbs_that_want_a_folder_never_find_another_venue(monkeypatch, tmp_path):
     """The shell that a test runs in may name a real one."""
     monkeypatch.setenv("OMS_DATA", str(tmp_path))
-    with pytest.raises(SettingsError, match=r"a market of oms\.lab has no folder"):
+    with pytest.raises(SettingsError, match=r"an in-process market has no data directory"):
         Market().admin("reset")
-    with pytest.raises(SettingsError, match=r"a market of oms\.lab has no folder"):
+    with pytest.raises(SettingsError, match=r"an in-process market has no data directory"):
         Market().admin("reset", "--")
 
 

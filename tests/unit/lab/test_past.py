@@ -46,7 +46,7 @@ def test_it_is_as_it_was_then(log, at, prices):
 
 
 @pytest.mark.parametrize(
-    ("at", "why"), [("noon", "is written as"), ("11:00", "from 09:30:00 to 09:50")]
+    ("at", "why"), [("noon", "must have the form"), ("11:00", "from 09:30:00 to 09:50")]
 )
 def test_a_time_that_is_not_there(log, at, why):
     with pytest.raises(SettingsError, match=why):

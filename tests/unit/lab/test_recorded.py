@@ -149,7 +149,7 @@ def test_a_trade_has_its_price():
     last_price = market._venue.engine.directory().instruments[0].last_price
     assert (report.bought, report.sold, report.position) == (10, 0, 10)
     assert report.profit == 10 * last_price - spent[0]
-    assert "nobody reacted to you" in str(report)
+    assert "do not react to your orders" in str(report)
 
 
 def test_a_strategy_that_raises_leaves_its_report():
@@ -163,7 +163,7 @@ def test_a_strategy_that_raises_leaves_its_report():
     with pytest.raises(ZeroDivisionError) as raised:
         market.play(strategy)
     (note,) = raised.value.__notes__
-    assert note.startswith("Up to 09:30:04 of the recorded day:\n1 fills: 10 AAPL bought")
+    assert note.startswith("Backtest report up to 09:30:04:\n1 fill: 10 AAPL bought")
     assert market.report().fills == 1
 
 
@@ -208,7 +208,9 @@ def test_a_trader_without_a_client():
         market.trader("NOBODY")
 
 
-@pytest.mark.parametrize(("at", "why"), [("noon", "written as"), ("8:00", "from 09:30:00 to 09:3")])
+@pytest.mark.parametrize(
+    ("at", "why"), [("noon", "must have the form"), ("8:00", "from 09:30:00 to 09:3")]
+)
 def test_a_time_that_a_day_has_not(at, why):
     with pytest.raises(SettingsError, match=why):
         Market.day(at=at)

@@ -42,7 +42,7 @@ def test_robots_bring_their_own_logins_to_a_market_of_yours():
 
 def test_robots_that_cannot_trade_say_why():
     closed = {**OWN, "instruments": [{**OWN["instruments"][0], "phase": "HALTED"}]}
-    with pytest.raises(SettingsError, match=r"no market in EURUSD(.|\n)*were refused"):
+    with pytest.raises(SettingsError, match=r"cannot make a market in EURUSD(.|\n)*were rejected"):
         Market(closed, robots=500)
 
 

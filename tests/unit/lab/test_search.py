@@ -83,7 +83,7 @@ def test_a_right_program_is_left_alone(name, days):
     ],
 )
 def test_programs_modeled_on_public_ones(name, kind):
-    """The search finds in each the mistake that docs/lab.md names, or none."""
+    """The search finds in each the mistake that docs/position-errors.md names, or none."""
     found = search(bot(f"public/{name}"), 20, Tally(), lambda _: None)
     assert (found.failure.kind if found else "") == kind
 
@@ -98,8 +98,8 @@ def test_a_day_gets_short_and_tells_its_story():
     for said in (
         "line 19: BUY 50 ALDER at",
         "FAULT",
-        "until here you were right",
-        "trades",
+        "position was correct up to here",
+        "filled at",
         "the venue has",
     ):
         assert said in told
@@ -110,9 +110,9 @@ def test_a_days_file_is_read_back(tmp_path):
     write_day(tmp_path / "a.day.json", day)
     assert read_day(tmp_path / "a.day.json") == day
     (tmp_path / "a.day.json").write_text('{"version": 99, "seconds": 20, "entries": []}')
-    with pytest.raises(SettingsError, match="of version 99"):
+    with pytest.raises(SettingsError, match="format version 99"):
         read_day(tmp_path / "a.day.json")
-    with pytest.raises(SettingsError, match="no day that can be played"):
+    with pytest.raises(SettingsError, match="not a valid day file"):
         read_day(tmp_path / "none")
 
 
@@ -122,11 +122,11 @@ def test_a_days_file_is_read_back(tmp_path):
     [
         ("def trade(client, day):\n    1 / 0", "raised ZeroDivisionError", "in line 2: 1 / 0"),
         ("def trade(client, day):\n    while True: pass", "stands still", "in line 2"),
-        (SENDS_ON, "endless", "after 5,000 requests BUY 1 ALDER at 1"),
+        (SENDS_ON, "endless", "5,000 requests in one day (the last was BUY 1 ALDER at 1"),
         ("import threading as t\ndef trade(c, d): t.Thread().start()", "refused", "a thread"),
         ("import os\ndef trade(c, d):\n    os.system('true')", "refused", "a process"),
-        ("def believes(): return 5\ndef trade(c, d): c.sleep(99)", "no belief", "returns 5"),
-        (f"def believes(): return {{}}\n{BUYS_ONCE}", "shares", "you believe +0"),
+        ("def believes(): return 5\ndef trade(c, d): c.sleep(99)", "no belief", "returned 5"),
+        (f"def believes(): return {{}}\n{BUYS_ONCE}", "shares", "reports a position of +0"),
     ],
 )  # fmt: skip
 def test_what_else_fails_is_said_in_words(tmp_path, text, kind, words):
@@ -138,9 +138,9 @@ def test_what_else_fails_is_said_in_words(tmp_path, text, kind, words):
 def test_a_file_that_is_no_program_says_what_it_lacks(tmp_path):
     with pytest.raises(SettingsError, match="no function `trade"):
         played(written(tmp_path, "x = 1"))
-    with pytest.raises(SettingsError, match="cannot be searched"):
+    with pytest.raises(SettingsError, match="cannot load the program"):
         written(tmp_path, "def trade(")
-    with pytest.raises(SettingsError, match="cannot be searched"):
+    with pytest.raises(SettingsError, match="cannot load the program"):
         Program(tmp_path / "none.py")
 
 
@@ -198,4 +198,4 @@ def test_the_command(tmp_path):
     mended = CliRunner().invoke(
         app, ["lab", "search", str(path), "--replay", str(tmp_path / "bot.day.json")]
     )
-    assert (mended.exit_code, "any more" in mended.output) == (0, True)
+    assert (mended.exit_code, "no longer fails" in mended.output) == (0, True)

@@ -5,8 +5,10 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.client import Terms
-from oms.config import SettingsError
+from oms.client.orders import cancel_text
+from oms.errors import InvalidArgument
 from oms.lab import Market
+from oms.messages.reasons import CancelReason
 
 
 def lines(why):
@@ -31,24 +33,25 @@ def market():
 
 
 def test_an_order_that_was_not_filled(market):
+    soon = "starting after 0.5 s (displaces 60 of other orders)"
     guest = market.client("GUEST")
     guest.cancel_all()
     guest.settle()
     told = market.why(1, user="GUEST")
     assert str(told).startswith(
-        "BUY 100 ALDER at 108.00: 20 traded, canceled (requested by the user) after 1.5 s\n"
-        "  09:30:01.000  the market is at 108.00 / -\n"
+        "BUY 100 ALDER at 108.00: 20 filled, canceled on request after 1.5 s\n"
+        "  09:30:01.000  best bid 108.00, best ask none\n"
     )
     assert lines(told) == (
         [
-            "the market is at 108.00 / -", "stands behind 60", "trades 20 at 108.00, 80 left",
-            "stands first", "canceled (requested by the user)",
+            "best bid 108.00, best ask none", "60 ahead in the queue",
+            "filled 20 at 108.00, 80 open", "first in the queue", "canceled on request",
         ],
         {
-            "at 108.01": "80 of 100, the first after 0.5 s; 60 of others gave way",
-            "at 108.02": "100 of 100, the first after 0.5 s; 60 of others gave way",
-            "at 108.05": "100 of 100, the first after 0.5 s; 60 of others gave way",
-            "at 107.99": "nothing; 20 of others gave way",
+            "at 108.01": f"would fill 80 of 100, {soon}",
+            "at 108.02": f"would fill 100 of 100, {soon}",
+            "at 108.05": f"would fill 100 of 100, {soon}",
+            "at 107.99": "would not fill (displaces 20 of other orders)",
         },
     )  # fmt: skip
 
@@ -56,10 +59,10 @@ def test_an_order_that_was_not_filled(market):
 @pytest.mark.parametrize(
     ("asked", "became"),
     [
-        (("BUY", 1_000_000, "108.00"), "refused: the account has less money: needs 108,000,000.00"),
-        (("BUY", 10, None), "BUY 10 ALDER at the market: filled at once"),
-        (("BUY", 10, "108.02"), "filled at once"),
-        (("BUY", 10, "107.00"), "not filled, still open when the log ends"),
+        (("BUY", 1_000_000, "108.00"), "rejected: insufficient cash: 108,000,000.00 required"),
+        (("BUY", 10, None), "BUY 10 ALDER at market: filled immediately"),
+        (("BUY", 10, "108.02"), "filled immediately"),
+        (("BUY", 10, "107.00"), "not filled, still open at the end of the log"),
     ],
 )
 def test_what_became_of_it(market, asked, became):
@@ -73,7 +76,7 @@ def test_an_order_that_finds_nobody_says_so_once(market):
     order = market.client("GUEST").enter("ALDER", "BUY", 10, "107.00", tif="IOC")
     order.wait(timeout=1)
     assert market.why(order).became == (
-        "not filled, canceled (the order could not be filled immediately)"
+        f"not filled, canceled ({cancel_text(CancelReason.IOC_REMAINDER)})"
     )
 
 
@@ -81,8 +84,8 @@ def test_a_stop_order_that_waits(market):
     order = market.client("GUEST").enter("ALDER", "BUY", 5, None, terms=Terms(stop_price="109.00"))
     order.outcome()
     told = market.why(order)
-    assert "waits for its stop price" in lines(told)[0]
-    assert told.order == "BUY 5 ALDER at the market from 109.00 on"
+    assert "waiting for the stop price" in lines(told)[0]
+    assert told.order == "BUY 5 ALDER at market, stop price 109.00"
     assert not lines(told)[1]
 
 
@@ -108,16 +111,20 @@ def test_an_order_that_was_reduced_and_then_filled():
     guest.settle()
     market.client("TAKE1").enter("ALDER", "SELL", 60, "108.00").outcome()
     told = market.why(order)
-    assert told.became == "filled at once"
-    assert lines(told)[0][2:] == ["is reduced, 60 left", "trades 60 at 108.00, 0 left"]
+    assert told.became == "filled immediately"
+    assert lines(told)[0][2:] == ["reduced, 60 open", "filled 60 at 108.00, 0 open"]
 
 
 @pytest.mark.parametrize(
     ("asked", "user", "why"),
-    [(9_999, "", "none was entered"), ("x", "GUEST", "none was"), (1, "WHO", "its logins are ADM")],
+    [
+        (9_999, "", "no order was entered"),
+        ("x", "GUEST", "no order was entered"),
+        (1, "WHO", "the users are ADM"),
+    ],
 )
 def test_an_order_that_never_was(market, asked, user, why):
-    with pytest.raises(SettingsError, match=why):
+    with pytest.raises(InvalidArgument, match=why):
         market.why(asked, user=user)
 
 
@@ -128,8 +135,8 @@ def test_the_command(market, tmp_path):
         assert done.output == f"{market.why(2)}\n"
     (tmp_path / "day.csv").write_text("time,price\n")
     for words, why in (
-        (["2"], "no log is named"),
-        (["a", "b", "c"], "more than a login and a name"),
+        (["2"], "no log was specified"),
+        (["a", "b", "c"], "at most a user and an order"),
         (["2", "--file", str(tmp_path / "day.csv")], "is not a valid exported log"),
     ):
         assert why in str(CliRunner().invoke(app, ["why", *words]).exception)
@@ -148,6 +155,6 @@ def test_who_is_away_makes_way_and_goes_on_later():
     maker.enter("ALDER", "BUY", 5, "100.00").outcome()
     maker.enter("ALDER", "SELL", 30, "108.01").outcome()
     told = market.why(order)
-    assert lines(told)[0][1:] == ["stands behind 60", "stands first"]
-    gone = "90 of 100, the first at once; 60 of others gave way"
+    assert lines(told)[0][1:] == ["60 ahead in the queue", "first in the queue"]
+    gone = "would fill 90 of 100, starting immediately (displaces 60 of other orders)"
     assert lines(told)[1]["at 108.01"] == gone

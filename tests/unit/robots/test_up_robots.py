@@ -21,10 +21,10 @@ from oms.robots.crowd import Crowd
 
 def test_venue_with_other_logins_has_no_robots(tmp_path: Path) -> None:
     """Robots know only the instruments and accounts of the sample venue."""
-    with pytest.raises(SettingsError, match="sample venues alone"):
+    with pytest.raises(SettingsError, match="only with a sample venue"):
         up_robots.trade(tmp_path)
     (tmp_path / "first-logins.txt").write_text("user password accounts\nALICE X NRTH\n", "utf-8")
-    with pytest.raises(SettingsError, match="has no logins for them"):
+    with pytest.raises(SettingsError, match="does not list the simulated traders"):
         up_robots.trade(tmp_path)
 
 

@@ -1,0 +1,81 @@
+"""Every public name of `oms.lab` has a docstring that describes its arguments and result."""
+
+import ast
+import inspect
+import re
+import textwrap
+
+import pytest
+
+import oms.lab
+
+CREATED_BY_USERS = {"Market"}
+
+
+def members(cls):
+    """The public methods and properties, including inherited ones."""
+    for name, member in inspect.getmembers(cls):
+        if not name.startswith("_") and (
+            inspect.isfunction(member) or isinstance(member, property)
+        ):
+            yield name, member
+
+
+def attributes(cls):
+    """The public fields, and the attributes that the constructor sets."""
+    source = ast.parse(textwrap.dedent(inspect.getsource(cls)))
+    assigned = {
+        node.attr
+        for node in ast.walk(source)
+        if isinstance(node, ast.Attribute)
+        and isinstance(node.ctx, ast.Store)
+        and getattr(node.value, "id", "") == "self"
+    }
+    return {name for name in {*assigned, *inspect.get_annotations(cls)} if name[0] != "_"}
+
+
+def entries(docstring, section):
+    found = re.search(rf"^{section}:\n((?: .*\n?)+)", docstring, re.MULTILINE)
+    return set(re.findall(r"^    \*?(\w+): ", found[1], re.MULTILINE)) if found else set()
+
+
+def parameters(function):
+    return set(inspect.signature(function).parameters) - {"self"}
+
+
+@pytest.mark.parametrize("name", oms.lab.__all__)
+def test_a_class_documents_itself_and_its_attributes(name):
+    cls = getattr(oms.lab, name)
+    assert cls.__doc__
+    assert "See the module" not in cls.__doc__
+    documented = [entries(inspect.getdoc(one) or "", "Attributes") for one in cls.__mro__]
+    assert attributes(cls) <= set().union(*documented)
+    if name in CREATED_BY_USERS:
+        assert entries(inspect.getdoc(cls), "Args") == parameters(cls)
+
+
+@pytest.mark.parametrize("name", oms.lab.__all__)
+def test_every_member_documents_its_arguments_and_result(name):
+    for member_name, member in members(getattr(oms.lab, name)):
+        docstring = inspect.getdoc(member)
+        assert docstring, member_name
+        assert "See the module" not in docstring, member_name
+        if inspect.isfunction(member) and ":meta private:" not in docstring:
+            assert entries(docstring, "Args") == parameters(member), member_name
+            has_result = inspect.signature(member).return_annotation is not None
+            assert ("\nReturns:\n" in docstring) == has_result, member_name
+
+
+def test_the_types_that_a_market_returns_are_public():
+    day = oms.lab.Market.day()
+    trader = day.trader()
+    trader.enter(1, 1, 100, 5_000_000, 1)
+    book, account, why = day.book("AAPL"), day.account(), day.why(1, user="GUEST")
+    results = [
+        day, trader, day.report(), day.feed("md.AAPL|"), why, book, book.bids[0], account,
+        account.positions[0], account.balances[0], account.limits,
+    ]  # fmt: skip
+    for result in results:
+        assert getattr(oms.lab, type(result).__name__) is type(result)
+    assert repr(why) == str(why)
+    assert set(oms.lab.__all__) <= set(dir(oms.lab))
