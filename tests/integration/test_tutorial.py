@@ -5,20 +5,14 @@ import os
 import re
 import subprocess
 import sys
-import textwrap
 from pathlib import Path
 
 import pytest
 
+from tests.support.page_examples import code_blocks
+
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(300)]
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "tutorial.md"
-BLOCKS = [
-    (language, textwrap.dedent(block))
-    for language, block in re.findall(
-        r"^ *```(\w+)\n(.*?)^ *```", PAGE.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
-    )
-]
 EXAMPLE_PORTS = {"g1": "16673", "h1": "25101"}
 END = "end of command, exit code"
 
@@ -83,7 +77,7 @@ def pattern(expected):
 def test_every_command_prints_what_the_tutorial_shows(shell, tmp_path):
     values = {}
     count = 0
-    for language, block in BLOCKS:
+    for language, block in code_blocks("tutorial.md"):
         if language != "console":
             name = block.splitlines()[0].removeprefix("# ")
             (tmp_path / name).write_text(substituted(block, values))
@@ -97,3 +91,11 @@ def test_every_command_prints_what_the_tutorial_shows(shell, tmp_path):
             assert code == int(command.partition("# exit code ")[2] or 0), (command, output)
             count += 1
     assert count > 15
+
+
+def test_the_failover_test_of_the_readme_passes(venue, venue_client):
+    [code] = [block for _, block in code_blocks("../README.md") if block.startswith("def test_")]
+    names = {}
+    exec(code, names)
+    names["test_order_is_accepted_after_the_leader_dies"](venue, venue_client)
+    assert None in venue.pids().values()

@@ -1,12 +1,24 @@
-"""docs/replay.md, run: its code, on a small recording with the page's name."""
+"""The examples of docs/replay.md print what the page shows."""
 
 import re
+import textwrap
 from pathlib import Path
 
+import pytest
+
+from tests.support.page_examples import check_examples, sections
 from tests.unit.replay.recordings import LINES, written
 
 PAGE = Path(__file__).resolve().parents[3].joinpath("docs", "replay.md").read_text(encoding="utf-8")
 DAY_MS = 86_400_000
+SECTIONS = sections("replay.md")
+
+
+@pytest.mark.before_merge
+@pytest.mark.timeout(240)
+@pytest.mark.parametrize("title", SECTIONS)
+def test_the_examples_print_what_the_page_shows(title, tmp_path):
+    check_examples(SECTIONS[title], tmp_path)
 
 
 def test_the_spread_has_the_recorded_times(tmp_path, monkeypatch):
@@ -15,7 +27,7 @@ def test_the_spread_has_the_recorded_times(tmp_path, monkeypatch):
     (code,) = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
     (name,) = re.findall(r'Market\.day\("(.*?)"\)', code)
     written(tmp_path, name, LINES)
-    exec(compile(code, "replay.md", "exec"), {})
+    exec(compile(textwrap.dedent(code), "replay.md", "exec"), {})
     lines = (tmp_path / "spread.csv").read_text().splitlines()
     spreads = [tuple(map(int, line.split(","))) for line in lines]
     assert [(time_ns // 10**6 % DAY_MS, spread) for time_ns, spread in spreads] == [
