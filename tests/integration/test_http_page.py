@@ -23,7 +23,9 @@ def test_the_page_shows_the_leader_die_and_the_zeros_stay(tmp_path):
         sentence = see_it_die(tmp_path, link)
         running.send_signal(signal.SIGINT)
         said, words = running.communicate(timeout=60)
-    assert re.fullmatch(r"n\d was killed: new orders after \d+ ms, 0 lost, 0 twice", sentence)
+    assert re.fullmatch(
+        r"n\d was killed: orders were accepted again after \d+ ms, 0 lost, 0 duplicated", sentence
+    )
     assert sentence in words
     report = json.loads(said)
     assert (report["lost"], report["duplicated"], report["leader_kills"]) == (0, 0, 1)

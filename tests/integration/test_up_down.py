@@ -223,7 +223,7 @@ def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     ) as robots:
         try:
             assert robots.stdout is not None
-            assert any(line.startswith("robots trade") for line in robots.stdout)
+            assert any(line.startswith("simulated traders are") for line in robots.stdout)
             bought = bought_at_market(data)
         finally:
             robots.send_signal(signal.SIGINT)
