@@ -142,7 +142,13 @@ class Market:
             InvalidArgument: The user does not exist.
         """
         self._check_user(user)
-        return Client.connect(ADDRESS, user, "", from_seq=from_seq, outside=self)
+        client = Client.connect(ADDRESS, user, "", from_seq=from_seq, outside=self)
+        client.quantity_scales.update(self._quantity_scales())
+        return client
+
+    def _quantity_scales(self) -> dict[str, int]:
+        instruments = self._venue.directory.views.instruments
+        return {one.symbol.strip("\0 "): one.quantity_scale for one in instruments}
 
     def _check_user(self, user: str) -> None:
         users = [one.name.strip("\0 ") for one in self._venue.directory.views.users[1:]]
@@ -211,7 +217,9 @@ class Market:
             InvalidArgument: The user does not exist.
         """
         self._check_user(user)
-        return await AsyncClient.connect(ADDRESS, user, "", from_seq=from_seq)
+        client = await AsyncClient.connect(ADDRESS, user, "", from_seq=from_seq)
+        client.quantity_scales.update(self._quantity_scales())
+        return client
 
     def run_async(self, main: Coroutine[object, object, T]) -> T:
         """Run a coroutine as `asyncio.run` does, with all sleeps and timeouts in simulated time.

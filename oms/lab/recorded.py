@@ -41,6 +41,7 @@ from oms.local.samples import GUEST, GUEST_FIRM, replay_config
 from oms.messages.commands import Login
 from oms.messages.enums import Side
 from oms.replay import recording, synthetic
+from oms.replay.own_venue import with_us_equity_ticks
 
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file
@@ -307,7 +308,7 @@ def _read_log(
 
 def _two_traders(symbol: str) -> VenueConfig:
     """A venue with the recording's trader and a guest with the same means."""
-    config = replay_config(symbol=symbol, account_count=1)
+    config = with_us_equity_ticks(replay_config(symbol=symbol, account_count=1))
     mine = msgspec.structs.replace(config.accounts[0], firm=GUEST_FIRM, participant=GUEST)
     guest = msgspec.structs.replace(
         config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM]

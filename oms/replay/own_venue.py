@@ -28,6 +28,11 @@ def venue_config(messages: Messages, name: str, *, symbol: str, session_count: i
         )
         raise refusal(name, why, "write the prices in units of $0.0001 (585.33 is 5853300)")
     config = replay_config(symbol=symbol, account_count=ACCOUNT_COUNT, session_count=session_count)
+    return with_us_equity_ticks(config)
+
+
+def with_us_equity_ticks(config: VenueConfig) -> VenueConfig:
+    """Give every instrument a tick size of 0.01, and of 0.0001 below a price of 1.00."""
     instruments: list[InstrumentConfig] = [
         msgspec.structs.replace(one, tick_table=_TICKS.name) for one in config.instruments
     ]

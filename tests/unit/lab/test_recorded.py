@@ -262,3 +262,14 @@ def test_a_file_that_is_no_recording_is_refused(tmp_path):
     (tmp_path / "a.csv").write_text("not,a,recording\n")
     with pytest.raises(SettingsError, match="cannot replay"):
         Market.day(tmp_path / "a.csv")
+
+
+def test_prices_below_a_dollar_have_four_decimals(tmp_path):
+    path = tmp_path / "penny_message_1.csv"
+    path.write_text("34200.1,1,1,100,5012,1\n34200.2,1,2,100,5034,-1\n34209.0,3,1,100,5012,1\n")
+    day = Market.day(path)
+    client = day.client()
+    client.sleep(2)
+    assert day.best == (5012, 5034)
+    order = client.enter("AAPL", "BUY", 10, "0.5034")
+    assert order.wait(timeout=1).name == "FILLED"
