@@ -18,6 +18,7 @@ from oms.gateways.fix.parties import WITH_PARTIES, check_parties, parties_of
 from oms.gateways.fix.plain import order_reader
 from oms.gateways.fix.proposal import Proposal, asks_to_begin_anew
 from oms.gateways.fix.rejects import NO_TAG, pack_reject
+from oms.gateways.fix.texts import CURRENT
 from oms.gateways.fix.translate import REQUESTS, TEXT_BYTES_MAX, Fields, Translator
 from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
@@ -115,7 +116,7 @@ class Conversation:
             self.leave(actions, "Incorrect BeginString")
             return None
         if read_number(message.get(b"34")) < 0:
-            self.leave(actions, "a message without a MsgSeqNum that can be")
+            self.leave(actions, "MsgSeqNum (34) is missing or invalid")
             return None
         fault = check_head(message, self._logon, self.now.log_ns)
         if fault is not None:
@@ -135,7 +136,7 @@ class Conversation:
         if fault is not None:
             self._refuse_and_leave(message, fault, actions)
             return False
-        if why_not := Proposal.of(message, self._terms.version).wrong_terms():
+        if why_not := Proposal.of(message, self._terms.version).wrong_terms(CURRENT.logon):
             self.leave(actions, why_not)
         return not why_not
 
@@ -173,7 +174,7 @@ class Conversation:
             return
         if not self._dictionary.is_taken(msg_type):
             if self._dictionary.is_known(msg_type):
-                text = b"this venue does not take the message"
+                text = b"unsupported message type"
                 self._decline(message, _NOT_SUPPORTED, text, actions)
             else:
                 self._refuse(message, fault_of(WRONG_TYPE, b""), actions)
@@ -183,7 +184,7 @@ class Conversation:
         if fault is not None:
             self._refuse(message, fault, actions)
         elif msg_type in REQUESTS and self._terms.reads_copies:
-            text = b"this session reads copies, and asks for nothing"
+            text = b"a drop copy session cannot send requests"
             self._decline(message, _NOT_AUTHORIZED, text, actions)
         elif msg_type in REQUESTS:
             actions.append(
@@ -196,9 +197,9 @@ class Conversation:
         elif msg_type == b"5":
             self.leave(actions, "")
         elif msg_type == b"A":
-            self.leave(actions, "this session is logged on: begin a new connection")
+            self.leave(actions, "Logon received while the session is already logged on")
         elif msg_type not in _ADMINISTRATIVE:
-            text = b"this venue sends the message and does not take it"
+            text = b"this message type is sent only by the venue"
             self._decline(message, _NOT_SUPPORTED, text, actions)
 
     def _check_fields(self, msg_type: bytes, fields: list[Field]) -> Fault | None:
@@ -213,7 +214,7 @@ class Conversation:
             self._refuse(message, wrong, actions)
             return
         if not self.outbound.send_again(first, max(last, 0)):  # -1, too, is to the last one
-            self.leave(actions, "too many ResendRequests at a time")
+            self.leave(actions, "too many pending ResendRequests")
             return
         self.fetch_events(actions)
 

@@ -9,6 +9,8 @@ from oms.gateways.fix import reasons
 from oms.gateways.fix.order_terms import TermsWriter, terms_at
 from oms.gateways.fix.parties import as_sent, read_parties
 from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of
+from oms.gateways.fix.texts import wording_at
+from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
@@ -112,18 +114,20 @@ class ExecutionWriter:
         if kind == _K.ORDER_EXECUTED and not self._is_42 and reason in LIQUIDITY:
             fields.append((b"851", LIQUIDITY[reason]))
         fields.append((b"60", self.time(timestamp_ns)))
+        wording = wording_at(timestamp_ns, self.names.views)
+        scales = self.names.scales.get(instrument_id)
         if is_refused:
-            scales = self.names.scales.get(instrument_id)
-            text = reasons.measured_text(data, offset, scales) or reasons.text_of(reason, scales)
+            text = reasons.measured_text(wording, data, offset, scales)
+            text = text or reasons.text_of(wording, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]
         if kind == _K.ORDER_RESTATED:
             if reason == RestatedReason.SPLIT:
-                return [*fields, (b"378", _CORPORATE_ACTION), (b"58", reasons.SPLIT_TEXT)]
+                return [*fields, (b"378", _CORPORATE_ACTION), (b"58", wording.split)]
             works = [] if self._is_42 or own.ord_status != _NEW else [(b"636", b"Y")]
-            elected = (b"378", _ENTERS_BOOK[self._is_42]), *works, (b"58", reasons.ELECTED_TEXT)
+            elected = (b"378", _ENTERS_BOOK[self._is_42]), *works, (b"58", wording.triggered)
             return [*fields, *elected]
         if data[offset] == _K.ORDER_CANCELED:
-            return fields + _why_canceled(data, offset, self.names.scales.get(instrument_id))
+            return fields + _why_canceled(wording, data, offset, scales)
         return fields
 
     def _exec_type(self, kind: int, reason: int, own: OrderName, leaves: int) -> bytes | None:
@@ -154,11 +158,14 @@ class ExecutionWriter:
         return [*fields, (b"54", code)]
 
 
-def _why_canceled(data: bytes, offset: int, scales: tuple[int, int] | None) -> list[Field]:
+def _why_canceled(
+    wording: Wording, data: bytes, offset: int, scales: tuple[int, int] | None
+) -> list[Field]:
     reason, flags, leaves, why = _CANCELED.unpack_from(data, offset)
     part = _VERBAL_CHANGE if reason == CancelReason.USER else _PARTIAL_DECLINE
-    text = reasons.measured_text(data, offset, scales) if why else b""
-    text = text or reasons.text_of_cancel(reason, why, is_disconnected=bool(flags & _DISCONNECTED))
+    text = reasons.measured_text(wording, data, offset, scales) if why else b""
+    is_disconnected = bool(flags & _DISCONNECTED)
+    text = text or reasons.text_of_cancel(wording, reason, why, is_disconnected=is_disconnected)
     return [*([(b"378", part)] if leaves else []), *([(b"58", text)] if text else [])]
 
 

@@ -47,5 +47,5 @@ def check_ids(message: Fields) -> Fault | None:
     """Refuse ids that are too long for the log, instead of cutting them."""
     for tag, bytes_max in _IDS.items():
         if len(message.get(tag, b"")) > bytes_max:
-            return Fault(WRONG_VALUE, tag, f"at most {bytes_max} characters here")
+            return Fault(WRONG_VALUE, tag, f"the value must not exceed {bytes_max} characters")
     return None

@@ -12,7 +12,7 @@ from typing import Final
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import Originals, read_copies
 from oms.gateways.fix.logon import UnnamedOrders
-from oms.gateways.fix.plain import Head, report_writer
+from oms.gateways.fix.plain import Head, ReportWriters
 from oms.gateways.fix.refused_changes import is_about_refused_change
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.totals import needs_total
@@ -55,8 +55,7 @@ class Outbound:
             time_digits=time_digits or _TIME_DIGITS,
             unnamed=unnamed,
         )
-        self._plain = report_writer(session_id, head, time_digits or _TIME_DIGITS)
-        self.use_names(names)
+        self._plain = ReportWriters(session_id, head, time_digits or _TIME_DIGITS, names)
         self._stream = SessionStream(login, 0)
         self._last_ns = login.timestamp_ns  # of the last event given out
         self._sent_up_to = login.out_seq
@@ -70,8 +69,7 @@ class Outbound:
 
     def use_names(self, names: DirectoryIndex) -> None:
         self._reporter.use_names(names)
-        self._plain.use_names(names.account_names, names.symbols, names.scales)
-        self._plain.first_restored_ns = names.views.first_restored_ns
+        self._plain.use_names(names)
 
     def answer(self, msg_type: bytes, body: list[Field]) -> bytes:
         """The answer to the Logon. It has the log's time, by which records find its login."""
@@ -86,12 +84,14 @@ class Outbound:
         """Messages for many new events, up to one that is not next, or has no plain report."""
         messages: list[bytes] = []
         stream = self._stream
-        if stream.is_live:
-            stream.next_out_seq, at = self._plain.write_run(
-                data, at, end, stream.next_out_seq, messages, now_ns
-            )
+        writer = self._plain.after(self._last_ns)
+        if writer is None or not stream.is_live:
+            return messages, at
+        stream.next_out_seq, at = writer.write_run(
+            data, at, end, stream.next_out_seq, messages, now_ns
+        )
         if messages:
-            self._sent_up_to, self._last_ns = stream.next_out_seq - 1, self._plain.last_ns
+            self._sent_up_to, self._last_ns = stream.next_out_seq - 1, writer.last_ns
         return messages, at
 
     def deliver(self, data: bytes, offset: int, out_seq: int, now_ns: int) -> list[bytes]:
@@ -116,7 +116,7 @@ class Outbound:
     def _new_message(self, data: bytes, offset: int, now_ns: int) -> bytes:
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
         self._sent_up_to, self._last_ns = number, time_ns
-        plain = self._plain.write(data, offset, now_ns)
+        plain = self._plain.at(time_ns).write(data, offset, now_ns)
         if plain is not None:
             return plain
         message = self._reporter.report(data, offset) or _gap_fill(number + 1)
@@ -181,13 +181,13 @@ class Outbound:
 
     def _repeat(self, data: bytes, offset: int, now_ns: int) -> bytes | None:
         """The message for an event that is sent again; None: it has none, or is not sent again."""
-        plain = self._plain.write(data, offset, now_ns, is_again=True)
+        number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
+        plain = self._plain.at(time_ns).write(data, offset, now_ns, is_again=True)
         if plain is not None:
             return plain
         message = self._reporter.report(data, offset)
         if message is None or message[0] in _NEVER_AGAIN:
             return None
-        number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
         return self._encode(message, number, max(now_ns, time_ns), first_ns=time_ns)
 
     def _fill_gap(self, following: int, now_ns: int, out: list[bytes]) -> None:

@@ -13,7 +13,8 @@ from typing import Final
 
 import msgspec
 
-from oms.config import SettingsError, read_utf8
+from oms.config import read_utf8
+from oms.errors import InvalidConfiguration
 from oms.gateways.fix.dictionary import USER_TAGS_FROM
 from oms.gateways.fix.inbound import read_number
 
@@ -38,10 +39,10 @@ def read_own_fields(folder: Path) -> dict[str, str]:
         for tag, words in fields.items():
             _check_field(tag, words)
     except (OSError, ValueError, msgspec.ValidationError) as error:
-        raise SettingsError(
-            what=f"cannot use the fields of FIX in {path}",
+        raise InvalidConfiguration(
+            what=f"cannot load the user-defined FIX fields from {path}",
             why=str(error),
-            do="correct the file and start the gateway again",
+            do="correct the file and restart the gateway",
             read="docs/protocols/fix.md, Fields of your own",
         ) from error
     return fields
@@ -49,8 +50,11 @@ def read_own_fields(folder: Path) -> dict[str, str]:
 
 def _check_field(tag: str, words: str) -> None:
     if read_number(tag.encode()) < USER_TAGS_FROM:
-        raise ValueError(f"{tag} is no tag of a field of your own: they begin at {USER_TAGS_FROM}")
+        raise ValueError(
+            f"{tag} is not a user-defined tag, which must be {USER_TAGS_FROM} or higher"
+        )
     _, _, kind = words.partition(" ")
     kind = kind.partition(" ")[0]
     if kind not in TYPES:
-        raise ValueError(f'{tag} = "{words}" is no name and type; types are {", ".join(TYPES)}')
+        types = ", ".join(TYPES)
+        raise ValueError(f'{tag} = "{words}" must be a name followed by one of the types {types}')

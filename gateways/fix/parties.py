@@ -28,7 +28,9 @@ def parties_of(fields: list[Field]) -> bytes:
 def check_parties(parties: bytes) -> Fault | None:
     """Refuse parties that are too long for the log, instead of cutting them."""
     if len(parties) > ECHO_BYTES_MAX or parties.endswith(b"\0"):
-        return Fault(WRONG_VALUE, _COUNT, f"at most {ECHO_BYTES_MAX} bytes of parties here")
+        return Fault(
+            WRONG_VALUE, _COUNT, f"the Parties group must not exceed {ECHO_BYTES_MAX} bytes"
+        )
     return None
 
 

@@ -8,9 +8,12 @@ from typing import Final
 from oms.gateways.fix.executions import LIQUIDITY, OVER
 from oms.gateways.fix.head import CLOCKS_APART_NS
 from oms.gateways.fix.order_terms import ORD_TYPES_42, TIMES_42, WITH_LIMIT
-from oms.gateways.fix.reasons import CANCEL_TEXTS
 from oms.gateways.fix.subjects import EXPIRED
+from oms.gateways.fix.texts import CURRENT, wording_at
+from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
 from oms.gateways.fix.translate import ORD_TYPE_OF, POLICY, TIME_OF, Translator
+from oms.gateways.fix.wording import Wording
+from oms.link.directory import DirectoryIndex
 from oms.messages.enums import OrdType, TimeInForce
 from oms.wire.fix_orders import OrderReader
 from oms.wire.fix_reports import ReportWriter
@@ -36,7 +39,7 @@ def order_reader(translator: Translator, head: Head) -> OrderReader:
     )
 
 
-def report_writer(session_id: int, head: Head, time_digits: int) -> ReportWriter:
+def _report_writer(session_id: int, head: Head, time_digits: int, wording: Wording) -> ReportWriter:
     """Writes the reports that `Reporter` would write; it does not know any names yet."""
     return ReportWriter(
         session_id=session_id,
@@ -47,6 +50,35 @@ def report_writer(session_id: int, head: Head, time_digits: int) -> ReportWriter
         with_limit=WITH_LIMIT,
         over=OVER,
         expired=EXPIRED,
-        cancel_texts=CANCEL_TEXTS,
+        cancel_texts=wording.canceled,
         liquidity=LIQUIDITY,
     )
+
+
+class ReportWriters:
+    """The compiled writers of one login. Each has the cancel texts of one wording."""
+
+    def __init__(
+        self, session_id: int, head: Head, time_digits: int, names: DirectoryIndex
+    ) -> None:
+        self._current = _report_writer(session_id, head, time_digits, CURRENT)
+        self._earlier = _report_writer(session_id, head, time_digits, BEFORE_RULES_9)
+        self.use_names(names)
+
+    def use_names(self, names: DirectoryIndex) -> None:
+        self._directory = names.views
+        for writer in (self._current, self._earlier):
+            writer.use_names(names.account_names, names.symbols, names.scales)
+            writer.first_restored_ns = names.views.first_restored_ns
+
+    def at(self, timestamp_ns: int) -> ReportWriter:
+        """The writer for an event with this time."""
+        is_current = wording_at(timestamp_ns, self._directory) is CURRENT
+        return self._current if is_current else self._earlier
+
+    def after(self, timestamp_ns: int) -> ReportWriter | None:
+        """The writer for all known events from this time on; None if their wording may differ."""
+        since_ns = self._directory.rules_9_since_ns
+        if since_ns and timestamp_ns <= since_ns:
+            return None
+        return self.at(timestamp_ns)

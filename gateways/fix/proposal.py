@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from oms.gateways.fix.inbound import NUMBER_MAX, read_number
+from oms.gateways.fix.wording import LogonTexts
 from oms.messages.enums import FixVersion, LoginOption
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time
@@ -37,7 +38,7 @@ def refuse_version(logon: Mapping[bytes, bytes], now_ns: int) -> bytes:
         logon[b"8"],
         [
             (b"35", b"5"), (b"34", b"1"), (b"49", venue), (b"52", write_time(now_ns)),
-            (b"56", client), (b"58", f"log on with BeginString (8) {spoken}".encode()),
+            (b"56", client), (b"58", f"BeginString (8) must be {spoken}".encode()),
         ],
     )  # fmt: skip
 
@@ -119,19 +120,19 @@ class Proposal(NamedTuple):
             fields.append((b"789", b"%d" % self.next_expected))
         return fields
 
-    def wrong_terms(self) -> str:
+    def wrong_terms(self, texts: LogonTexts) -> str:
         """Why the Logon is refused whatever the numbers are; empty: it is not."""
         if self.agreed not in {FixVersion.EITHER, self.spoken}:
             right, wrong = (BEGIN_STRINGS[one].decode() for one in (self.agreed, self.spoken))
-            return f"this session speaks {right}, not {wrong}: log on with BeginString (8) {right}"
+            return texts.wrong_version.format(right=right, wrong=wrong)
         if self.is_encrypted:
-            return "EncryptMethod (98) must be 0"
+            return texts.encrypted
         if self.heartbeat_s > HEARTBEAT_MAX_S:
-            return f"HeartBtInt (108) must be 0 to {HEARTBEAT_MAX_S}"
+            return texts.wrong_heartbeat.format(most=HEARTBEAT_MAX_S)
         if self.begins_anew and self.number != 1:
-            return "ResetSeqNumFlag (141) goes with MsgSeqNum 1"
+            return texts.reset_with_number
         if self.begins_anew and self.next_expected > 1:
-            return "NextExpectedMsgSeqNum (789) is 1 where numbers begin anew"
+            return texts.reset_with_next_expected
         return ""
 
     def _has_old_numbers(self, expected: int) -> bool:
@@ -142,18 +143,17 @@ class Proposal(NamedTuple):
         is_ahead = expected == 1 < self.number and self.next_expected != 1
         return is_ahead and not self.always_begins_anew
 
-    def answer(self, *, expected: int, next_number: int) -> tuple[bytes, list[Field]]:
+    def answer(
+        self, texts: LogonTexts, *, expected: int, next_number: int
+    ) -> tuple[bytes, list[Field]]:
         """FIX 35 and body: a Logon, or a Logout with the reason. `next_number` is ours."""
-        why_not = self.wrong_terms()
+        why_not = self.wrong_terms(texts)
         if not why_not and self.number < expected:
-            why_not = f"MsgSeqNum too low, expecting {expected} but received {self.number}"
+            why_not = texts.number_too_low.format(expected=expected, number=self.number)
         if not why_not and self.next_expected > next_number:
-            why_not = f"NextExpectedMsgSeqNum (789) is above ours, {next_number}"
+            why_not = texts.next_expected_too_high.format(next_number=next_number)
         if not why_not and self._has_old_numbers(expected):
-            why_not = (
-                f"MsgSeqNum too high, expecting {expected} but received {self.number}: numbers have"
-                " begun anew since your last Logon"
-            )
+            why_not = texts.number_too_high.format(expected=expected, number=self.number)
         if why_not:
             return b"5", [(b"58", why_not.encode())]
         body = [(b"98", b"0"), (b"108", b"%d" % self.heartbeat_s)]

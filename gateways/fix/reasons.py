@@ -13,8 +13,9 @@ from typing import Final
 import msgspec
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.gateways.fix.wording import Wording
 from oms.messages.event_records import figures_of
-from oms.messages.reasons import CancelReason, NameReject, RejectReason, earlier
+from oms.messages.reasons import NameReject, RejectReason, earlier
 from oms.messages.refusals import refusal_at, refusal_of
 from oms.wire.fix_values import write_decimal
 
@@ -25,45 +26,44 @@ _N = NameReject
 _OTHER_44: Final = 99
 
 
-class _Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The tables of `reasons.toml`, which describes them."""
+class _Codes(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The table of `reasons.toml`."""
 
     ord_rej_reason: dict[str, tuple[int, int]]
-    words: dict[str, str]
-    words_of_changes: dict[str, str]
-    canceled: dict[str, str]
 
 
 _FILE: Final = resources.files(__package__).joinpath("reasons.toml")
-WORDS: Final = msgspec.convert(tomllib.loads(_FILE.read_text(encoding="utf-8")), _Words)
-_NO_ID: Final = "OrderID (37) is that of an order by OUCH, which FIX reaches by a mass cancel (q)"
+_CODES: Final = msgspec.convert(tomllib.loads(_FILE.read_text(encoding="utf-8")), _Codes)
 
 
-def text_of_change(code: int, *, lives_as: bytes, is_unnamed: bool) -> bytes:
+def text_of_change(wording: Wording, code: int, *, lives_as: bytes, is_unnamed: bool) -> bytes:
     """FIX 58 of a refused replace or cancel. `lives_as`: the ClOrdID of an order that is live."""
     reason = reason_of(code)
-    words = WORDS.words_of_changes.get(reason.name)
+    words = wording.rejected_changes.get(reason.name)
     if is_unnamed:
-        words = _NO_ID
+        words = wording.ouch_order
     if lives_as and reason == _R.ORDER_NOT_CANCELABLE:
-        words = f"the order lives, with the ClOrdID {lives_as.decode('latin-1')}"
-    return text_of(code) if words is None else f"{reason.name}: {words}".encode()
+        words = wording.other_cl_ord_id.format(cl_ord_id=lives_as.decode("latin-1"))
+    return text_of(wording, code) if words is None else f"{reason.name}: {words}".encode()
 
 
-def measured_text(data: bytes, offset: int, scales: tuple[int, int] | None) -> bytes:
+def measured_text(
+    wording: Wording, data: bytes, offset: int, scales: tuple[int, int] | None
+) -> bytes:
     """FIX 58 of a refusal with figures; empty if it has none."""
     if figures_of(data, offset) is None:
         return b""
-    refusal = refusal_at(data, offset, scales or (4, 0))
+    refusal = refusal_at(data, offset, scales or (4, 0), wording.meanings)
     return f"{refusal.code}: {refusal.text}".encode()
 
 
-def text_of(code: int, scales: tuple[int, int] | None = None) -> bytes:
+def text_of(wording: Wording, code: int, scales: tuple[int, int] | None = None) -> bytes:
     """FIX 58: the reason's name and words. `scales`: the instrument's decimals, if it is known."""
     reason = reason_of(code)
-    words = WORDS.words.get(reason.name) or refusal_of(reason, None, (0, 0)).text
+    shared = refusal_of(reason, None, (0, 0), wording.meanings)
+    words = wording.rejects.get(reason.name) or shared.text
     if "{" in words:
-        price = qty = "what the venue can carry"
+        price = qty = wording.unknown_maximum
         if scales is not None:
             price = write_decimal(PRICE_MAX, scales[0]).decode()
             qty = write_decimal(ORDER_QTY_MAX, scales[1]).decode()
@@ -80,23 +80,17 @@ def reason_of(code: int) -> Reason:
 _NAME_REJECTS: Final = frozenset(int(reason) for reason in _N)
 
 
-_DISCONNECTED: Final = b"canceled because the session was disconnected"
-SPLIT_TEXT: Final = b"SPLIT: the shares were split, quantities and prices with them"
-ELECTED_TEXT: Final = b"ELECTED: the stop price is reached, the order enters the book"
-CANCEL_TEXTS: Final = {
-    int(CancelReason[name]): f"{name}: {words}".encode() for name, words in WORDS.canceled.items()
-}
-
-
-def text_of_cancel(code: int, reject_code: int, *, is_disconnected: bool) -> bytes:
+def text_of_cancel(
+    wording: Wording, code: int, reject_code: int, *, is_disconnected: bool
+) -> bytes:
     """FIX 58 of a canceled order; empty: its owner did it. `reject_code`: the cause, if any."""
     if is_disconnected:
-        return _DISCONNECTED
-    return text_of(reject_code) if reject_code else CANCEL_TEXTS.get(code, b"")
+        return wording.disconnected
+    return text_of(wording, reject_code) if reject_code else wording.canceled.get(code, b"")
 
 
 def ord_rej_reason(code: int, *, is_42: bool) -> int:
-    return WORDS.ord_rej_reason.get(reason_of(code).name, (0, _OTHER_44))[0 if is_42 else 1]
+    return _CODES.ord_rej_reason.get(reason_of(code).name, (0, _OTHER_44))[0 if is_42 else 1]
 
 
 def cxl_rej_reason(code: int, *, is_known: bool, is_42: bool) -> int:

@@ -12,6 +12,7 @@ from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
 from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
 from oms.gateways.fix.subjects import is_unnamed
+from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
 from oms.link.directory import DirectoryIndex
@@ -101,10 +102,10 @@ class Reporter:
 
     def _news_of_bust(self, data: bytes, offset: int) -> Message:
         """A News (35=B) about a busted trade of an unnamed order: the log has no sums of it."""
-        side = _HEAD.unpack_from(data, offset)[0]
+        side, *_, timestamp_ns = _HEAD.unpack_from(data, offset)
         _, instrument_id, order_id, price, qty, _, match_id = ORDER.unpack_from(data, offset)
         price_scale, quantity_scale = self._names.scales.get(instrument_id, (4, 0))
-        text = b"ExecID %b of OrderID %d is taken back: %b %b at %b" % (
+        text = wording_at(timestamp_ns, self._names.views).busted % (
             fill_id(match_id, side), order_id, write_decimal(qty, quantity_scale),
             self._names.symbols.get(instrument_id, b"").rstrip(b" "),
             write_decimal(price, price_scale),
@@ -132,7 +133,10 @@ class Reporter:
     ) -> Message:
         _, reason, _, _, timestamp_ns = _HEAD.unpack_from(data, offset)
         _, instrument_id, order_id, *_ = ORDER.unpack_from(data, offset)
-        text = measured_text(data, offset, self._names.scales.get(instrument_id)) or text_of_change(
+        wording = wording_at(timestamp_ns, self._names.views)
+        scales = self._names.scales.get(instrument_id)
+        text = measured_text(wording, data, offset, scales) or text_of_change(
+            wording,
             reason,
             lives_as=meant.client_order_id if meant.ord_status in _LIVE else b"",
             is_unnamed=meant.client_order_id.startswith(UNNAMED),
@@ -163,7 +167,8 @@ class Reporter:
         if data[offset] == EventKind.ORDER_REJECTED:
             is_unknown = reason == RejectReason.UNKNOWN_INSTRUMENT
             why = b"1" if is_unknown else b"0"  # 99, for others, is no character, as 532 has to be
-            fields += [(b"531", b"0"), (b"532", why), (b"58", text_of(reason))]
+            text = text_of(wording_at(timestamp_ns, self._names.views), reason)
+            fields += [(b"531", b"0"), (b"532", why), (b"58", text)]
         else:
             fields += [(b"531", scope), (b"533", b"%d" % read_total(data, offset)[0])]
         return b"r", fields

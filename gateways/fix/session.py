@@ -25,6 +25,7 @@ from oms.gateways.fix.logon import Shared, Terms, credentials_of, password_of, t
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.proposal import Proposal, refuse_version
 from oms.gateways.fix.pulse import Due, Pulse
+from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.translate import Fields, Translator
 from oms.gateways.session_stream import BrokenStream
 from oms.gateways.tcp import actions as tcp
@@ -104,7 +105,7 @@ class Session(tcp.Session):
         except ProtocolError as error:
             self._leave(actions, str(error))
         if self.state is State.WAIT_LOGON and self._framer.garbled:
-            self._close(actions, "this is no FIX", is_fault=True)
+            self._close(actions, "the received data is not a valid FIX message", is_fault=True)
         return actions
 
     def _take_message(self, message: bytes, actions: list[Action]) -> None:
@@ -151,13 +152,15 @@ class Session(tcp.Session):
         if dictionary is None or logon.get(b"35") != b"A":
             if refusal := refuse_version(logon, self._now.log_ns):
                 actions.append(refusal)
-            self._close(actions, "the first message is no Logon in FIX.4.4 or FIX.4.2")
+            self._close(actions, "the first message must be a FIX.4.4 or FIX.4.2 Logon")
             return
         credentials = credentials_of(logon, self._directory)
         terms = terms_of(credentials.session_id, self._directory)
         fault = dictionary.check(b"A", fields, keeps_user_tags=terms.keeps_user_tags)
         if fault is not None:
-            tag = fault.tag.decode() if fault.tag.isdigit() else "of no number"  # may be any text
+            tag = (
+                fault.tag.decode() if fault.tag.isdigit() else "with a non-numeric tag"
+            )  # may be any text
             self._close(actions, f"{fault.text} in the Logon: field {tag}")
             return
         if read_number(logon[b"34"]) < 1:
@@ -190,7 +193,7 @@ class Session(tcp.Session):
         elif not is_let_in:
             self._close(actions, "unknown user or wrong password")
         elif self._shared.is_in_use(self._credentials.session_id, now_ns):
-            self._close(actions, "the session is in use, and its client is heard")
+            self._close(actions, "the session is in use by another active connection")
         else:
             self.session_id = self._credentials.session_id
             self._terms = terms_of(self.session_id, self._directory)
@@ -207,7 +210,8 @@ class Session(tcp.Session):
         """Send the login to the log. If the Logon will be refused, it does not reset numbers."""
         proposal = self._proposal
         is_wanted = proposal.always_begins_anew or proposal.begins_anew
-        options = proposal.login_options(begins_anew=is_wanted and not proposal.wrong_terms())
+        is_valid = not proposal.wrong_terms(CURRENT.logon)
+        options = proposal.login_options(begins_anew=is_wanted and is_valid)
         self._since_ns = now_ns
         self.state = State.CHECKING
         actions.append(StartLogin(self.session_id, proposal.number, options))
@@ -225,10 +229,13 @@ class Session(tcp.Session):
         )  # fmt: skip
         proposal = self._proposal
         expected = login.client_msg_seq + 1
-        msg_type, body = proposal.answer(expected=expected, next_number=outbound.logon_number)
+        texts = wording_at(login.timestamp_ns, self._directory.views).logon
+        msg_type, body = proposal.answer(
+            texts, expected=expected, next_number=outbound.logon_number
+        )
         actions.append(outbound.answer(msg_type, body))
         if msg_type == b"5":
-            self._close(actions, f"logon refused: {dict(body)[b'58'].decode()}")
+            self._close(actions, f"Logon rejected: {dict(body)[b'58'].decode()}")
             return actions
         self._pulse = Pulse(proposal.heartbeat_s, now_ns)
         self.conversation = self._converse(login, outbound, proposal, actions)
@@ -341,9 +348,9 @@ class Session(tcp.Session):
         actions: list[Action] = []
         waited_ns = now_ns - self._since_ns
         if self.state is State.WAIT_LOGON and waited_ns >= LOGON_BEFORE_NS:
-            self._close(actions, "no Logon in time", is_fault=True)
+            self._close(actions, "timed out waiting for a Logon", is_fault=True)
         elif self.state is State.CHECKING and waited_ns >= DECIDE_BEFORE_NS:
-            self._close(actions, "the venue did not decide the login in time")
+            self._close(actions, "timed out waiting for the venue to commit the login")
         elif self.state is State.LEAVING and waited_ns >= LEAVE_WITHIN_NS:
             self._close(actions, "logged out")
         elif self.state is State.LIVE and self.conversation is not None:
@@ -358,7 +365,7 @@ class Session(tcp.Session):
             return
         due = self._pulse.due(now_ns)
         if due is Due.END:
-            self._close(actions, "nothing heard from the client")
+            self._close(actions, "heartbeat timeout: no data received from the client")
         elif due is Due.TEST_REQUEST:
             conversation.say(actions, b"1", text=b"TEST")
         elif due is Due.HEARTBEAT:

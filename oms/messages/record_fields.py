@@ -110,9 +110,9 @@ def _read_header(batch: bytes) -> tuple[int, int]:
     except struct.error as error:
         raise ValueError(f"{len(batch)} bytes are shorter than a header") from error
     if (marker, version) != (r.BATCH_MARKER, r.BATCH_VERSION):
-        raise ValueError(f"marker {marker:#x}, version {version}: not an entry of ours")
+        raise ValueError(f"not a Quorate log entry: marker {marker:#x}, version {version}")
     if len(batch) != BATCH_HEADER_BYTES + count * COMMAND_BYTES:
-        raise ValueError(f"{len(batch)} bytes do not hold {count} commands")
+        raise ValueError(f"{len(batch)} bytes is the wrong size for {count} commands")
     return count, timestamp_ns
 
 

@@ -3,8 +3,12 @@
 Called by every gateway, by reports and by the command line. Pure. From rule version 6 on the engine
 writes the figures into the record before a refusal (event_records.py). Refusals by older rules, or
 by a gateway, have none; where such a reason covers several causes, the sentence names all.
+
+These texts are also sent in FIX Text (58), and a resent FIX message must be identical to the first.
+A change of wording therefore needs a new rule version (gateways/fix/texts.py).
 """
 
+from collections.abc import Mapping
 from enum import Enum
 from typing import Final, NamedTuple
 
@@ -37,7 +41,9 @@ class Refusal(NamedTuple):
     limit: str | None = None
 
 
-class _Meaning(NamedTuple):
+class Meaning(NamedTuple):
+    """The wording of one reject reason."""
+
     words: str
     figures: str = ""  # follows the words; a format string with the fields of `Figures`
     unit: Unit = Unit.COUNT
@@ -45,148 +51,173 @@ class _Meaning(NamedTuple):
 
 
 _R, _N = RejectReason, NameReject
-_MEANINGS: Final[dict[int, _Meaning]] = {
-    _R.NOT_OFFERED: _Meaning("the venue does not do that"),
-    _R.NOT_ENTITLED: _Meaning("the account is unknown, or not yours to trade for"),
-    _R.UNKNOWN_INSTRUMENT: _Meaning("no instrument has this symbol"),
-    _R.MARKET_CLOSED: _Meaning("the market is closed"),
-    _R.HALTED: _Meaning("the instrument is halted"),
-    _R.BAD_SIDE: _Meaning("there is no such side"),
-    _R.BAD_ORDER_TYPE: _Meaning(
-        "type, time in force and options do not go together",
-        old="type, time in force and options do not go together, or not now",
-    ),
-    _R.NOT_IN_PHASE: _Meaning("such an order is not taken in this phase"),
-    _R.BAD_QUANTITY: _Meaning(
-        "the quantity is 0 or too large", "{needed}, at most {limit}", Unit.QUANTITY,
-        old="the quantity is 0, too large, or no multiple of the lot",
-    ),
-    _R.QUANTITY_OFF_LOT: _Meaning(
-        "the quantity is no multiple of the lot", "{needed}, the lot is {limit}", Unit.QUANTITY
-    ),
-    _R.QUANTITY_ABOVE_MAX: _Meaning(
-        "the quantity is above the account's limit", "{needed}, the limit is {limit}",
-        Unit.QUANTITY,
-    ),
-    _R.BAD_PRICE: _Meaning(
-        "the price is missing or too high", "{needed}, at most {limit}", Unit.PRICE,
-        old="the price is missing, too high, or between two ticks",
-    ),
-    _R.PRICE_OFF_TICK: _Meaning(
-        "the price is between two ticks", "{needed}, the tick is {limit}", Unit.PRICE
-    ),
-    _R.NO_REFERENCE_PRICE: _Meaning("there is no price yet that the order could go by"),
-    _R.PRICE_COLLAR: _Meaning(
-        "the price is too far from the market",
-        "{needed}, the market is at {had}, the limit {limit}", Unit.PRICE,
-    ),
-    _R.VALUE_ABOVE_MAX: _Meaning(
-        "the order's value is above the account's limit", "{needed}, the limit is {limit}",
-        Unit.MONEY,
-    ),
-    _R.POSITION_LIMIT: _Meaning(
-        "the position would go beyond the account's limit",
-        "{needed}, the limit is {limit}", Unit.QUANTITY,
-    ),
-    _R.INSUFFICIENT_SHARES: _Meaning(
-        "the account has fewer to sell", "needs {needed}, has {had}", Unit.QUANTITY
-    ),
-    _R.INSUFFICIENT_CASH: _Meaning(
-        "the account has less money", "needs {needed}, has {had}", Unit.MONEY
-    ),
-    _R.CAPACITY: _Meaning("the venue has no room for more", "{limit} at most"),
-    _R.ORDER_NOT_CANCELABLE: _Meaning("the order is over, or was never there"),
-    _R.STORAGE_FULL: _Meaning("the nodes' disks are full: only cancels pass"),
-    _R.BAD_MIN_QTY: _Meaning(
-        "the minimum is above the quantity", "{needed} of {limit}", Unit.QUANTITY,
-        old="the minimum is above the quantity, or no multiple of the lot",
-    ),
-    _R.MIN_QTY_OFF_LOT: _Meaning(
-        "the minimum is no multiple of the lot", "{needed}, the lot is {limit}", Unit.QUANTITY
-    ),
-    _R.BAD_EXPIRE_TIME: _Meaning(
-        "the order's end is missing, or is over",
-        old="the order's end is missing, over, or has no place there",
-    ),
-    _R.EXPIRE_TIME_NOT_TAKEN: _Meaning("only GTD and GTT orders have an end of their own"),
-    _R.ENTRY_OFF: _Meaning(
-        "new orders are stopped by an operator", old="new orders are stopped, by an operator or you"
-    ),
-    _R.ENTRY_DISABLED: _Meaning("you have stopped your own new orders"),
-    _R.BAD_DISPLAY: _Meaning(
-        "the shown part is above the quantity or below a thousandth of it", "{needed} of {limit}",
-        Unit.QUANTITY, old="the shown part does not go with the order",
-    ),
-    _R.DISPLAY_OFF_LOT: _Meaning(
-        "the shown part is no multiple of the lot", "{needed}, the lot is {limit}", Unit.QUANTITY
-    ),
-    _R.DISPLAY_NOT_TAKEN: _Meaning(
-        "only a limit order that may rest and does not hide shows a part of itself"
-    ),
-    _R.STOP_HIDDEN: _Meaning("a stop order cannot hide"),
-    _R.BAD_STOP: _Meaning(
-        "the stop price is missing or too high", "{needed}, at most {limit}", Unit.PRICE,
+MEANINGS: Final[dict[int, Meaning]] = {
+    _R.NOT_OFFERED: Meaning("the venue does not support this request or one of its fields"),
+    _R.NOT_ENTITLED: Meaning("the account is unknown, or you lack permission to trade for it"),
+    _R.UNKNOWN_INSTRUMENT: Meaning("unknown symbol"),
+    _R.MARKET_CLOSED: Meaning("the market is closed"),
+    _R.HALTED: Meaning("the instrument is halted"),
+    _R.BAD_SIDE: Meaning("the side is invalid"),
+    _R.BAD_ORDER_TYPE: Meaning(
+        "the order type, time in force and attributes are incompatible",
         old=(
-            "the stop price is missing, between two ticks, reached already, or on the wrong side "
-            "of the limit"
+            "the order type, time in force and attributes are incompatible, or not allowed in this"
+            " trading phase"
         ),
     ),
-    _R.STOP_OFF_TICK: _Meaning(
-        "the stop price is between two ticks", "{needed}, the tick is {limit}", Unit.PRICE
+    _R.NOT_IN_PHASE: Meaning("this kind of order is not allowed in the current trading phase"),
+    _R.BAD_QUANTITY: Meaning(
+        "the quantity is zero or too large", "quantity {needed}, maximum {limit}", Unit.QUANTITY,
+        old="the quantity is zero, too large, or not a multiple of the lot size",
     ),
-    _R.STOP_BEYOND_LIMIT: _Meaning(
-        "the limit is on the wrong side of the stop price, so the order could not trade",
-        "stop {needed}, limit {limit}", Unit.PRICE,
+    _R.QUANTITY_OFF_LOT: Meaning(
+        "the quantity is not a multiple of the lot size", "quantity {needed}, lot size {limit}",
+        Unit.QUANTITY,
     ),
-    _R.STOP_REACHED: _Meaning(
-        "the market has reached the stop price already", "stop {needed}, market {had}", Unit.PRICE
+    _R.QUANTITY_ABOVE_MAX: Meaning(
+        "the quantity exceeds the account's limit", "quantity {needed}, limit {limit}",
+        Unit.QUANTITY,
     ),
-    _R.BAD_TRAIL: _Meaning(
-        "the distance is missing, or leaves no stop price", "{needed}, at most {limit}", Unit.PRICE
+    _R.BAD_PRICE: Meaning(
+        "the price is missing or too high", "price {needed}, maximum {limit}", Unit.PRICE,
+        old="the price is missing, too high, or not a multiple of the tick size",
     ),
-    _R.BAD_PEG: _Meaning(
-        "a peg rests, and takes no minimum",
-        old="the order does not go with a peg, or its offset is beyond any price",
+    _R.PRICE_OFF_TICK: Meaning(
+        "the price is not a multiple of the tick size", "price {needed}, tick size {limit}",
+        Unit.PRICE,
     ),
-    _R.BAD_PEG_OFFSET: _Meaning(
-        "the peg's offset is beyond any price", "{needed}, at most {limit}", Unit.PRICE
+    _R.NO_REFERENCE_PRICE: Meaning("the order requires a reference price, and there is none yet"),
+    _R.PRICE_COLLAR: Meaning(
+        "the price is outside the price collar",
+        "price {needed}, reference price {had}, collar {limit}", Unit.PRICE,
     ),
-    _R.RESTRICTED: _Meaning(
-        "this side is restricted in the instrument",
-        old="the instrument is restricted, or the account in it",
+    _R.VALUE_ABOVE_MAX: Meaning(
+        "the order value exceeds the account's limit", "value {needed}, limit {limit}", Unit.MONEY
     ),
-    _R.CLOSE_ONLY: _Meaning(
-        "the account may only close its position", "needs {needed}, has {had}", Unit.QUANTITY
+    _R.POSITION_LIMIT: Meaning(
+        "the order would exceed the account's position limit", "position {needed}, limit {limit}",
+        Unit.QUANTITY,
     ),
-    _R.DUPLICATE_ORDER: _Meaning("the account has entered the same order a moment ago"),
-    _R.RATE_LIMIT: _Meaning("too many commands in too short a time", "the limit is {limit}"),
-    _R.OPEN_ORDERS_LIMIT: _Meaning("too many live orders", "has {had}, the limit is {limit}"),
-    _R.EXPOSURE_LIMIT: _Meaning(
-        "the value of all live orders would be above the account's limit",
-        "{needed}, the limit is {limit}", Unit.MONEY,
+    _R.INSUFFICIENT_SHARES: Meaning(
+        "insufficient shares", "{needed} required, {had} available", Unit.QUANTITY
     ),
-    _R.SHORT_NOT_ALLOWED: _Meaning("the account may not sell short"),
-    _R.UNKNOWN_ID: _Meaning("there is no such order"),
-    _N.CLIENT_ORDER_ID_USED: _Meaning("the client order id names another request"),
-    _N.TOO_LATE: _Meaning("the request came too late: it never takes effect"),
-    _N.BAD_CLIENT_ORDER_ID: _Meaning("a client order id is 1 to 64 visible ASCII characters"),
+    _R.INSUFFICIENT_CASH: Meaning(
+        "insufficient cash", "{needed} required, {had} available", Unit.MONEY
+    ),
+    _R.CAPACITY: Meaning("a capacity limit of the venue has been reached", "maximum {limit}"),
+    _R.ORDER_NOT_CANCELABLE: Meaning("the order is no longer open, or does not exist"),
+    _R.STORAGE_FULL: Meaning("the venue's disks are full, so only cancels are accepted"),
+    _R.BAD_MIN_QTY: Meaning(
+        "the minimum quantity exceeds the order quantity",
+        "minimum quantity {needed}, order quantity {limit}", Unit.QUANTITY,
+        old="the minimum quantity exceeds the order quantity, or is not a multiple of the lot size",
+    ),
+    _R.MIN_QTY_OFF_LOT: Meaning(
+        "the minimum quantity is not a multiple of the lot size",
+        "minimum quantity {needed}, lot size {limit}", Unit.QUANTITY,
+    ),
+    _R.BAD_EXPIRE_TIME: Meaning(
+        "the expiration time is missing or in the past",
+        old="the expiration time is missing, in the past, or not allowed with this time in force",
+    ),
+    _R.EXPIRE_TIME_NOT_TAKEN: Meaning("an expiration time is allowed only for GTD and GTT orders"),
+    _R.ENTRY_OFF: Meaning(
+        "order entry has been disabled by an operator",
+        old="order entry has been disabled by an operator or by you",
+    ),
+    _R.ENTRY_DISABLED: Meaning("you have disabled your own order entry"),
+    _R.BAD_DISPLAY: Meaning(
+        "the display quantity must be between 0.1% and 100% of the order quantity",
+        "display quantity {needed}, order quantity {limit}", Unit.QUANTITY,
+        old="the display quantity is invalid for this order",
+    ),
+    _R.DISPLAY_OFF_LOT: Meaning(
+        "the display quantity is not a multiple of the lot size",
+        "display quantity {needed}, lot size {limit}", Unit.QUANTITY,
+    ),
+    _R.DISPLAY_NOT_TAKEN: Meaning(
+        "a display quantity is allowed only for a limit order that can rest and is not hidden"
+    ),
+    _R.STOP_HIDDEN: Meaning("a stop order cannot be hidden"),
+    _R.BAD_STOP: Meaning(
+        "the stop price is missing or too high", "stop price {needed}, maximum {limit}", Unit.PRICE,
+        old=(
+            "the stop price is missing, not a multiple of the tick size, already reached, or on the"
+            " wrong side of the limit price"
+        ),
+    ),
+    _R.STOP_OFF_TICK: Meaning(
+        "the stop price is not a multiple of the tick size",
+        "stop price {needed}, tick size {limit}", Unit.PRICE,
+    ),
+    _R.STOP_BEYOND_LIMIT: Meaning(
+        "the limit price is on the wrong side of the stop price",
+        "stop price {needed}, limit price {limit}", Unit.PRICE,
+    ),
+    _R.STOP_REACHED: Meaning(
+        "the market has already reached the stop price", "stop price {needed}, market price {had}",
+        Unit.PRICE,
+    ),
+    _R.BAD_TRAIL: Meaning(
+        "the trailing distance is missing or too large", "distance {needed}, maximum {limit}",
+        Unit.PRICE,
+    ),
+    _R.BAD_PEG: Meaning(
+        "a pegged order must be able to rest, and cannot have a minimum quantity",
+        old="the order's attributes are not allowed for a pegged order, or its offset is too large",
+    ),
+    _R.BAD_PEG_OFFSET: Meaning(
+        "the peg offset is too large", "offset {needed}, maximum {limit}", Unit.PRICE
+    ),
+    _R.RESTRICTED: Meaning(
+        "orders on this side are restricted for the instrument",
+        old="trading in the instrument is restricted, for all accounts or for this account",
+    ),
+    _R.CLOSE_ONLY: Meaning(
+        "the account may only reduce its position", "{needed} requested, {had} left to close",
+        Unit.QUANTITY,
+    ),
+    _R.DUPLICATE_ORDER: Meaning("the account has just entered an identical order"),
+    _R.RATE_LIMIT: Meaning("the rate limit has been exceeded", "limit {limit}"),
+    _R.OPEN_ORDERS_LIMIT: Meaning("too many open orders", "{had} open, limit {limit}"),
+    _R.EXPOSURE_LIMIT: Meaning(
+        "the total value of open orders would exceed the account's limit",
+        "value {needed}, limit {limit}", Unit.MONEY,
+    ),
+    _R.SHORT_NOT_ALLOWED: Meaning("the account is not permitted to sell short"),
+    _R.UNKNOWN_ID: Meaning("unknown order"),
+    _N.CLIENT_ORDER_ID_USED: Meaning("the client order ID was already used for another request"),
+    _N.TOO_LATE: Meaning("the request arrived too late and will never take effect"),
+    _N.BAD_CLIENT_ORDER_ID: Meaning(
+        "the client order ID must be 1 to 64 printable ASCII characters without spaces"
+    ),
 }  # fmt: skip
 
 
-def refusal_at(data: bytes | memoryview, offset: int, scales: tuple[int, int]) -> Refusal:
+def refusal_at(
+    data: bytes | memoryview,
+    offset: int,
+    scales: tuple[int, int],
+    meanings: Mapping[int, Meaning] = MEANINGS,
+) -> Refusal:
     """Describe the refusal at `offset`: of a new order, a replace or a cancel, or of the replace
     for which an order was canceled. `data` also holds the records before the event; `scales`:
     decimals of the instrument's prices and quantities.
     """
     reason, reject_reason = _REASONS.unpack_from(data, offset)
     code = reject_reason if data[offset] == EventKind.ORDER_CANCELED else reason
-    return refusal_of(code, figures_of(data, offset), scales)
+    return refusal_of(code, figures_of(data, offset), scales, meanings)
 
 
-def refusal_of(code: int, figures: Figures | None, scales: tuple[int, int]) -> Refusal:
+def refusal_of(
+    code: int,
+    figures: Figures | None,
+    scales: tuple[int, int],
+    meanings: Mapping[int, Meaning] = MEANINGS,
+) -> Refusal:
     """Describe a reason. `figures`: None where nothing was measured."""
     name, known = _NAMES[code], REFUSALS[code]
-    meaning = _MEANINGS.get(code)
+    meaning = meanings.get(code)
     if meaning is None:
         return Refusal(name, known, name)
     if figures is None:

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.cli.fix.messages import FixMessage, Listener, Logons, Speaker
 from oms.cli.log.directory import RECORDS, Rescaled, open_log, rescalings
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.link.directory import DirectoryIndex
 from oms.messages import views
 from oms.messages.enums import CommandKind, EventKind
@@ -105,7 +105,9 @@ class Day:
                     self._numbered.append(own)
             at += len(data) // EVENT_BYTES
         if missing:
-            self.faults.append(f"{missing:,} events are not here yet; try another --node")
+            self.faults.append(
+                f"{missing:,} events have not reached this node yet; try another --node"
+            )
         if self._is_over and at > self._file.base + 1:
             self._begin_ns, self._end_ns = (
                 unpack_event(self._file.read(event_seq, 1)).timestamp_ns
@@ -137,10 +139,10 @@ class Day:
         ]
         if found:
             return found[-1]
-        raise SettingsError(
+        raise InvalidArgument(
             what=f"there is no message {first}",
-            why=f"the last one that the venue sent on that day is {numbers[-1]}",
-            do="name a lower number with --from, or another --day",
+            why=f"the last MsgSeqNum that the venue sent on that day is {numbers[-1]}",
+            do="specify a lower number with --from, or another --day",
             read="docs/operating.md, What was said by FIX",
         )
 
@@ -172,7 +174,7 @@ class Day:
                     continue
                 time_ns = BATCH_HEADER.unpack_from(entry.batch)[_TIME_AT]
                 if time_ns > begin_ns and not is_whole:
-                    self.faults.append("the client's first messages are not here; see another node")
+                    self.faults.append("this node lacks the client's first messages; try --node")
                 is_whole = True  # the log begins before the day
                 if not self._begin_ns <= time_ns <= self._end_ns:
                     continue

@@ -17,7 +17,7 @@ from oms.cli.log.events import file_of, no_day, wait_written
 from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.cli.texts import plain, there_are, utc_text
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.local.folder import load_gateway, open_folder
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
@@ -41,13 +41,24 @@ class MessageFilter(msgspec.Struct, frozen=True):
     """The options that select messages of a session."""
 
     day: Annotated[
-        str | None, typer.Option(help="As 2026-12-21 (else the current day, or the last).")
+        str | None,
+        typer.Option(help="Trading day, as YYYY-MM-DD (default: the current or most recent day)."),
     ] = None
     from_number: Annotated[
-        int, typer.Option("--from", min=0, metavar="N", help="From our message N on.")
+        int,
+        typer.Option(
+            "--from",
+            min=0,
+            metavar="N",
+            help="Start at the venue's message with MsgSeqNum N (default: the first).",
+        ),
     ] = 0
     version: Annotated[
-        str | None, typer.Option(help="4.4 or 4.2, for a Logon that this node's log does not have.")
+        str | None,
+        typer.Option(
+            help="FIX version, 4.4 or 4.2, to assume if the Logon is not in the node's log"
+            " (default: the session's configured version, or else 4.4)."
+        ),
     ] = None
 
 
@@ -77,22 +88,28 @@ app = typer.Typer()
 @app.command("log")
 @with_options
 def log_verb(
-    session: Annotated[str, typer.Argument(help="Its name, or its user's.")],
+    session: Annotated[str, typer.Argument(help="Name of the FIX session or of its user.")],
     data: Folder,
     *,
     wanted: MessageFilter,
     node: NodeOfOutputs = None,
-    as_json: Annotated[bool, typer.Option("--json", help="Print JSON lines instead.")] = False,
+    as_json: Annotated[
+        bool, typer.Option("--json", help="Print one JSON object per message.")
+    ] = False,
     as_raw: Annotated[
-        bool, typer.Option("--raw", help="Our messages as FIX text, with | between the fields.")
+        bool,
+        typer.Option("--raw", help="Print only the venue's messages, as FIX with | separators."),
     ] = False,
     as_soh: Annotated[
-        bool, typer.Option("--soh", help="The same byte for byte, for other tools.")
+        bool,
+        typer.Option("--soh", help="Print only the venue's messages, as FIX with SOH separators."),
     ] = False,
 ) -> None:
-    """Print a session's messages, a line each, with names of tags and values.
+    """Print a FIX session's messages with tag and value names.
 
-    The client's messages are made from the commands in the log. Times are UTC.
+    Each message is printed on one line, with its time in UTC. The venue's messages are exact,
+    except for SendingTime (52). The client's messages are reconstructed from the commands in the
+    log, so its heartbeats and ResendRequests are missing.
 
     Example: oms fix log GUEST --day 2026-12-21
     """
@@ -106,10 +123,10 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
     begin_string = f"FIX.{wanted.version.removeprefix('FIX.')}" if wanted.version else ""
     spoken = [one.decode() for one in SPOKEN]
     if begin_string not in {"", *spoken}:
-        raise SettingsError(
-            what=f"no session speaks {begin_string}",
-            why=f"the venue's versions are {' and '.join(spoken)}",
-            do="leave --version out: the log has it",
+        raise InvalidArgument(
+            what=f"{begin_string} is not a supported FIX version",
+            why=f"the venue supports {' and '.join(spoken)}",
+            do="omit --version to use the version that is recorded in the log",
             read=_READ,
         )
     folder = one_node(data, node)
@@ -163,10 +180,10 @@ def find_session(directory: views.Directory, name: str) -> views.SessionView:
     if len(found) == 1 or unnamed:
         return (unnamed or found)[0]
     names = [one.name.strip("\0 ") or users[one.user_id] for one in found or sessions]
-    raise SettingsError(
+    raise InvalidArgument(
         what=f"{name!r} has several FIX sessions" if found else f"there is no FIX session {name!r}",
         why=there_are(names, name),
-        do="name one of them; `oms gateway add --protocol fix` gives every login one",
+        do="specify a session name; `oms gateway add --protocol fix` creates one for every user",
         read=_READ,
     )
 

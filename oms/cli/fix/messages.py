@@ -16,6 +16,7 @@ from oms.gateways.fix.parties import WITH_PARTIES, read_parties
 from oms.gateways.fix.pieces import Piece, Totals
 from oms.gateways.fix.proposal import BEGIN_STRINGS, VERSIONS, Proposal
 from oms.gateways.fix.reports import Message, Reporter
+from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.translate import ORD_TYPE_OF, QUESTION_MARK, TIME_OF
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
@@ -113,6 +114,7 @@ class Speaker:
             )
             for begin_string, version in VERSIONS.items()
         }
+        self._directory = names.views
         self._logons = logons
         self._read = read
         self._first_seq = first_seq
@@ -133,18 +135,19 @@ class Speaker:
             if not number:
                 continue  # a leading record
             if whole[offset] == _LOGGED_IN:
-                message = self._logon_answer(number, *_LOGIN.unpack_from(whole, offset))
+                message = self._logon_answer(number, time_ns, *_LOGIN.unpack_from(whole, offset))
             else:
                 gap = b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
                 message = self._reporters[begin_string].report(whole, offset) or gap
             yield FixMessage(begin_string, False, time_ns, number, *message)
 
-    def _logon_answer(self, number: int, nonce: int, heard: int) -> Message:
+    def _logon_answer(self, number: int, time_ns: int, nonce: int, heard: int) -> Message:
         """The answer to a Logon. It has no fields if the log lacks the Logon."""
         proposal = self._logons.find(nonce)
         if proposal is None:
             return b"A", []
-        return proposal.answer(expected=heard + 1, next_number=number)
+        texts = wording_at(time_ns, self._directory).logon
+        return proposal.answer(texts, expected=heard + 1, next_number=number)
 
 
 class Listener:

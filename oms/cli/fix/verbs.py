@@ -4,9 +4,9 @@ import typer
 
 from oms.cli.later import add_later
 
-app = typer.Typer(help="Messages of FIX sessions.", no_args_is_help=True)
+app = typer.Typer(help="Inspect the messages of FIX sessions.", no_args_is_help=True)
 add_later(
     app,
     "oms.cli.fix",
-    (("log", "log", "Print a session's messages, a line each, with names of tags and values."),),
+    (("log", "log", "Print a FIX session's messages with tag and value names."),),
 )

@@ -65,10 +65,13 @@ def test_a_venues_own_fields_are_held_to_what_its_file_says(tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ('[fields]\n58 = "Text STRING"', "58 is no tag of a field of your own"),
-        ('[fields]\nx = "Text STRING"', "x is no tag of a field of your own"),
-        ('[fields]\n5001 = "Text"', '5001 = "Text" is no name and type; types are AMT'),
-        ('[fields]\n5001 = "Text WORD"', '5001 = "Text WORD" is no name and type'),
+        ('[fields]\n58 = "Text STRING"', "58 is not a user-defined tag"),
+        ('[fields]\nx = "Text STRING"', "x is not a user-defined tag"),
+        (
+            '[fields]\n5001 = "Text"',
+            '5001 = "Text" must be a name followed by one of the types AMT',
+        ),
+        ('[fields]\n5001 = "Text WORD"', '5001 = "Text WORD" must be a name followed by'),
         ("[fields]\n5001 = 7", "Expected `str`, got `int`"),
         ('[messages]\nD = "5001"', "messages"),
         ("fields", "Expected '='"),

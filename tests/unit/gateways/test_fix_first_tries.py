@@ -21,8 +21,8 @@ LATE = write_time(NOW_NS + 3600 * 10**9)
 @pytest.mark.parametrize(
     ("begin_string", "said", "reason"),
     [
-        (b"FIX.3.9", {}, "the first message is no Logon in FIX.4.4 or FIX.4.2"),
-        (b"FIX.4.4", {b"35": b"0"}, "the first message is no Logon in FIX.4.4 or FIX.4.2"),
+        (b"FIX.3.9", {}, "the first message must be a FIX.4.4 or FIX.4.2 Logon"),
+        (b"FIX.4.4", {b"35": b"0"}, "the first message must be a FIX.4.4 or FIX.4.2 Logon"),
         (b"FIX.4.4", {b"56": b"VENUE"}, "TargetCompID (56) of the Logon must be QUORATE"),
         (
             b"FIX.4.4", {b"52": LATE},
@@ -70,15 +70,18 @@ def change(line: FixLine, msg_type: bytes, name: bytes, meant: bytes, *fields: F
     line.send(msg_type, *(said | dict(fields)).items())
 
 
+ID_USED = "CLIENT_ORDER_ID_USED: ClOrdID (11) was already used for another request"
+
+
 @pytest.mark.parametrize("msg_type", [b"F", b"G"])
 @pytest.mark.parametrize(
     ("name", "meant", "text"),
     [
-        (b"order-2", b"order-2", "CLIENT_ORDER_ID_USED: this ClOrdID (11) names another request"),
-        (b"order-1", b"order-2", "CLIENT_ORDER_ID_USED: this ClOrdID (11) names another request"),
+        (b"order-2", b"order-2", ID_USED),
+        (b"order-1", b"order-2", ID_USED),
         (
             b"change-1", b"order-1",
-            "ORDER_NOT_CANCELABLE: the order lives, with the ClOrdID order-2",
+            "ORDER_NOT_CANCELABLE: the order is open, but its current ClOrdID is order-2",
         ),
     ],
 )  # fmt: skip
@@ -105,10 +108,16 @@ def test_a_change_by_a_wrong_id_is_answered(
 OTHER_ORDER = [
     (
         (b"55", b"ELM"),
-        b"UNKNOWN_INSTRUMENT: Symbol (55), or what names a security besides, is not the order's",
+        b"UNKNOWN_INSTRUMENT: Symbol (55) or another security identifier does not match the order",
     ),
-    ((b"54", b"2"), b"BAD_SIDE: the side (54) is not the order's"),
-    ((b"1", b"A2"), b"NOT_ENTITLED: the account (1) is not the order's, or not yours to trade for"),
+    ((b"54", b"2"), b"BAD_SIDE: Side (54) does not match the order"),
+    (
+        (b"1", b"A2"),
+        (
+            b"NOT_ENTITLED: Account (1) does not match the order,"
+            b" or you lack permission to trade for it"
+        ),
+    ),
 ]
 
 

@@ -4,6 +4,7 @@ import pytest
 
 from oms.gateways.fix.inbound import NUMBER_MAX
 from oms.gateways.fix.proposal import Proposal
+from oms.gateways.fix.texts import CURRENT
 from oms.messages.enums import FixVersion
 from oms.wire.fix import Field, encode, parse
 from tests.unit.gateways.fix_agreement import agree
@@ -21,15 +22,23 @@ LOGON = {b"8": b"FIX.4.4", b"34": b"7", b"98": b"0", b"108": b"30"}
         ({b"34": b"9", b"789": b"5"}, FixVersion.FIX44, "A 98=0 108=30 789=7"),
         ({b"789": b"5"}, FixVersion.FIX44, "A 98=0 108=30 789=8"),
         ({b"34": b"01", b"141": b"Y", b"789": b"1"}, FixVersion.FIX44, "5 58=MsgSeqNum too low"),
-        ({b"141": b"Y"}, FixVersion.EITHER, "5 58=ResetSeqNumFlag (141) goes with MsgSeqNum 1"),
-        ({b"789": b"6"}, FixVersion.EITHER, "5 58=NextExpectedMsgSeqNum (789) is above ours, 5"),
-        ({b"789": b"9" * 18}, FixVersion.EITHER, "5 58=NextExpectedMsgSeqNum (789) is above ours"),
+        ({b"141": b"Y"}, FixVersion.EITHER, "5 58=ResetSeqNumFlag (141) requires MsgSeqNum 1"),
+        (
+            {b"789": b"6"},
+            FixVersion.EITHER,
+            "5 58=NextExpectedMsgSeqNum (789) too high, the venue's next MsgSeqNum is 5",
+        ),
+        ({b"789": b"9" * 18}, FixVersion.EITHER, "5 58=NextExpectedMsgSeqNum (789) too high"),
         ({b"98": b"1"}, FixVersion.EITHER, "5 58=EncryptMethod (98) must be 0"),
         ({b"108": b"3600"}, FixVersion.EITHER, "A 98=0 108=3600"),
         ({b"108": b"3601"}, FixVersion.EITHER, "5 58=HeartBtInt (108) must be 0 to 3600"),
         ({b"108": b"-1"}, FixVersion.EITHER, "5 58=HeartBtInt (108) must be 0 to 3600"),
         ({b"108": b"9" * 18}, FixVersion.EITHER, "5 58=HeartBtInt (108) must be 0 to 3600"),
-        ({}, FixVersion.FIX42, "5 58=this session speaks FIX.4.2, not FIX.4.4"),
+        (
+            {},
+            FixVersion.FIX42,
+            "5 58=BeginString (8) must be FIX.4.2 for this session, not FIX.4.4",
+        ),
     ],
 )
 def test_who_reads_the_log_gives_the_answer_that_the_client_got(
@@ -37,7 +46,7 @@ def test_who_reads_the_log_gives_the_answer_that_the_client_got(
 ) -> None:
     """The client's number 7 is expected, and ours is 5."""
     proposal = Proposal.of(LOGON | said, agreed)
-    msg_type, body = proposal.answer(expected=7, next_number=5)
+    msg_type, body = proposal.answer(CURRENT.logon, expected=7, next_number=5)
     text = " ".join([msg_type.decode(), *(f"{tag.decode()}={v.decode()}" for tag, v in body)])
     assert text.startswith(answered)
     assert msg_type == b"5" or text == answered
@@ -59,7 +68,7 @@ def test_a_first_logon_with_another_number_counts_on_from_a_day_that_is_over(
     said: dict[bytes, bytes], *, always_begins_anew: bool, is_let_in: bool
 ) -> None:
     proposal = Proposal.of(LOGON | said, FixVersion.EITHER, always_begins_anew=always_begins_anew)
-    msg_type, body = proposal.answer(expected=1, next_number=5)
+    msg_type, body = proposal.answer(CURRENT.logon, expected=1, next_number=5)
     assert msg_type == (b"A" if is_let_in else b"5")
     assert is_let_in or b"expecting 1 but received 7" in dict(body)[b"58"]
     options = proposal.login_options(begins_anew=always_begins_anew)
@@ -98,7 +107,7 @@ def test_a_session_speaks_what_was_agreed(agreed: FixVersion, right: bytes, wron
         log_on(refused, wrong)
         logout = await answer(served, refused)
         check(logout, f"8={wrong.decode()} 35=5 34=2")
-        assert logout[b"58"].endswith(b"log on with BeginString (8) " + right)
+        assert logout[b"58"].startswith(b"BeginString (8) must be " + right)
         log_on(after, right)
         check(await answer(served, after), f"8={right.decode()} 35=A 34=1 141=Y")
 
@@ -124,7 +133,7 @@ def test_who_speaks_another_version_is_told_which_ones_there_are(
         await served.until(lambda: b"" in heard or line.reader.at_eof())
         answer = parse(b"".join(heard)) if is_told else []
         said = dict(answer or [])
-        text = b"log on with BeginString (8) FIX.4.2 or FIX.4.4"
+        text = b"BeginString (8) must be FIX.4.2 or FIX.4.4"
         assert said.get(b"58") == (text if is_told else None)
         assert said.get(b"8") == (begin_string if is_told else None)
 

@@ -200,7 +200,7 @@ def test_an_answer_that_cannot_be_told_ends_its_session_alone(
         monkeypatch.setattr(Piece, "add", fail)
         cancel_all(line, b"all")
         await served.until(lambda: line.is_over)
-        assert "a fault of this gateway" in served.log.getvalue()
+        assert "internal gateway error" in served.log.getvalue()
         await enter(served, other, {})
 
     play(scenario, FIX)
@@ -224,7 +224,7 @@ def test_an_order_by_ouch_is_not_taken_for_one_with_the_same_name() -> None:
                 (b"54", b"1"), (b"60", b"20260921-12:00:00"),
             )  # fmt: skip
             check(await answer(served, line), "35=9 102=1 58=ORDER_NOT_CANCELABLE")
-            assert b"by OUCH" in line.messages[-1][b"58"]
+            assert b"an OUCH order" in line.messages[-1][b"58"]
         assert served.venue.engine.open_orders == 2
 
     play(scenario, FIX)

@@ -175,7 +175,7 @@ def test_a_refused_order_is_answered_in_its_own_kind(fields: dict[str, str], exp
     play(scenario, FIX)
 
 
-MOST = b"at most 200,000.00"
+MOST = b"maximum 200,000.00"
 
 
 @pytest.mark.parametrize(
@@ -188,7 +188,7 @@ MOST = b"at most 200,000.00"
             "BAD_STOP",
             b"(211) is missing or above 200000,",
         ),
-        ("R", {"_211": "-429496.7296"}, "BAD_PEG", b"(211) is beyond 200000"),
+        ("R", {"_211": "-429496.7296"}, "BAD_PEG", b"(211) exceeds 200000"),
         ("", {"_40": "2", "_38": "2147483648"}, "BAD_QUANTITY", b"above 2147483647"),
         ("", {"_40": "2", "_44": "200000.01"}, "BAD_PRICE", MOST),
     ],

@@ -90,7 +90,7 @@ def test_parties_that_the_log_cannot_hold_are_refused(more: int, *, is_taken: bo
             assert parties(line, 1) == said
         else:
             check(message, "35=3 371=453 373=5")
-            assert message[b"58"] == b"at most 128 bytes of parties here"
+            assert message[b"58"] == b"the Parties group must not exceed 128 bytes"
             assert served.venue.engine.open_orders == 0
 
     play(scenario, FIX)

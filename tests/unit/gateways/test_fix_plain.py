@@ -169,7 +169,7 @@ def test_reports_are_those_of_the_twin(
     plain, twin = (
         outbound(begin_string, scaled(scales), time_digits=time_digits) for _ in range(2)
     )
-    twin._plain = NothingIsPlain()
+    twin._plain._current = twin._plain._earlier = NothingIsPlain()
     expected = [
         message for at, number in numbered for message in twin.deliver(whole, at, number, LATER_NS)
     ]
@@ -185,7 +185,7 @@ def test_reports_are_those_of_the_twin(
 
 def test_records_are_read_within_their_length() -> None:
     """A lead that would begin before the data, and an event behind its end."""
-    writer = outbound(b"FIX.4.4")._plain
+    writer = outbound(b"FIX.4.4")._plain.at(NOW_NS)
     record = bytearray(EVENT.pack(
         EventKind.ORDER_ACCEPTED, 1, 0, EventFlag.HAS_NAME, SESSION, 1, 2, 0, NOW_NS, ACCOUNT, 1, 1,
         3, 1, 1, 1, 1, 1, 0, OrdType.LIMIT, TimeInForce.DAY, 0, 0, b"", b"", 0, 0, 0,

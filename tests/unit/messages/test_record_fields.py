@@ -111,5 +111,5 @@ def test_what_is_no_batch_is_refused(cut: int) -> None:
     batch = pack_batch(NOW_NS, [example(c.Login)]) + b"\0"
     with pytest.raises(ValueError, match="bytes"):
         batch_summary(batch[:cut])
-    with pytest.raises(ValueError, match="not an entry of ours"):
+    with pytest.raises(ValueError, match="not a Quorate log entry"):
         batch_summary(b"\x52" + batch[1:160])

@@ -18,16 +18,31 @@ R = RejectReason
 @pytest.mark.parametrize(
     ("code", "figures", "scales", "text"),
     [
-        (R.INSUFFICIENT_CASH, (900_000_000, 1_000_000, 0), WHOLE, "needs 90,000.00, has 100.00"),
-        (R.INSUFFICIENT_CASH, (900_000_001, -5_000, 0), CENTS, "needs 90,000.0001, has -0.50"),
-        (R.INSUFFICIENT_SHARES, (1_500, 0, 0), WHOLE, "needs 1,500, has 0"),
-        (R.INSUFFICIENT_SHARES, (1_500, 20, 0), CENTS, "needs 15, has 0.2"),
-        (R.POSITION_LIMIT, (1_200, 0, 1_000), WHOLE, "1,200, the limit is 1,000"),
-        (R.PRICE_COLLAR, (110_000, 100_000, 105_000), WHOLE, "11.00, the market is at 10.00, the"),
-        (R.PRICE_OFF_TICK, (100_050, 0, 100), WHOLE, "10.005, the tick is 0.01"),
-        (R.PRICE_OFF_TICK, (1005, 0, 10), CENTS, "10.05, the tick is 0.10"),
-        (R.BAD_QUANTITY, (0, 0, 2_147_483_647), WHOLE, "0, at most 2,147,483,647"),
-        (R.OPEN_ORDERS_LIMIT, (0, 5, 5), CENTS, "has 5, the limit is 5"),
+        (
+            R.INSUFFICIENT_CASH,
+            (900_000_000, 1_000_000, 0),
+            WHOLE,
+            "90,000.00 required, 100.00 available",
+        ),
+        (
+            R.INSUFFICIENT_CASH,
+            (900_000_001, -5_000, 0),
+            CENTS,
+            "90,000.0001 required, -0.50 available",
+        ),
+        (R.INSUFFICIENT_SHARES, (1_500, 0, 0), WHOLE, "1,500 required, 0 available"),
+        (R.INSUFFICIENT_SHARES, (1_500, 20, 0), CENTS, "15 required, 0.2 available"),
+        (R.POSITION_LIMIT, (1_200, 0, 1_000), WHOLE, "position 1,200, limit 1,000"),
+        (
+            R.PRICE_COLLAR,
+            (110_000, 100_000, 105_000),
+            WHOLE,
+            "11.00, reference price 10.00, collar 10.50",
+        ),
+        (R.PRICE_OFF_TICK, (100_050, 0, 100), WHOLE, "10.005, tick size 0.01"),
+        (R.PRICE_OFF_TICK, (1005, 0, 10), CENTS, "10.05, tick size 0.10"),
+        (R.BAD_QUANTITY, (0, 0, 2_147_483_647), WHOLE, "quantity 0, maximum 2,147,483,647"),
+        (R.OPEN_ORDERS_LIMIT, (0, 5, 5), CENTS, "5 open, limit 5"),
     ],
 )
 def test_figures_are_said_in_their_unit(
@@ -42,7 +57,7 @@ def test_programs_get_plain_decimals_and_the_name_that_they_know() -> None:
     refusal = refusal_of(R.STOP_REACHED, Figures(100_000, 101_000, 0), WHOLE)
     assert refusal == Refusal(
         "STOP_REACHED", "BAD_STOP",
-        "the market has reached the stop price already: stop 10.00, market 10.10",
+        "the market has already reached the stop price: stop price 10.00, market price 10.10",
         needed="10", had="10.1",
     )  # fmt: skip
 
@@ -82,6 +97,6 @@ def test_it_is_read_from_an_event_and_what_leads_it(kind: EventKind, field: str)
     pick("kind", "needed", "had").pack_into(data, 0, EventKind.ORDER_TERMS, 7_000_000, 10_000)
     pick(field).pack_into(data, EVENT_BYTES, R.INSUFFICIENT_CASH)
     data[EVENT_BYTES] = kind
-    assert refusal_at(data, EVENT_BYTES, WHOLE).text == "the account has less money"
+    assert refusal_at(data, EVENT_BYTES, WHOLE).text == "insufficient cash"
     data[EVENT_BYTES + 3] = EventFlag.HAS_TERMS
-    assert refusal_at(data, EVENT_BYTES, WHOLE).text.endswith("needs 700.00, has 1.00")
+    assert refusal_at(data, EVENT_BYTES, WHOLE).text.endswith("700.00 required, 1.00 available")
