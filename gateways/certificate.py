@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
+from oms.errors import InvalidConfiguration
 from oms.process_log import Log
 
 _LOOPBACK: Final = ("127.", "localhost:", "[::1]:", "::1:")
@@ -47,7 +48,9 @@ class Certificate:
             raise _error(str(error), error.do) from error
         except OSError as error:
             why = f"{self._files[0]}: {error}"
-            raise _error(why, "name a PEM certificate and its key") from error
+            raise _error(
+                why, "set tls_certificate and tls_key to a PEM certificate and its key"
+            ) from error
 
     def reload_if_changed(self) -> None:
         """Load the files if they have changed, or if they could not be read the last time."""
@@ -88,8 +91,8 @@ class Certificate:
 
         def refuse_phrase() -> str:  # else the library asks for one at the terminal
             raise _UnusableKeyError(
-                f"{key}: the key has a pass phrase, which nobody can type when the gateway starts",
-                f"take it away (openssl pkey -in {key} -out NEW_KEY), and name the new file",
+                f"{key}: the key is protected by a passphrase, which is not supported",
+                f"run `openssl pkey -in {key} -out NEW_KEY`, and set tls_key to the new file",
             )
 
         pair = Path(key).read_bytes(), Path(certificate).read_bytes()
@@ -125,7 +128,7 @@ def _logging_failed_handshakes(log: Log) -> type[ssl.SSLObject]:
                 raise
             except ssl.SSLError as error:
                 is_plain = error.reason in _PLAIN
-                reason = "the client speaks without TLS" if is_plain else str(error)
+                reason = "the client connected without TLS" if is_plain else str(error)
                 log.warning("tls_refused", reason=reason)
                 raise
 
@@ -141,8 +144,8 @@ def certificate_of(
     if not is_needed or settings.listen.lower().startswith(_LOOPBACK):
         return None
     raise _error(
-        f"it listens on {settings.listen} without TLS: passwords would be read on the way",
-        "say tls_certificate and tls_key (PEM files), or listen on 127.0.0.1",
+        f"listening on {settings.listen} without TLS would expose passwords to the network",
+        "set tls_certificate and tls_key (PEM files), or listen on 127.0.0.1",
     )
 
 
@@ -172,6 +175,6 @@ def _valid_until_s(pem: bytes) -> float | None:
 
 
 def _error(why: str, do: str) -> SettingsError:
-    return SettingsError(
-        what="the gateway does not start", why=why, do=do, read="docs/configuration.md, TLS"
+    return InvalidConfiguration(
+        what="cannot start the gateway", why=why, do=do, read="docs/configuration.md, TLS"
     )

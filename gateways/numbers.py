@@ -54,42 +54,42 @@ class GatewayNumbers:
 
     def why_not_ready(self) -> str:
         if self._server() is None:
-            return "no node has said yet what the venue is"
+            return "waiting for the venue's directory from a node"
         if self._link.events.leader.leader_id is None:
-            return "no node leads"
-        return "the leader takes nothing" if self._link.is_blocked else ""
+            return "the cluster has no leader"
+        return "the leader is not accepting commands" if self._link.is_blocked else ""
 
     def metrics(self) -> str:
         sheet, log, server = Sheet(), self._log, self._server()
-        means = "Whether orders that come here are taken (1), as /readyz says."
+        means = "1 if this gateway accepts orders, as reported by /readyz, and otherwise 0."
         sheet.gauge("quorate_gateway_ready", means, not self.why_not_ready())
-        means = "From pushing an order to the leader to its outcome; at most 20 a second are timed."
+        means = "Time from forwarding an order to its outcome, sampled up to 20 times per second."
         sheet.histogram("quorate_gateway_order_seconds", means, self._timer.times)
         if isinstance(server, TcpListener):
             connections = server.connections
             connected = len(connections) + server.acceptor.handshake_count
-            sheet.gauge("quorate_gateway_connections", "Clients connected.", connected)
+            sheet.gauge("quorate_gateway_connections", "Number of connected clients.", connected)
             logged_in = sum(1 for one in connections if one.session.session_id)
-            sheet.gauge("quorate_gateway_sessions", "Clients that are logged in.", logged_in)
+            sheet.gauge("quorate_gateway_sessions", "Number of logged-in clients.", logged_in)
             if isinstance(log, GatewayLog):
-                means = "Logins that were taken."
+                means = "Number of accepted logins."
                 sheet.counter("quorate_gateway_logins_total", means, log.events["logged_in"])
-                means = "Logins with an unknown name or a wrong password."
+                means = "Number of logins rejected for an unknown user or a wrong password."
                 sheet.counter("quorate_gateway_logins_refused_total", means, log.refused_logins)
         if isinstance(server, Describes):
             server.describe(sheet)
         if self._certificate is not None and self._certificate.valid_until_s is not None:
             name = "quorate_gateway_certificate_expiry_timestamp_seconds"
-            means = "When its TLS certificate ends, since 1970."
+            means = "Expiration time of the TLS certificate, in seconds since 1970."
             sheet.gauge(name, means, self._certificate.valid_until_s)
         if self._certificate is not None:
             name = "quorate_gateway_certificate_reload_failed"
             means = (
-                "Whether the certificate files cannot be loaded (1), so that an older one is used."
+                "1 if the certificate files cannot be loaded, so an older certificate is in use."
             )
             sheet.gauge(name, means, bool(self._certificate.reload_error))
         if isinstance(log, GatewayLog):
-            means = "Times that events were missing and fetched from a node."
+            means = "Number of times that missed events were fetched from a node."
             sheet.counter("quorate_gateway_holes_total", means, log.events["events_missing"])
         counted_log.describe(sheet, log)
         return sheet.text()

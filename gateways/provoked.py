@@ -58,7 +58,7 @@ class Provoked(Wishes):
             return Reply(why_not=str(error))
         name = wish.user.strip().upper()
         if name not in self._names:
-            return Reply(why_not=f"there is no login {name}")
+            return Reply(why_not=f"unknown user or session {name}")
         if not wish.is_question:
             self._log.info("provoked", user=name, fault=wish.fault)
         return self.hear(wish, list(self._outlets))

@@ -64,7 +64,7 @@ class Day:
         packets, self._unshown = self._unshown, b""
         if packets:
             if self._has_file and os.write(self._fd, packets) < len(packets):
-                raise OSError(errno.ENOSPC, "the folder for temporary files is full")
+                raise OSError(errno.ENOSPC, "the directory for temporary files is full")
             self._firsts.append(self._stream.next_number)
             self._starts.append(self._starts[-1] + len(packets))
             self.books.take(packets)

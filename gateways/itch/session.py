@@ -46,7 +46,7 @@ class Session(session.Session):
         name = asked.session or max(names, default=b"")
         day = self._days.get(names.get(name, 0))
         if day is None or asked.sequence > day.next_place:
-            reason = f"there is no number {asked.sequence} in session {name.decode('latin-1')!r}"
+            reason = f"session {name.decode('latin-1')!r} has no message {asked.sequence}"
             self._reject(actions, soupbin.REJECT_NO_SESSION, reason)
             return
         self._trading_date, self._next = names[name], asked.sequence or day.next_place
@@ -62,7 +62,7 @@ class Session(session.Session):
     def replayed(self, records: bytes) -> list[Action]:
         """Send the next packets; none: the day is over, and all of it was read."""
         if self._trading_date not in self._days:
-            return self.voided("the reader's day is not kept any more")
+            return self.voided("the requested trading day is no longer available")
         if not records:
             return self._end_session()
         actions: list[Action] = [records]
@@ -80,11 +80,13 @@ class Session(session.Session):
         if number != self._next or (day is not None and day.next_place == number):
             self._waiting = self._next, now_ns
         elif self.state is State.REPLAYING and now_ns - since_ns >= TAKEN_WITHIN_NS:
-            self._close(actions, "the client does not read")
+            self._close(actions, "the client is reading too slowly")
         return actions
 
     def _receive_other(self, frame: bytes, actions: list[Action], not_after_ns: int) -> None:
         if frame[0] == soupbin.UNSEQUENCED and self.state is State.REPLAYING:
-            self._close(actions, "a reader of market data has nothing to say", is_fault=True)
+            self._close(
+                actions, "a market data client may send only heartbeats and a logout", is_fault=True
+            )
         else:
             super()._receive_other(frame, actions, not_after_ns)

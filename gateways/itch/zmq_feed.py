@@ -98,7 +98,9 @@ class ZmqFeed:
             return
         place = identity, request.topic
         if len(self._waiting) >= QUESTIONS_MAX and place not in self._waiting:
-            refusal = Refusal(f"{QUESTIONS_MAX} questions wait; ask another publisher, or later")
+            refusal = Refusal(
+                f"{QUESTIONS_MAX} requests are pending; retry later or use another gateway"
+            )
             self._send(identity, request_id, REFUSAL, _encode(refusal))
             return
         until_ns = self._clock.monotonic_ns() + FOLLOW_WAIT_NS

@@ -99,7 +99,9 @@ class Acceptor:
             self._loop.call_later(_PAUSE_S, self._watch, listening)
             return
         if len(self._handshakes) >= self._capacity():
-            self._log.warning("connection_refused", peer=str(peer), reason="no room")
+            self._log.warning(
+                "connection_refused", peer=str(peer), reason="connection limit reached"
+            )
             client.close()
             return
         handshake = self._loop.create_task(self._shake_hands(client))

@@ -89,11 +89,11 @@ def parse_appendage(data: bytes) -> list[Option]:
         length = data[start]
         end = start + 1 + length
         if length == 0 or end > size:
-            reason = f"optional field of {length} bytes in {size - start - 1} that are left"
+            reason = f"invalid optional field length {length}, with {size - start - 1} bytes left"
             raise ProtocolError(start, reason)
         tag = data[start + 1]
         if tag in seen:
-            raise ProtocolError(start, f"optional field {tag} stands twice")
+            raise ProtocolError(start, f"optional field {tag} appears twice")
         seen.add(tag)
         options.append(Option(tag, _unpacked(tag, data[start + 2 : end], start)))
         start = end
@@ -108,7 +108,9 @@ def build_appendage(options: list[Option]) -> bytes:
         parts.append(bytes((1 + len(body), tag)) + body)
     data = b"".join(parts)
     if len(data) > APPENDAGE_BYTES_MAX:
-        raise ValueError(f"appendage of {len(data)} bytes is above {APPENDAGE_BYTES_MAX}")
+        raise ValueError(
+            f"appendage of {len(data)} bytes exceeds the maximum of {APPENDAGE_BYTES_MAX}"
+        )
     return data
 
 
@@ -132,7 +134,7 @@ def _packed(tag: int, value: int | bytes) -> bytes:
             raise ValueError(f"{value!r} does not fit optional field {tag}")
         return value.ljust(layout.size)
     if layout is None or tag in _TEXT_TAGS:
-        raise ValueError(f"optional field {tag} takes bytes, not {value}")
+        raise ValueError(f"optional field {tag} requires bytes, not {value}")
     try:
         return layout.pack(value)
     except struct.error as error:

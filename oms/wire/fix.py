@@ -77,7 +77,7 @@ class Framer:
         trailer_at = body_at + int(digits)
         end = trailer_at + _TRAILER_BYTES
         if end - at > self._bytes_max:
-            raise ProtocolError(at, f"a message of {end - at} bytes, at most {self._bytes_max}")
+            raise ProtocolError(at, f"message size {end - at} exceeds {self._bytes_max} bytes")
         if end > len(data):
             return self._wait_for_rest(data, at, body_at)
         if data[trailer_at - 1 : trailer_at + 3] != _TRAILER:
@@ -115,7 +115,7 @@ class Framer:
         begin = data.find(b"8=FIX", at + 1, end or len(data))
         if begin < 0 and not end:
             if len(data) - at > self._bytes_max:
-                raise ProtocolError(at, f"more than {self._bytes_max} bytes without a message")
+                raise ProtocolError(at, f"no complete message within {self._bytes_max} bytes")
             return at, 0
         self.garbled += 1
         return -1, end if begin < 0 else begin

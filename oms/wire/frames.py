@@ -57,5 +57,5 @@ def unpack(frame: bytes) -> tuple[Header, bytes]:
         raise ValueError(msg)
     header = Header._make(HEADER.unpack_from(frame))
     if header.version != VERSION:
-        raise ValueError(f"PUB frame has version {header.version}, this reader knows {VERSION}")
+        raise ValueError(f"PUB frame has version {header.version}, expected {VERSION}")
     return header, frame[HEADER.size :]

@@ -69,7 +69,7 @@ def _decoder(kind: type[m.Message]) -> _Decoder:
         if left == 0 and may_lack_it:
             return kind(*values)
         if not has_appendage:
-            raise ProtocolError(offset + fixed, f"{left} bytes behind the end of {kind.__name__}")
+            raise ProtocolError(offset + fixed, f"{left} extra bytes after {kind.__name__}")
         end = offset + fixed
         if left < 2 or left - 2 != (data[end] << 8) | data[end + 1]:
             raise _wrong_appendage(data, offset, end)
@@ -83,7 +83,7 @@ def _wrong_appendage(data: bytes, offset: int, end: int) -> ProtocolError:
     if len(data) < end + 2:
         return ProtocolError(end, f"message {name!r} ends inside its appendage's length")
     (size,) = _LENGTH.unpack_from(data, end)
-    reason = f"message {name!r} announces {size} bytes of appendage, has {len(data) - end - 2}"
+    reason = f"message {name!r} has {len(data) - end - 2} appendage bytes, expected {size}"
     return ProtocolError(end, reason)
 
 

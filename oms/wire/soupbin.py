@@ -179,7 +179,7 @@ def parse_login_request(frame: bytes) -> LoginRequest:
 def parse_login_accepted(frame: bytes) -> LoginAccepted:
     """Read an `A` frame. Raises: ProtocolError."""
     if len(frame) != 1 + _ACCEPTED.size:
-        reason = f"login answer of {len(frame)} bytes, expected {1 + _ACCEPTED.size}"
+        reason = f"Login Accepted of {len(frame)} bytes, expected {1 + _ACCEPTED.size}"
         raise ProtocolError(0, reason)
     session, sequence = _ACCEPTED.unpack_from(frame, 1)
     return LoginAccepted(session=session.strip(b" "), sequence=_digits(sequence, 11))
@@ -195,7 +195,7 @@ def parse_live_from(frame: bytes) -> int:
 def parse_login_rejected(frame: bytes) -> int:
     """Read a `J` frame: the code. Raises: ProtocolError."""
     if len(frame) != 2:
-        reason = f"login refusal of {len(frame)} bytes, expected 2"
+        reason = f"Login Rejected of {len(frame)} bytes, expected 2"
         raise ProtocolError(0, reason)
     return frame[1]
 
@@ -227,5 +227,5 @@ def _digits(field: bytes, offset: int) -> int:
         raise ProtocolError(offset, f"{field!r} is not a number")
     value = int(text)
     if value > SEQUENCE_MAX:
-        raise ProtocolError(offset, f"{value} is above 64 bits")
+        raise ProtocolError(offset, f"{value} does not fit in 64 bits")
     return value

@@ -79,7 +79,7 @@ def test_ouch_by_tls(venue, encrypted):
         Client.connect(gateway.at, "GUEST", PASSWORD, tls=strangers, timeout_s=2)
     with pytest.raises(ClientError):
         Client.connect(gateway.at, "GUEST", PASSWORD, timeout_s=2)
-    wait_logged(venue, gateway.name, "tls_refused", "the client speaks without TLS")
+    wait_logged(venue, gateway.name, "tls_refused", "the client connected without TLS")
 
     assert serial_at(gateway.at) == "serial=01\n"
     gateway.file.write_text("half a file")

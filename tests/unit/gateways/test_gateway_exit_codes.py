@@ -35,7 +35,8 @@ def test_settings_that_may_come_and_settings_that_are_wrong(
         check=False,
     )
     assert done.returncode == code
-    assert [line[:5] for line in done.stderr.splitlines()] == ["what:", "why: ", "do:  ", "read:"]
+    labels = [line[:8] for line in done.stderr.splitlines()]
+    assert labels == ["error:  ", "detail: ", "hint:   ", "see:    "]
 
 
 def test_a_port_that_is_taken_may_become_free(tmp_path: Path) -> None:

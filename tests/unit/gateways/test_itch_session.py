@@ -37,7 +37,7 @@ def test_who_reads_too_slowly_is_closed_and_goes_on_where_it_was():
     assert asked.from_out_seq == 6
     for now_ns in (TAKEN_WITHIN_NS, 2 * TAKEN_WITHIN_NS - 1):
         assert tick(session, now_ns) == []
-    assert tick(session, 2 * TAKEN_WITHIN_NS) == [Close("the client does not read")]
+    assert tick(session, 2 * TAKEN_WITHIN_NS) == [Close("the client is reading too slowly")]
     session, asked = reader({DATE: day}, 6)
     assert asked.from_out_seq == 6
     session.replayed(5 * PACKET)
@@ -50,7 +50,7 @@ def test_a_day_that_is_gone_is_not_said_to_be_over():
     session, _ = reader(days, 1)
     days.clear()
     (close,) = session.replayed(b"")
-    assert "not kept any more" in close.reason
+    assert "no longer available" in close.reason
 
 
 def test_whatever_a_reader_sends_it_is_answered_or_closed():

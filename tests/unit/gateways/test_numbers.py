@@ -72,7 +72,7 @@ def test_gateway_is_ready_when_orders_would_be_taken() -> None:
     numbers = GatewayNumbers(
         venue.link, GatewayLog("g1", io.StringIO()), OrderTimer(), lambda: server[0]
     )
-    assert numbers.why_not_ready() == "no node has said yet what the venue is"
+    assert numbers.why_not_ready() == "waiting for the venue's directory from a node"
     venue.start()
     server[0] = object()
     assert numbers.why_not_ready() == ""
@@ -80,11 +80,11 @@ def test_gateway_is_ready_when_orders_would_be_taken() -> None:
     venue.is_full = True
     venue.enter(client, 1, 1)
     venue.run()
-    assert numbers.why_not_ready() == "the leader takes nothing"
+    assert numbers.why_not_ready() == "the leader is not accepting commands"
     venue.leader = None
     venue.term += 1
     venue.statuses()
-    assert numbers.why_not_ready() == "no node leads"
+    assert numbers.why_not_ready() == "the cluster has no leader"
     assert numbers.why_not_alive() == ""
 
 

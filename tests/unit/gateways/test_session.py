@@ -136,7 +136,7 @@ def test_no_login_closes_after_ten_seconds() -> None:
     """A socket without a login holds nothing for long."""
     session = Session(directory(), 0)
     assert session.tick(10 * S - 1) == []
-    assert "no login" in close_of(session.tick(10 * S)).reason
+    assert "timed out waiting for a login request" in close_of(session.tick(10 * S)).reason
 
 
 def test_login_that_is_not_decided_closes() -> None:

@@ -77,7 +77,7 @@ def test_silent_client_is_closed(timeout_ms: int | None, seconds: int) -> None:
     session = live(packet=login(timeout_ms=timeout_ms))
     session.sent((1 + seconds) * S)
     assert session.tick((1 + seconds) * S - 1) == []
-    assert "nothing heard" in close_of(session.tick((1 + seconds) * S)).reason
+    assert "heartbeat timeout" in close_of(session.tick((1 + seconds) * S)).reason
 
 
 def test_any_byte_counts_as_a_heartbeat() -> None:

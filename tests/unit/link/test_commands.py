@@ -434,7 +434,7 @@ def test_a_session_that_cannot_be_told_its_events_ends_alone(venue: LinkVenue, w
         venue.link.replay_session(SESSION, 1, bad.login.trading_date, fail)
     venue.step()  # one frame reaches all of them
     assert len(good.events) == 2
-    assert bad.void_reasons == ["a fault of this gateway"]
+    assert bad.void_reasons == ["internal gateway error"]
     assert f"LookupError: {way}" in venue.log_text.getvalue()
     venue.step()
     sessions = {view.session_id: view for view in venue.engine.directory().sessions}
