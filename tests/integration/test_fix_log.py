@@ -17,6 +17,9 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(90)]
 
 ROOT = Path(__file__).resolve().parents[2]
 NOW = b"20261221-04:08:03"
+FIX_PAGE = ROOT / "docs" / "protocols" / "fix.md"
+FIRST_OUTPUT = re.compile(r"^```text\n(8=FIX.*?)^```$", re.MULTILINE | re.DOTALL)
+VARYING = re.compile(r"(\|(?:1|9|10|11|17|37|52|56|60)=)[^|]*")  # times, IDs and the user's names
 FIRST_ORDER = re.compile(r"^```sh\n(python3 - PORT PASSWORD .*?)^```$", re.MULTILINE | re.DOTALL)
 
 
@@ -43,7 +46,7 @@ def talk(client):
 
 def first_order(venue, user, password):
     """What the documents' program prints, for another user than the guest."""
-    pages = [ROOT / "README.md", ROOT / "docs" / "protocols" / "fix.md"]
+    pages = [ROOT / "README.md", FIX_PAGE]
     found = (FIRST_ORDER.findall(page.read_text(encoding="utf-8")) for page in pages)
     [program] = set(itertools.chain(*found))  # the same one, wherever it stands
     port = str(venue.addresses_of("fix")[0][1])
@@ -88,6 +91,8 @@ def test_it_tells_what_the_client_heard(venue, new_user, capsys):
     ]  # fmt: skip
     assert "\x1b" not in "".join(lines)
     assert lines[2].endswith(f"448 PartyID={'A' * 70}, 447 PartyIDSource=D, 452 PartyRole=12")
-    assert "|35=8|" in first_order(venue, *new_user()[:2])
+    (documented,) = FIRST_OUTPUT.findall(FIX_PAGE.read_text(encoding="utf-8"))
+    printed = first_order(venue, *new_user()[:2])
+    assert VARYING.sub(r"\1", printed) == VARYING.sub(r"\1", documented)
     venue.stop()
     assert shown(Form.TEXT) == lines

@@ -314,7 +314,9 @@ def test_the_page_and_the_terminal(market, capsys):
         client.enter("ALDER", "BUY", 10, "70.00").outcome()
         names = {"folder": str(market.folder.path)}
         exec(compile(code, page.name, "exec"), names)
-        assert capsys.readouterr().out.startswith("(700000, 10, 0, 0) [(700000, 10, 1)] [] 1")
+        printed = capsys.readouterr().out
+        assert printed == "(700000, 10, 0, 0) [(700000, 10, 1)] [] 1\n"
+        assert f"{code}```\n\n```text\n{printed}```" in page.read_text("utf-8")
 
         async def look():
             data = await MarketData.open(names["publishers"], names["keys"])

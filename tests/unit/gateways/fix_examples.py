@@ -22,7 +22,9 @@ from tests.unit.gateways.test_fix_numbers import pass_time
 from tests.unit.gateways.test_fix_orders import logged_on
 
 PAGE: Final = Path(__file__).parents[3] / "docs" / "protocols" / "fix.md"
-EXAMPLE: Final = re.compile(r"^(\*\*(.+?)\.\*\*.*\n\n```\n)((?:[<>] .*\n)*)```$", re.MULTILINE)
+EXAMPLE: Final = re.compile(
+    r"^(### (.+)\n\n(?:\w.*\n\n)?```text\n)((?:[<>] .*\n)*)```$", re.MULTILINE
+)
 _TIMES: Final = frozenset((b"52", b"60", b"122"))
 _TIME: Final = b"20260921-14:13:20.000"
 _ORDER: Final = ((b"55", b"OAK"), (b"54", b"1"), (b"60", _TIME))
@@ -99,29 +101,29 @@ async def _log_on(day: Conversation) -> None:
 async def _trade(day: Conversation, other: FixLine) -> None:
     order = day.saying(b"D", (b"11", b"A-1"), (b"1", b"A1"), *_ORDER, (b"38", b"100"), *_LIMIT)
     replace = (b"11", b"A-2"), (b"41", b"A-1"), *_ORDER, (b"38", b"80"), *_LIMIT
-    await day.show("A new order", 1, order)
-    await day.show("A fill", 1, lambda: other.enter(1, qty=30, _54="2"))
-    await _take_back(day, "The trade is taken back", 1)
-    await day.show("A replace", 1, day.saying(b"G", *replace))
-    await day.show("How an order stands", 1, day.saying(b"H", (b"11", b"A-2"), *_ORDER[:2]))
+    await day.show("New order", 1, order)
+    await day.show("Partial fill", 1, lambda: other.enter(1, qty=30, _54="2"))
+    await _take_back(day, "Trade bust", 1)
+    await day.show("Replace", 1, day.saying(b"G", *replace))
+    await day.show("Order status", 1, day.saying(b"H", (b"11", b"A-2"), *_ORDER[:2]))
     question = (b"584", b"Q-1"), (b"585", b"7")
-    await day.show("How all orders of an account stand", 2, day.saying(b"AF", *question))
+    await day.show("Mass status", 2, day.saying(b"AF", *question))
     trader = (b"453", b"1"), (b"448", b"ANN"), (b"447", b"D"), (b"452", b"12")
     terms = *_ORDER, (b"38", b"10"), *_LIMIT, *trader
-    await day.show("An order with parties", 1, day.saying(b"D", (b"11", b"P-1"), *terms))
-    for title, name in (("A cancel", b"A-3"), ("A refused cancel", b"A-4")):
+    await day.show("Order with parties", 1, day.saying(b"D", (b"11", b"P-1"), *terms))
+    for title, name in (("Cancel", b"A-3"), ("Rejected cancel", b"A-4")):
         await day.show(title, 1, day.saying(b"F", (b"11", name), (b"41", b"A-2"), *_ORDER))
     off_tick = (b"38", b"100"), (b"40", b"2"), (b"44", b"99.501")
-    await day.show("A refused order", 1, day.saying(b"D", (b"11", b"A-5"), *_ORDER, *off_tick))
+    await day.show("Rejected order", 1, day.saying(b"D", (b"11", b"A-5"), *_ORDER, *off_tick))
 
 
 async def _stop(day: Conversation, other: FixLine) -> None:
     stop = (b"38", b"5"), (b"40", b"3"), (b"99", b"101")
-    await day.show("A stop order", 1, day.saying(b"D", (b"11", b"A-6"), *_ORDER, *stop))
+    await day.show("Stop order", 1, day.saying(b"D", (b"11", b"A-6"), *_ORDER, *stop))
     # One after the other: what is in one entry of the log together counts fewer events.
     other.enter(2, qty=10, _54="2", _44="101.00")
     await day.served.until(lambda: other.messages[-1].get(b"11") == b"order-2")
-    await day.show("Its price is reached", 2, lambda: other.enter(3, qty=1, _44="101.00"))
+    await day.show("Triggered stop order", 2, lambda: other.enter(3, qty=1, _44="101.00"))
 
 
 async def _take_back(day: Conversation, title: str, number: int) -> None:
@@ -137,16 +139,18 @@ async def _rest(day: Conversation) -> None:
     resting = (b"11", b"A-7"), *_ORDER, (b"38", b"10"), *_LIMIT
     await day.show("", 1, day.saying(b"D", *resting))
     every = (b"11", b"A-8"), (b"530", b"7"), (b"60", _TIME)
-    await day.show("All orders are canceled", 3, day.saying(b"q", *every))
-    await _take_back(day, "A trade of an order that is over is taken back", 2)
+    await day.show("Mass cancel", 3, day.saying(b"q", *every))
+    await _take_back(day, "Bust of a filled order", 2)
 
 
 async def _session(day: Conversation) -> None:
     line = day.line
-    await day.show("A test", 1, day.saying(b"1", (b"112", b"HELLO")))
-    await day.show("A message with a fault", 1, day.saying(b"D", (b"11", b"A-9"), *_ORDER))
-    await day.show("A message that is not taken", 1, day.saying(b"V", (b"262", b"M-1")))
-    await day.show("You have missed something", 2, day.saying(b"2", (b"7", b"1"), (b"16", b"2")))
+    await day.show("Test request", 1, day.saying(b"1", (b"112", b"HELLO")))
+    await day.show("Session-level reject", 1, day.saying(b"D", (b"11", b"A-9"), *_ORDER))
+    await day.show("Unsupported message type", 1, day.saying(b"V", (b"262", b"M-1")))
+    await day.show(
+        "Resend request from the client", 2, day.saying(b"2", (b"7", b"1"), (b"16", b"2"))
+    )
     line.next_number += 1
 
     def fill() -> None:
@@ -160,10 +164,10 @@ async def _session(day: Conversation) -> None:
         await day.served.until(lambda: len(line.messages) > had)
         fill()
 
-    await day.show_while("We have missed something", miss())
-    await day.show_while("You say nothing", pass_time(day.served, 37))
+    await day.show_while("Resend request from the venue", miss())
+    await day.show_while("Silent client", pass_time(day.served, 37))
     await day.show("", 1, day.saying(b"D", (b"11", b"A-10"), *_ORDER, (b"38", b"10"), *_LIMIT))
-    await day.show("The trading day ends", 2, day.served.venue.new_day)
+    await day.show("End of the trading day", 2, day.served.venue.new_day)
 
 
 async def _old_version(day: Conversation) -> None:
@@ -171,11 +175,13 @@ async def _old_version(day: Conversation) -> None:
     line = day.line
     line.begin_string, line.user = b"FIX.4.2", b"u1"
     proof = (b"95", b"2"), (b"96", b"p1")
-    await day.show("Logon in FIX 4.2", 1, day.saying(b"A", *proof, (b"98", b"0"), (b"108", b"30")))
+    await day.show(
+        "Logon with RawData", 1, day.saying(b"A", *proof, (b"98", b"0"), (b"108", b"30"))
+    )
     order = (b"21", b"1"), *_ORDER[::2], (b"38", b"10"), *_LIMIT
     await day.show("", 1, day.saying(b"D", (b"11", b"B-1"), (b"54", b"2"), *order))
     own = day.saying(b"D", (b"11", b"B-2"), (b"54", b"1"), *order)
-    await day.show("An order that trades at once, in FIX 4.2", 3, own)
+    await day.show("Immediate fill", 3, own)
     await day.show("Logout", 1, day.saying(b"5"))
 
 

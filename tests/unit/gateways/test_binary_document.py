@@ -11,8 +11,8 @@ PAGE = (Path(__file__).parents[3] / "docs" / "protocols" / "ouch.md").read_text(
 
 def test_the_reject_codes_are_the_enums() -> None:
     """Every reason an order can be refused for stands behind its code, and the codes rise."""
-    rows = re.findall(r"^0x([0-9A-F]{2}) ([A-Z_ ]+)$", PAGE, re.MULTILINE)
-    shown = [(int(code, 16), name) for code, names in rows for name in names.split()]
+    rows = re.findall(r"^\| 0x([0-9A-F]{2}) \| ([`A-Z_, ]+) \|$", PAGE, re.MULTILINE)
+    shown = [(int(code, 16), name) for code, names in rows for name in re.findall(r"\w+", names)]
     codes = {reason: code for reason, code in OUCH_REJECT_CODE.items() if reason in RejectReason}
     rising = sorted(codes, key=lambda reason: (codes[reason], reason))
     assert shown == [(codes[reason], reason.name) for reason in rising]

@@ -26,14 +26,14 @@ def test_bounds_on_the_page_are_the_bounds() -> None:
     """A number that is written twice is compared."""
     page = PAGE.read_text(encoding="utf-8")
     for text in (
-        f"{session.MESSAGE_BYTES_MAX:,} bytes a message",
-        f"{translate.TEXT_BYTES_MAX} characters for ClOrdID",
-        f"{inbound.NUMBER_MAX:,} for MsgSeqNum",
-        f"{bounds.SEND_BUFFER_BYTES_MAX >> 20} MiB unsent",
-        f"up to {outbound.WISHES_MAX} ResendRequests",
-        f"0 to {proposal.HEARTBEAT_MAX_S:,}; 0: none",
-        f"within {head.CLOCKS_APART_NS // S} s of ours",
-        f"gateway dies after {bounds.GATEWAY_LEASE_NS // S} seconds",
+        f"| Message size | {session.MESSAGE_BYTES_MAX:,} bytes |",
+        f"| ClOrdID (11) and TestReqID (112) | {translate.TEXT_BYTES_MAX} characters |",
+        f"| MsgSeqNum (34) | {inbound.NUMBER_MAX:,} |",
+        f"| Unsent data for one client | {bounds.SEND_BUFFER_BYTES_MAX >> 20} MiB |",
+        f"| Pending ResendRequests | {outbound.WISHES_MAX} |",
+        f"from 0 to {proposal.HEARTBEAT_MAX_S:,}.",
+        f"within {head.CLOCKS_APART_NS // S} seconds of the venue's clock",
+        f"gateway fails, the orders are canceled after {bounds.GATEWAY_LEASE_NS // S} seconds",
     ):
         assert text in page, text
     assert session.LOGON_BEFORE_NS == conversation.ASK_AGAIN_NS == 10 * S, "ten seconds"

@@ -23,10 +23,10 @@ def between(begin, end):
     return PAGE.partition(begin)[2].partition(end)[0]
 
 
-PACKETS = between("\n**Packets**", "\n**Messages**")
-FROM_YOU = between(" From you:\n", "\nTo you:\n")
-TO_YOU = between("\nTo you:\n", "\n**The appendage**")
-APPENDAGE = between("\n**The appendage**", "\n## ")
+PACKETS = between("\n### SoupBinTCP packets\n", "\n### ")
+FROM_YOU = between("\n### Inbound messages\n", "\n### ")
+TO_YOU = between("\n### Outbound messages\n", "\n### ")
+APPENDAGE = between("\n### Appendage\n", "\n### ")
 CLIENT = between("<<'END'\n", "\nEND\n")
 SESSION = re.findall(r"^[<>] .*", PAGE, re.MULTILINE)
 PASSWORD = "SECRET"
