@@ -301,7 +301,7 @@ def test_the_command_says_what_will_happen_or_why_not(venue):
         assert oms("provoke", GUEST, "none", *folder).returncode == 0
         enter(client).outcome(timeout=60)
     for words, why in (
-        (("GEUST", "late"), "there is no login GEUST"),
+        (("GEUST", "late"), "unknown user or session GEUST"),
         ((GUEST, "late"), "the gateway is ambiguous: g1 or "),
         ((GUEST, "late", "--at", "x9"), "the venue has no gateway x9"),
         ((OTHER, "cut", "--at", "g1"), "MAKE1 is not connected"),

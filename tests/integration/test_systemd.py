@@ -50,7 +50,7 @@ def test_systemd_runs_a_venue(tmp_path):
         machine.until(lambda: is_well(machine), "a venue that is well")
         assert f"the venue in {DATA} is already running" in machine.call(f"oms up --data '{DATA}'")
         states = [show(machine, unit, "StatusText") for unit in sorted(UNITS)]
-        assert states[: len(GATEWAYS)] == ["serves clients"] * len(GATEWAYS)
+        assert states[: len(GATEWAYS)] == ["serving clients"] * len(GATEWAYS)
         assert sum("leader of term" in state for state in states) == 1
         assert sum("follower of n" in state for state in states) == 2
         type_the_page(machine)

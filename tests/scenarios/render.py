@@ -302,7 +302,7 @@ def refusal(code: int) -> str:
 
 
 def refused(record: bytes, before: bytes) -> str:
-    """The reason with its figures: `INSUFFICIENT_CASH: needs 90,000.00, has 100.00`."""
+    """The reason with its figures: `INSUFFICIENT_CASH: 90,000.00 required, 100.00 available`."""
     said = refusal_at(before + record, len(before), (4, 0))
     has_figures = said[3:] != (None, None, None)
     return said.reason + (f":{said.text.partition(':')[2]}" if has_figures else "")

@@ -87,7 +87,7 @@ def test_beyond_loopback_there_is_tls(tmp_path: Path) -> None:
     locked.write_bytes(
         key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"phrase"))
     )
-    with pytest.raises(SettingsError, match=r"locked\.pem: the key has a pass phrase"):
+    with pytest.raises(SettingsError, match=r"locked\.pem: the key is protected by a passphrase"):
         tls_of(settings(tls_certificate=str(file), tls_key=str(locked)))
     tls = tls_of(settings(tls_certificate=str(file)))
     client = ssl.create_default_context(cafile=file)

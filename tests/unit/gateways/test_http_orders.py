@@ -212,7 +212,7 @@ def test_a_name_that_nobody_used_is_not_found_and_from_when_on_that_is_final() -
         assert said.body["certain_at"].endswith("Z")
         refused = await api.call("POST", "/v1/orders", order("x-9", order_qty="2000000000"))
         assert (refused.status, refused.body["code"]) == (422, "QUANTITY_ABOVE_MAX"), refused
-        assert refused.body["detail"].endswith(f"the limit is {int(refused.body['limit']):,}")
+        assert refused.body["detail"].endswith(f", limit {int(refused.body['limit']):,}")
         assert int(refused.body["needed"]) > int(refused.body["limit"])
         assert (refused.body["reason"], "had" in refused.body) == ("QUANTITY_ABOVE_MAX", False)
         assert (await api.call("GET", path)).body["code"] == "QUANTITY_ABOVE_MAX"
