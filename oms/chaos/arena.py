@@ -52,8 +52,8 @@ class Arena:
     def networks(self) -> str:
         """How networks are broken, for the report."""
         if self.why_no_networks:
-            return f"a relay on every link holds what is sent ({self.why_no_networks})"
-        return "each process in a network of its own, and a router that loses packets"
+            return f"a relay on each link holds back traffic ({self.why_no_networks})"
+        return "a network namespace for each process, and a router that drops packets"
 
     @property
     def node_ids(self) -> list[str]:
@@ -67,9 +67,10 @@ class Arena:
         for name in names:
             if not self.venue.wait_gone(name, timeout_s):
                 raise VenueError(
-                    what=f"{name} does not end",
-                    why=f"it was killed, or should have ended, {timeout_s:.0f} s ago",
-                    do="look at the machine: a process that SIGKILL does not end hangs in the disk",
+                    what=f"{name} did not exit",
+                    why=f"the process was killed, or should have exited, {timeout_s:.0f} s ago",
+                    do="check the host; a process that survives SIGKILL is usually blocked "
+                    "on disk I/O",
                     read=READ,
                 )
 
@@ -123,7 +124,7 @@ class Arena:
             raise VenueError(
                 what=f"`oms {' '.join(words)}` failed",
                 why=done.stderr.strip(),
-                do="keep the venue's folder: it shows a fault of this program",
+                do="keep the venue's directory and report a bug in Quorate",
                 read=READ,
             )
         return done.stdout

@@ -72,7 +72,7 @@ async def fail_sync(due: DueFault) -> str:
         arena.wait_gone([name], 0)
 
     told = await due.end([name], fail_until_gone, arena.restore_power)
-    return f"{told}; the node ended by itself"
+    return f"{told}; the node exited by itself"
 
 
 async def slow(due: DueFault, *names: str) -> str:
@@ -116,12 +116,12 @@ async def flip_journal(due: DueFault) -> str:
     log = control.venue.log_file(name)
     said = len(log.read_text())
     if await _does_start(control, name):
-        return f"{name}, {bit}: it started, for nothing was promised of it"
+        return f"{name}, {bit}: the node started, because the bit was not in synced data"
     if DAMAGED not in log.read_text()[said:]:
-        raise not_whole(f"{name} refuses to start, and does not say that its journal is damaged")
+        raise not_whole(f"{name} did not start, and did not report that its journal is damaged")
     bit.flip()
     await control.in_worker(lambda: control.arena.restart([name]))
-    return f"{name}, {bit}: it refused to start; turned back"
+    return f"{name}, {bit}: the node refused to start; the bit was restored"
 
 
 async def flip_snapshot(due: DueFault) -> str:
@@ -145,8 +145,8 @@ async def flip_outputs(due: DueFault) -> str:
 async def _expect_start(due: DueFault, path: Path) -> str:
     bit, name = _flip_bit(path, due.fault.seed), due.follower
     if not await _does_start(due.control, name):
-        raise not_whole(f"{name} refuses to start, though only {path.name} is damaged")
-    return f"{name}, {bit}: it started"
+        raise not_whole(f"{name} did not start, although only {path.name} is damaged")
+    return f"{name}, {bit}: the node started"
 
 
 async def _kill_follower(due: DueFault) -> None:
@@ -165,7 +165,7 @@ async def _does_start(control: FaultControl, name: str) -> bool:
         if (await control.in_worker(control.venue.pids))[name] is None:
             return False
         await asyncio.sleep(LOOK_S)
-    raise not_whole(f"{name} neither starts nor ends")
+    raise not_whole(f"{name} neither started nor exited")
 
 
 def _written_bytes(path: Path) -> int:

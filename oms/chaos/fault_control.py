@@ -97,7 +97,7 @@ class FaultControl:
 
         statuses = await self.until(
             is_whole,
-            "a node does not answer, is far behind, has no room, or nobody leads",
+            "there is no leader, or a node is unresponsive, far behind or out of disk space",
             is_everybody_wanted=True,
         )
         return max((item.accepting, item.term, item.node_id) for item in statuses)[2]
@@ -154,8 +154,8 @@ class FaultControl:
         try:
             await asyncio.wait_for(self._failed_over.wait(), PATIENCE_S)
         except TimeoutError:
-            raise not_whole("no order was accepted since the leader went") from None
-        return f", orders again after {self.done.failover_ms[-1]:.0f} ms"
+            raise not_whole("no order has been accepted since the leader failed") from None
+        return f", orders resumed after {self.done.failover_ms[-1]:.0f} ms"
 
 
 class DueFault(NamedTuple):
@@ -219,8 +219,8 @@ class DueFault(NamedTuple):
 def not_whole(why: str) -> VenueError:
     """The error for a venue that does not recover from a fault."""
     return VenueError(
-        what=f"the venue is not whole {PATIENCE_S:.0f} s after the last fault",
+        what=f"the venue has not recovered {PATIENCE_S:.0f} s after the last fault",
         why=why,
-        do="look at `logs/` in the venue's folder: it has what the nodes said",
+        do="read the nodes' logs in `logs/` in the venue's directory",
         read=READ,
     )

@@ -112,7 +112,7 @@ class ForgetfulDisk:
     def _command(self, line: str) -> DiskAnswer:
         stdin = self._process.stdin
         if stdin is None or self._process.poll() is not None:
-            raise DiskError("the file system's process has ended")
+            raise DiskError("the file system's process has exited")
         stdin.write(line.encode() + b"\n")
         stdin.flush()
         return _read_answer(self._process)
@@ -121,7 +121,7 @@ class ForgetfulDisk:
 def _read_answer(process: "subprocess.Popen[bytes]") -> DiskAnswer:
     line = b"" if process.stdout is None else process.stdout.readline()
     if not line:
-        raise DiskError("the file system's process has ended")
+        raise DiskError("the file system's process has exited")
     answer = msgspec.json.decode(line, type=DiskAnswer)
     if answer.error:
         raise DiskError(answer.error)

@@ -138,7 +138,7 @@ def why_not() -> str:
     """Why networks cannot be made here; "": they can."""
     missing = [name for name in _TOOLS if shutil.which(name) is None]
     if missing:
-        return f"there is no {', '.join(missing)}"
+        return f"missing programs: {', '.join(missing)}"
     tried = shlex.split("unshare --net ip link add try0 type veth peer name try1")
     done = subprocess.run(tried, capture_output=True, text=True, check=False)  # noqa: S603
     return done.stderr.strip()

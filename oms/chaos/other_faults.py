@@ -74,14 +74,14 @@ async def login_twice(due: DueFault) -> str:
                 recorder=recorder,
             )
         except ClientError as error:
-            return f"{robot.name}, {in_flight} in flight: it was not let in ({error})"
+            return f"{robot.name}, {in_flight} in flight: the second login failed ({error})"
         with contextlib.suppress(ClientError, TimeoutError):
             async with asyncio.timeout(fault.lasts_s):
                 async for _ in client.events():
                     pass
         is_out = not client.is_live
         await client.close()
-    how = "was thrown out again" if is_out else "left"
+    how = "was disconnected" if is_out else "left"
     return f"{robot.name}, {in_flight} in flight: the second login {how}"
 
 
@@ -92,7 +92,9 @@ async def set_clocks(due: DueFault) -> str:
     # After a network fault, a node may not receive its peers' status yet. It would then rightly
     # distrust a step of its own clock.
     await asyncio.sleep(STATUS_LINKS_HEAL_S)
-    await control.until(_all_may_lead, "a node does not trust its clock", is_everybody_wanted=True)
+    await control.until(
+        _all_may_lead, "a node reports that its clock is wrong", is_everybody_wanted=True
+    )
     in_flight = await control.aim()
     try:
         _set_all_clocks(control, -skew_ms)
@@ -115,7 +117,7 @@ async def _watch_clocks(control: FaultControl, lasts_s: float) -> None:
     while loop.time() < until_s:
         found = (await control.in_worker(control.venue.statuses)).values()
         if not _all_may_lead([status for status in found if status is not None]):
-            raise not_whole("a node gave up leading, though all clocks were set alike")
+            raise not_whole("a leader stepped down, although all clocks were changed equally")
         await asyncio.sleep(LOOK_S)
 
 
@@ -128,7 +130,9 @@ async def skew(due: DueFault, sign: int) -> str:
     control, fault, leader = due.control, due.fault, due.leader
     switch = control.arena.switches[leader]
     skew_ms = SKEW_MS[fault.choice % len(SKEW_MS)]
-    await control.until(_all_may_lead, "a node does not trust its clock", is_everybody_wanted=True)
+    await control.until(
+        _all_may_lead, "a node reports that its clock is wrong", is_everybody_wanted=True
+    )
     in_flight = await control.aim()
     switch.skew_ns = sign * skew_ms * 1_000_000
     try:
@@ -137,18 +141,18 @@ async def skew(due: DueFault, sign: int) -> str:
                 any(s.accepting and s.node_id != leader for s in statuses)
                 and not any(s.accepting and s.node_id == leader for s in statuses)
             ),
-            f"{leader} leads on with a clock that is wrong by {skew_ms} ms",
+            f"{leader} is still the leader, although its clock is wrong by {skew_ms} ms",
         )
         await asyncio.sleep(fault.lasts_s)
     finally:
         switch.skew_ns = 0
     await control.until(
         _all_may_lead,
-        f"{leader} does not trust its clock, which is right again",
+        f"{leader} still reports a wrong clock after the clock was corrected",
         is_everybody_wanted=True,
     )
     second = next(item.node_id for item in statuses if item.accepting)
-    return f"{leader} by {sign * skew_ms:+,} ms, {in_flight} in flight: {second} led"
+    return f"{leader} by {sign * skew_ms:+,} ms, {in_flight} in flight: {second} became the leader"
 
 
 async def wipe(due: DueFault, count: int) -> str:
@@ -179,7 +183,7 @@ async def change_keys(due: DueFault) -> str:
             await control.in_worker(venue.close)  # from now on it asks by its new key
             await control.in_worker(venue.start)
             await control.whole()
-    return f"{' '.join(map(str, in_flight))} in flight when processes were ended"
+    return f"{' '.join(map(str, in_flight))} in flight when processes were stopped"
 
 
 async def back_up(due: DueFault) -> str:
@@ -203,7 +207,7 @@ async def wrong_folder(due: DueFault) -> str:
     if not is_running:
         await control.in_worker(lambda: arena.restart([follower]))
     how = "in use" if is_running else "of a killed node"
-    return f"{other} on the folder of {follower}, {how}, {in_flight} in flight: {said}"
+    return f"{other} in the directory of {follower}, {how}, {in_flight} in flight: {said}"
 
 
 def _start_on_wrong_folder(control: FaultControl, node_id: str, follower: str) -> str:
@@ -224,10 +228,12 @@ def _start_on_wrong_folder(control: FaultControl, node_id: str, follower: str) -
             env=marked(venue.path),
         )
     except subprocess.TimeoutExpired as error:
-        raise not_whole(f"{node_id} runs on the folder of {follower}") from error
+        raise not_whole(f"{node_id} is running in the directory of {follower}") from error
     finally:
         file.unlink()
         folder.rmdir()
     if done.returncode not in _CANNOT_START:
-        raise not_whole(f"{node_id} on the folder of {follower} ended with {done.returncode}")
+        raise not_whole(
+            f"{node_id} in the directory of {follower} exited with code {done.returncode}"
+        )
     return "it refused to start"

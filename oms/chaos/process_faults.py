@@ -113,7 +113,7 @@ async def _wait_until_at(control: FaultControl, name: str, place: Place) -> None
     deadline = time.monotonic() + PLACE_S
     while control.arena.switches[name].place == place:
         if time.monotonic() > deadline:
-            raise not_whole(f"{name} does not come to: {_in_words(place)}")
+            raise not_whole(f"{name} did not reach the crash point: {_in_words(place)}")
         if not control.crowd.in_flight:
             control.crowd.burst(PLACE_BURST)
         await asyncio.sleep(PLACE_POLL_S)
@@ -169,7 +169,7 @@ def roll(venue: LocalVenue) -> int:
                 return wanted
             session.execute(step)  # refused while the old day's orders still expire
         time.sleep(LOOK_S)
-    raise not_whole("the trading day cannot be rolled")
+    raise not_whole("the next trading day could not be started")
 
 
 def _step_of_roll(directory: views.Directory, wanted: int) -> AdminCommand | None:

@@ -28,7 +28,7 @@ def overview(seconds: Sequence[Second], marks: Sequence[Mark], length_s: float) 
     """The whole run: orders a second, latencies, and a lane of ticks for each family of faults."""
     length_s = max(length_s, len(seconds), 1.0)
     width_s = max(1, math.ceil(length_s / _OVERVIEW_COLUMNS))
-    unit = "" if width_s == 1 else f", of {width_s} seconds the worst"
+    unit = "" if width_s == 1 else f", worst of each {width_s} seconds"
     bins = [_joined(seconds[at : at + width_s]) for at in range(0, len(seconds), width_s)]
     x = drawing.across(0.0, length_s)
     panes, top = _panels(bins, width_s, x, unit)
@@ -48,7 +48,7 @@ def overview(seconds: Sequence[Second], marks: Sequence[Mark], length_s: float) 
     ]
     bottom = top + len(families) * _LANE
     axis = drawing.time_axis(x, 0.0, length_s, bottom + 14)
-    return drawing.svg(drawing.WIDTH, bottom + 22, [*panes, *lanes, *ticks, *axis], "The whole run")
+    return drawing.svg(drawing.WIDTH, bottom + 22, [*panes, *lanes, *ticks, *axis], "Timeline")
 
 
 def strip(seconds: Sequence[Second], marks: Sequence[Mark], from_s: int) -> str:
@@ -141,7 +141,7 @@ def _panels(
             if (value := item.p50_ms if share == "p50" else item.p99_ms) > 0
         ]
         parts += drawing.line(points, slot * 1.5, share)
-    parts.append(_title("orders a second", 4))
+    parts.append(_title("orders per second", 4))
     parts.append(_title(f"latency{unit}: p50, p99 (log scale)", top))
     return parts, top + _LATENCY_HEIGHT + 8
 

@@ -95,9 +95,9 @@ def page(record: RunRecord) -> str:
 
 def _header(record: RunRecord) -> str:
     if record.broken:
-        kind, sign, verdict = "bad", "✕", "A promise was broken"
+        kind, sign, verdict = "bad", "✕", "A guarantee was violated"
     elif record.proves_nothing:
-        kind, sign, verdict = "weak", "!", "Nothing was broken, and nothing is proved"
+        kind, sign, verdict = "weak", "!", "Inconclusive: no violation, but too little evidence"
     else:
         kind, sign, verdict = "good", "✓", "Nothing lost, nothing duplicated, nothing reordered"
     reasons = "".join(f"<li>{escape(one)}</li>" for one in [*record.broken, *record.proves_nothing])
@@ -107,7 +107,7 @@ def _header(record: RunRecord) -> str:
         f'<h1><span class="sign {kind}">{sign}</span>{verdict}</h1>'
         f"<p>A venue of {record.nodes} nodes traded for {_duration(record.trading_s)} while "
         f"{sum(record.faults.values()):,} faults were injected ({what} included). Every "
-        "message that a client sent or was told was recorded, and checked afterwards against the "
+        "message that a client sent or received was recorded, and checked afterwards against the "
         "committed log by a program that shares no code with the venue.</p>"
         + (f"<ul>{reasons}</ul>" if reasons else "")
         + "</header>"
@@ -122,7 +122,7 @@ def _tiles(record: RunRecord) -> str:
         ("reordered", record.reordered),
         ("processes killed", record.kills),
         ("power cuts", record.power_cuts),
-        ("in doubt at a fault, resolved", record.unknown_resolved),
+        ("in flight at a fault, resolved", record.unknown_resolved),
     ]
     tiles = "".join(
         f'<div class="tile"><b>{value:,}</b><span>{name}</span></div>' for name, value in shown
@@ -141,8 +141,8 @@ def _overview(record: RunRecord) -> str:
     )
     drawing = overview(record.seconds, record.marks, record.trading_s)
     return (
-        "<section><h2>The whole run</h2><p>Measured at the clients: from the write of an order to "
-        "its acceptance, in the second in which that came. Each tick is a fault.</p>"
+        "<section><h2>Timeline</h2><p>Latency is measured at the clients, from sending an "
+        "order to its acknowledgment, and is plotted when that arrives. Each tick is a fault.</p>"
         f'{legend}<div class="wide">{drawing}</div></section>'
     )
 
@@ -150,13 +150,13 @@ def _overview(record: RunRecord) -> str:
 def _failovers(record: RunRecord) -> str:
     values = record.failover_ms
     if not values:
-        none = "<p>No leader was killed while a majority lived.</p>"
-        return f"<section><h2>Fail-overs</h2>{none}</section>"
+        none = "<p>No leader was killed while a majority was running.</p>"
+        return f"<section><h2>Failovers</h2>{none}</section>"
     lines = spread(values)
     rows = "".join(f"<tr><td>{name}</td><td>{ms:,.1f} ms</td></tr>" for name, ms in lines.items())
     shown = {name: value for name, value in lines.items() if name != "max"}
     return (
-        f"<section><h2>Fail-overs: {len(values)}</h2><p>From the end of a leader to the first "
+        f"<section><h2>Failovers: {len(values)}</h2><p>From the failure of a leader to the first "
         "order that another one accepted.</p>"
         f'{histogram(values, shown)}<table class="small">{rows}</table></section>'
     )
@@ -171,7 +171,7 @@ def _kinds(record: RunRecord) -> str:
     )
     return (
         f"<section><h2>Faults: {sum(record.faults.values()):,}</h2>"
-        f'<div class="tall"><table><tr><th>fault</th><th>what is done</th><th>times</th></tr>{rows}'
+        f'<div class="tall"><table><tr><th>fault</th><th>description</th><th>count</th></tr>{rows}'
         "</table></div></section>"
     )
 
@@ -184,8 +184,8 @@ def _minutes(record: RunRecord) -> str:
         for minute in range(count)
     ]
     return (
-        "<section><h2>Minute by minute</h2><p>A band lasts from the fault until what was ended is "
-        "started again; point at it, or at a name, to read what happened.</p>"
+        "<section><h2>Minute by minute</h2><p>A band lasts from the fault until the processes are "
+        "restarted. Hover over a band or a name for details.</p>"
         f"{''.join(_folded(strips))}</section>"
     )
 
@@ -208,7 +208,7 @@ def _every_fault(record: RunRecord) -> str:
         for number, mark in enumerate(record.marks, 1)
     )
     return (
-        "<section><h2>Every fault</h2><details><summary>The list</summary>"
+        "<section><h2>Every fault</h2><details><summary>Show the list</summary>"
         '<table class="list"><tr><th></th><th>at</th><th>fault</th><th>what happened</th></tr>'
         f"{rows}</table></details></section>"
     )
@@ -223,21 +223,21 @@ def _repeat_command(record: RunRecord) -> str:
         ("ended", escape(record.ended)),
         ("machine", escape(record.machine)),
         ("violations of other kinds", f"{record.other_violations:,}"),
-        ("instants at which processes were ended", f"{len(in_flight):,}"),
+        ("times at which processes were killed", f"{len(in_flight):,}"),
         ("of these with orders in flight", f"{with_orders:,}, {sum(in_flight):,} orders in all"),
         ("networks", escape(record.networks)),
         (
             "disks",
             escape(record.why_no_power)
-            or "a file system for each node that forgets what was not synced",
+            or "a file system for each node that discards unsynced writes",
         ),
     ]
     rows = "".join(f"<tr><td>{name}</td><td>{value}</td></tr>" for name, value in facts)
     return (
-        "<section><h2>The run</h2>"
-        f'<table class="facts">{rows}</table><p>The seed decides which faults come, when, for how '
-        "long, and what a disk keeps. The histories and the log are beside this run&rsquo;s "
-        "<code>run.json</code>: <code>oms check histories log.raw</code> judges them again.</p>"
+        "<section><h2>Run details</h2>"
+        f'<table class="facts">{rows}</table><p>The seed decides the order and timing of the '
+        "faults, and what a disk keeps. The histories and the log are next to this run&rsquo;s "
+        "<code>run.json</code>: <code>oms check histories log.raw</code> checks them again.</p>"
         "</section>"
     )
 

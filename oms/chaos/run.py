@@ -87,8 +87,8 @@ class Outcome:
         least = ORDERS_A_MINUTE_MIN * self.seconds / 60
         if self.acknowledged < least:
             found.append(
-                f"{self.acknowledged:,} orders were acknowledged in {self.seconds:.0f} s, and"
-                f" {ORDERS_A_MINUTE_MIN:,} a minute is the least"
+                f"{self.acknowledged:,} orders were acknowledged in {self.seconds:.0f} s, "
+                f"but at least {ORDERS_A_MINUTE_MIN:,} per minute are required"
             )
         for protocol, figures in self.others.items():
             if not figures["acknowledged"]:
@@ -96,11 +96,11 @@ class Outcome:
         idle = self.done.in_flight.count(0)
         if self.done.in_flight and idle * 2 > len(self.done.in_flight):
             found.append(
-                f"no order was in flight at {idle} of the {len(self.done.in_flight)} instants at"
-                " which processes were killed"
+                f"no order was in flight at {idle} of the {len(self.done.in_flight)} "
+                "times at which processes were killed"
             )
         if not self.done.faults:
-            found.append("not a single fault was done")
+            found.append("no fault was injected")
         return found
 
     def report(self) -> dict[str, object]:
@@ -152,9 +152,9 @@ def possible_faults(names: Sequence[str], arena: Arena) -> list[str]:
     found = [name for name in names if not arena.why_no_power or name not in NEEDS_DISKS]
     if not found:
         raise VenueError(
-            what="none of these faults can be done here",
+            what="none of these faults can be injected on this host",
             why=arena.why_no_power,
-            do="run it as root, or name other faults with --only",
+            do="run the command as root, or select other faults with --only",
             read=READ,
         )
     return found

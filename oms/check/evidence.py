@@ -217,7 +217,7 @@ class _Reader:
         try:
             accepted = soupbin.parse_login_accepted(frame.body)
         except ProtocolError as error:
-            self._note(f"a login answer is malformed: {error}")
+            self._note(f"a login response is malformed: {error}")
             return
         session = accepted.session
         connection.session = session
@@ -225,18 +225,24 @@ class _Reader:
         day.connections.append(connection.written)
         asked, heard = connection.asked, self._heard.get(session, 0)
         if asked and accepted.sequence != asked:
-            self._note(f"asked for message {asked}, the venue went on with {accepted.sequence}")
+            self._note(
+                f"the client requested message {asked}, but the venue continued with "
+                f"{accepted.sequence}"
+            )
         elif not asked and accepted.sequence <= heard:
-            self._note(f"message {accepted.sequence} is to come next, {heard} were told before")
+            self._note(
+                f"the next message is {accepted.sequence}, but the client had already "
+                f"received {heard}"
+            )
         evidence.note_base(asked, accepted.sequence)
 
     def _note_received(self, connection: _Connection, frame: Frame) -> None:
         evidence, out_seq, day = self._evidence, frame.out_seq, connection.day
         if day is None:
-            self._note("a message before the login was answered")
+            self._note("a message arrived before the login response")
             return
         if not 0 < out_seq <= len(day.messages) + OUT_SEQ_STEP_MAX:
-            self._note(f"a message numbered {out_seq}")
+            self._note(f"a message has the invalid sequence number {out_seq}")
             return
         session, message = connection.session, frame.body
         if out_seq > self._heard.get(session, 0):
@@ -260,7 +266,7 @@ class _Reader:
             day.messages[place] = message
             self._evidence.message_count += 1
         elif before != message:
-            self._note(f"message {out_seq} was told twice, with different content")
+            self._note(f"message {out_seq} was received twice, with different content")
             return False
         day.times[place] = min(day.times[place], now_ns)
         return True

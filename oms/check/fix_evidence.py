@@ -83,7 +83,7 @@ class FixStories:
             return
         content = SOH.join([b"%b=%b" % one for one in fields.items() if one[0] not in _PER_SENDING])
         if self._executions.setdefault(exec_id, content) != content:
-            text = f"ExecID {exec_id.decode('latin-1')} was told with two contents"
+            text = f"ExecID {exec_id.decode('latin-1')} was received twice, with different content"
             self.note(Kind.CONTRADICTED, evidence, text)
 
 
@@ -150,17 +150,17 @@ class _Reader:
     def _count_new(self, line: Line, told: ReceivedMessage) -> None:
         is_first = not line.times and told.fields.get(b"35") != _LOGOUT
         if is_first and 0 < line.asked < line.number != line.next_again:
-            text = f"not all from message {line.asked} to {line.number} came again before new ones"
+            text = f"messages {line.asked} to {line.number} were not all resent before new messages"
             self._stories.note(Kind.LOST, self._evidence, text)
         line.times[told.number] = told.told_ns
         if told.number != line.next_new:
-            text = f"message {told.number} came where {line.next_new} was due"
+            text = f"message {told.number} arrived when {line.next_new} was expected"
             self._stories.note(Kind.LOST, self._evidence, text)
         line.next_new = told.following
 
     def _count_again(self, line: Line, told: ReceivedMessage) -> None:
         if told.number != line.next_again and told.number not in line.wishes:
-            text = f"message {told.number} came again where {line.next_again} was due"
+            text = f"message {told.number} was resent when {line.next_again} was expected"
             self._stories.note(Kind.LOST, self._evidence, text)
         line.next_again = told.following
 

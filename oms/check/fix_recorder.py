@@ -51,10 +51,10 @@ class RecordedFixConnection(RecordedLine):
         try:
             messages = list(framer.receive(data))
         except ProtocolError as error:
-            self.lost(f"{who} broke the protocol: {error}")
+            self.lost(f"{who} violated the protocol: {error}")
             return []
         if framer.garbled:
-            self.lost(f"{who} has sent what is no message")
+            self.lost(f"{who} sent data that is not a FIX message")
         return messages
 
 

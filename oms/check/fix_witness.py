@@ -109,7 +109,7 @@ class FixWitness:
             for line in session.evidence.lines:
                 stream = streams.get((line.number, line.time))
                 if stream is None:
-                    text = f"let in with message {line.number}, and the log has no such login"
+                    text = f"message {line.number} accepted a Logon that is not in the log"
                     self._stories.note(Kind.LOST, session.evidence, text)
                 else:
                     self._compare(session.evidence, line, stream)
@@ -128,7 +128,7 @@ class FixWitness:
         if sent_ns is not None:
             self._real_time.note_sent(sent_ns, "order", shown, evidence.user)
         elif evidence.is_complete:
-            text = f"order {shown} is in the log, and nobody sent it"
+            text = f"order {shown} is in the log, but no client sent it"
             self._stories.note(Kind.INVENTED, evidence, text)
 
     def _facts(
@@ -172,10 +172,10 @@ class FixWitness:
             elif msg_type == b"4":
                 left_out = [one for one in facts[told.number - 1 : told.following - 1] if one]
                 if left_out:
-                    text = f"a report was left out behind message {told.number - 1}"
+                    text = f"a report is missing after message {told.number - 1}"
                     self._stories.note(Kind.LOST, evidence, text, len(left_out))
             elif (made := facts[told.number - 1]) and made != _facts_told(told.fields):
-                text = f"message {told.number} is not what the log says: {_as_text(told)}"
+                text = f"message {told.number} differs from the log: {_as_text(told)}"
                 self._stories.note(Kind.LOST, evidence, text)
 
     def _conclude_orders(self, session: _Session) -> None:
@@ -183,7 +183,7 @@ class FixWitness:
         outcomes = set[bytes]().union(*(stream.names for stream in session.streams))
         for line in session.evidence.lines:
             for name in sorted(_passed(line) - outcomes):
-                text = f"order {name.decode('latin-1')} was passed over, a later one was answered"
+                text = f"order {name.decode('latin-1')} has no response, but a later order has one"
                 self._stories.note(Kind.LOST, evidence, text)
         waiting = evidence.sent.keys() - evidence.answered
         self._verdict.unanswered += len(waiting)

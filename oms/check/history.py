@@ -207,7 +207,7 @@ class RecordedConnection(RecordedLine):
                     asked = soupbin.parse_login_request(frame).sequence
                     recorder.write(FrameKind.ASKED, number, _OUT_SEQ.pack(asked))
         except ProtocolError as error:
-            self.lost(f"the client broke the protocol: {error}")
+            self.lost(f"the client violated the protocol: {error}")
 
     def read(self, data: bytes) -> None:
         if self._is_over:
@@ -224,7 +224,7 @@ class RecordedConnection(RecordedLine):
                     if frame[0] == soupbin.LOGIN_ACCEPTED:
                         self._next_out_seq = soupbin.parse_login_accepted(frame).sequence
         except ProtocolError as error:
-            self.lost(f"the venue broke the protocol: {error}")
+            self.lost(f"the venue violated the protocol: {error}")
 
 
 class History:
@@ -234,17 +234,19 @@ class History:
         self.path = path
         self._data = data
         if data[: len(MAGIC)] != MAGIC:
-            raise HistoryError(f"{path}: not a history of this version")
+            raise HistoryError(f"{path}: not a history file of a supported version")
         self.is_complete = False
         self._end = len(MAGIC)
         self._check_frames()
         first = next(self.frames(), None)
         if first is None or first.kind != FrameKind.OPENED:
-            raise HistoryError(f"{path}: it does not say whose history it is")
+            raise HistoryError(f"{path}: the header that identifies the client is missing")
         try:
             self.owner = msgspec.msgpack.decode(first.body, type=Owner)
         except msgspec.MsgspecError as error:
-            raise HistoryError(f"{path}: it does not say whose history it is: {error}") from None
+            raise HistoryError(
+                f"{path}: the header that identifies the client is invalid: {error}"
+            ) from None
 
     def frames(self) -> Iterator[Frame]:
         data, position, end = self._data, len(MAGIC), self._end
@@ -271,10 +273,10 @@ class History:
                 break
             crc = crc32(view[position + 4 : end], crc)
             if crc != written:
-                raise HistoryError(f"{self.path}: changed at offset {position}")
+                raise HistoryError(f"{self.path}: damaged at offset {position}")
             kind = next_kind
             if length < _OUT_SEQ_BYTES and kind in _NUMBERED:
-                raise HistoryError(f"{self.path}: no number at offset {position}")
+                raise HistoryError(f"{self.path}: missing sequence number at offset {position}")
             position = end
         self._end = position
         self.is_complete = kind == FrameKind.CLOSED and position == size
@@ -290,7 +292,7 @@ def find_histories(paths: list[Path]) -> list[Path]:
     for path in paths:
         inside = sorted(path.glob(f"*{SUFFIX}")) if path.is_dir() else [path]
         if not inside:
-            raise HistoryError(f"{path}: there is no *{SUFFIX} in it")
+            raise HistoryError(f"{path}: the directory contains no *{SUFFIX} file")
         found.update(item.resolve() for item in inside)
     return sorted(found)
 

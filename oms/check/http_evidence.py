@@ -124,7 +124,7 @@ class _Reader:
                 else:
                     self._note_message(frame, told_ns)
             except (msgspec.MsgspecError, ValueError) as error:
-                text = f"was told what cannot be read: {error}"
+                text = f"received an unreadable message: {error}"
                 self._stories.note(Kind.CONTRADICTED, evidence.user, text)
 
     def _note_request(self, frame: Frame) -> None:
@@ -157,7 +157,7 @@ class _Reader:
         elif frame.out_seq < _FAILED and name:
             code = msgspec.json.decode(frame.body, type=_Named).code
             if code == "CLIENT_ORDER_ID_USED" and name not in self._reused:
-                text = f"order {name} was repeated in the same words, and taken for another one"
+                text = f"an identical retry of order {name} was treated as a different order"
                 self._stories.note(Kind.CONTRADICTED, evidence.user, text)
             elif code not in _UNDECIDED:
                 evidence.refused.add(name)
@@ -180,14 +180,14 @@ class _Reader:
         last = self._last.get((connection, channel), number)
         if last != number:
             kind = Kind.LOST if last < number else Kind.DUPLICATED
-            text = f"{channel} was told to {last}, and goes on behind {number}"
+            text = f"{channel} was received up to {last}, but continues after {number}"
             self._stories.note(kind, self._evidence.user, text)
 
     def _keep_event(self, account: str, number: int, told: ReceivedEvent) -> None:
         events = self._stories.accounts.setdefault(account, {})
         before = events.setdefault(number, told)
         if before.text != told.text:
-            text = f"event {number} of {account} was told with two contents"
+            text = f"event {number} of {account} was received twice, with different content"
             self._stories.note(Kind.CONTRADICTED, self._evidence.user, text)
         elif told.told_ns < before.told_ns:
             events[number] = told

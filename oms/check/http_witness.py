@@ -157,7 +157,7 @@ class HttpWitness:
             is_same = is_same and said.last_qty == made.last_qty
             is_same = is_same and said.last_price == made.last_price
         if not is_same:
-            text = f"event {said.seq} is not what the log says: {told.text.decode()}"
+            text = f"event {said.seq} differs from the log: {told.text.decode()}"
             self._stories.note(Kind.LOST, account, text)
 
     def _note_entered(self, user: _User, name: str, order_id: str) -> int:
@@ -171,7 +171,7 @@ class HttpWitness:
         if sent_ns is not None:
             self._real_time.note_sent(sent_ns, "order", name, evidence.user)
         elif evidence.is_complete and not name.startswith(_MADE_UP):
-            text = f"order {name} is in the log, and nobody sent it"
+            text = f"order {name} is in the log, but no client sent it"
             self._stories.note(Kind.INVENTED, evidence.user, text)
         return evidence.accepted.get(name, NEVER_NS)
 
@@ -179,14 +179,14 @@ class HttpWitness:
         evidence = user.evidence
         for name, order_id in evidence.shown.items():
             if user.entered.get(name) != order_id:
-                text = f"order {name} was accepted as {order_id}, and the log has no such order"
+                text = f"order {name} was accepted as {order_id}, but the log has no such order"
                 self._stories.note(Kind.LOST, evidence.user, text)
         for name in sorted(evidence.refused & user.entered.keys() - evidence.accepted.keys()):
-            text = f"order {name} was refused, and is in the log"
+            text = f"order {name} was rejected, but is in the log"
             self._stories.note(Kind.CONTRADICTED, evidence.user, text)
         for order in evidence.orders:
             if order not in self._stood:
-                text = f"an order never stood as it was shown: {order}"
+                text = f"an order was reported in a state that it never had: {order}"
                 self._stories.note(Kind.LOST, evidence.user, text)
         waiting = evidence.sent.keys() - evidence.accepted.keys() - evidence.refused
         self._verdict.unanswered += len(waiting)

@@ -10,6 +10,7 @@ from typing import Final
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import NodeSettings, SettingsError, load
+from oms.errors import InvalidArgument
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION
 from oms.replication.journal_reader import JournalReader
 
@@ -33,8 +34,8 @@ def choose(path: Path) -> Path:
     if not found:
         raise _refused(
             path,
-            "no node in it has a log that is whole and kept from its beginning",
-            "name the data folder of a venue, a node's, or a file of `oms log export --raw`",
+            "no node in this directory has an intact log that starts at the first entry",
+            "specify the data directory of a venue or node, or a file from `oms log export --raw`",
         )
     return max(found)[2]
 
@@ -54,8 +55,8 @@ def _entries_of_node(folder: Path) -> Iterator[tuple[int, bytes]]:
         if reader.first_index != 1:
             raise _refused(
                 folder,
-                f"it begins with log index {reader.first_index}",
-                "name a node that has the log from its beginning",
+                f"the log begins at index {reader.first_index}",
+                "specify a node whose log starts at the first entry",
             )
         for entry in reader.entries():
             if entry.is_ours:
@@ -80,7 +81,7 @@ def _entries_of_file(path: Path) -> Iterator[tuple[int, bytes]]:
                 number += 1
                 yield number, header + file.read(_bytes_behind(path, number, header))
     except OSError as error:
-        raise _refused(path, error.strerror or str(error), "name a node's folder") from error
+        raise _refused(path, error.strerror or str(error), "specify a node's directory") from error
 
 
 def _bytes_behind(path: Path, number: int, header: bytes) -> int:
@@ -91,10 +92,10 @@ def _bytes_behind(path: Path, number: int, header: bytes) -> int:
             return int(count) * COMMAND_BYTES
     raise _refused(
         path,
-        f"entry {number} of it is no batch",
-        "name a node's folder, or a file written by `oms log export --raw`",
+        f"entry {number} is not a valid batch of commands",
+        "specify a node's directory, or a file from `oms log export --raw`",
     )
 
 
 def _refused(path: Path, why: str, do: str) -> SettingsError:
-    return SettingsError(what=f"cannot read the log in {path}", why=why, do=do, read=_READ)
+    return InvalidArgument(what=f"cannot read the log in {path}", why=why, do=do, read=_READ)

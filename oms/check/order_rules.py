@@ -71,7 +71,7 @@ class OrderRules:
 
     def note_order_id(self, user: str, order_id: int) -> None:
         if order_id in self._order_ids:
-            self._verdict.note(Kind.DUPLICATED, f"{user}: order id {order_id} was given before")
+            self._verdict.note(Kind.DUPLICATED, f"{user}: order id {order_id} was assigned twice")
         self._order_ids.add(order_id)
 
     def note_match(self, match_id: int, side: _Match) -> None:
@@ -85,10 +85,15 @@ class OrderRules:
             return
         self._whole_matches.add(match_id)
         if other[2:4] != side[2:4]:
-            text = f"match {match_id}: {other[0]} was told {other[2:4]}, {user} {side[2:4]}"
+            text = (
+                f"match {match_id}: {other[0]} received {other[2:4]}, but {user} received "
+                f"{side[2:4]}"
+            )
             verdict.note(Kind.UNBALANCED, text)
         elif other[4] == side[4]:
-            verdict.note(Kind.UNBALANCED, f"match {match_id}: {other[0]} and {user} on one side")
+            verdict.note(
+                Kind.UNBALANCED, f"match {match_id}: {other[0]} and {user} are on the same side"
+            )
 
 
 class _UserRules:
@@ -137,7 +142,7 @@ class _UserRules:
                 continue
             timestamp = message[_TIMESTAMP]
             if timestamp < last:
-                self._note(Kind.REORDERED, f"message {number} is older than the one before")
+                self._note(Kind.REORDERED, f"message {number} is older than the previous message")
             last = timestamp
             handler = handlers.get(message[0])
             if handler is not None:
@@ -161,7 +166,7 @@ class _UserRules:
         """Check the order's answer; a number of an earlier day is a new order."""
         self._earlier.pop(urn, None)
         if urn in self._orders or urn in self._refused:
-            self._note(Kind.DUPLICATED, f"order {urn} was answered before")
+            self._note(Kind.DUPLICATED, f"order {urn} already had a response")
 
     def _check_as_sent(self, urn: int, data: bytes, now_ns: int) -> None:
         first = self._day.sent_as(urn)
@@ -173,9 +178,12 @@ class _UserRules:
         entered = self._day.sent_under(urn, m.EnterOrder.TYPE)
         if not entered:
             if now_ns:  # else it was sent before these histories
-                self._note(Kind.INVENTED, f"order {urn} was accepted and never entered")
+                self._note(Kind.INVENTED, f"order {urn} was accepted but never entered")
         elif not any(is_as_sent(sent, data) or is_near_enough(sent, data) for sent in entered):
-            self._note(Kind.CONTRADICTED, f"order {urn} was accepted otherwise than entered")
+            self._note(
+                Kind.CONTRADICTED,
+                f"order {urn} was accepted with attributes other than those entered",
+            )
 
     def _check_replaced(self, data: bytes, now_ns: int) -> None:
         old_urn, urn, side, qty, price, tif, order_id, state = _REPLACED.unpack_from(data)
@@ -184,10 +192,12 @@ class _UserRules:
         old = self._known(old_urn)
         if old is None:
             if self._is_whole:
-                self._note(Kind.IMPOSSIBLE, f"order {urn} replaces {old_urn}, which never was")
+                self._note(Kind.IMPOSSIBLE, f"order {urn} replaces {old_urn}, which never existed")
         else:
             if old.is_over:
-                self._note(Kind.IMPOSSIBLE, f"order {urn} replaces {old_urn}, which was over")
+                self._note(
+                    Kind.IMPOSSIBLE, f"order {urn} replaces {old_urn}, which was no longer open"
+                )
             if old.side != side:
                 self._note(Kind.CONTRADICTED, f"order {urn} changed its side")
             old.is_over = True
@@ -200,19 +210,22 @@ class _UserRules:
         """Check a replace. `done`: executed before; -1: unknown."""
         sent = self._day.sent_as(urn)
         if sent is not None and sent.first_ns > now_ns > 0:
-            self._note(Kind.REORDERED, f"replace {urn} was done before it was asked for")
+            self._note(Kind.REORDERED, f"replace {urn} was applied before it was requested")
         asked = [
             _REPLACE_SENT.unpack_from(message)
             for message in self._day.sent_under(urn, m.ReplaceRequest.TYPE)
         ]
         if not asked:
             if now_ns:
-                self._note(Kind.INVENTED, f"order {urn} replaced {old_urn}, and nobody asked")
+                self._note(Kind.INVENTED, f"order {urn} replaced {old_urn} without a request")
         elif not any(
             wanted_old == old_urn and (done < 0 or qty == max(wanted_qty - done, 0))
             for wanted_old, _, wanted_qty in asked
         ):
-            self._note(Kind.CONTRADICTED, f"replace {urn} was done otherwise than asked for")
+            self._note(
+                Kind.CONTRADICTED,
+                f"replace {urn} was applied with attributes other than those requested",
+            )
 
     def _check_rejected(self, data: bytes, now_ns: int) -> None:
         (urn,) = _REJECTED.unpack_from(data)
@@ -258,9 +271,9 @@ class _UserRules:
         urn, match_id = _BROKEN.unpack_from(data)
         fill = match_id << 32 | urn
         if fill in self._broken_fills:
-            self._note(Kind.DUPLICATED, f"match {match_id} of order {urn} was broken twice")
+            self._note(Kind.DUPLICATED, f"match {match_id} of order {urn} was busted twice")
         elif fill not in self._fills and self._is_whole:
-            text = f"match {match_id} of order {urn} was broken and never executed"
+            text = f"match {match_id} of order {urn} was busted but never executed"
             self._note(Kind.IMPOSSIBLE, text)
         self._broken_fills.add(fill)
 
@@ -268,7 +281,9 @@ class _UserRules:
         if data[9:10] == _DAY_END and self._is_whole:
             for urn, order in self._orders.items():
                 if order.tif == m.TIF_DAY and not order.is_over:
-                    self._note(Kind.IMPOSSIBLE, f"order {urn} was for the day, and outlived it")
+                    self._note(
+                        Kind.IMPOSSIBLE, f"day order {urn} was still open after the end of its day"
+                    )
 
     def _known(self, urn: int) -> _Order | None:
         """The order with this number, of today or of an earlier day."""
@@ -276,7 +291,7 @@ class _UserRules:
         if order is None and urn in self._earlier:
             order = self._orders[urn] = self._earlier.pop(urn)
             if order.tif == m.TIF_DAY:
-                self._note(Kind.IMPOSSIBLE, f"order {urn} was for a day before, and lives")
+                self._note(Kind.IMPOSSIBLE, f"order {urn} from an earlier day is still open")
         return order
 
     def _living(self, urn: int, what: str) -> _Order | None:
@@ -284,15 +299,18 @@ class _UserRules:
         order = self._known(urn)
         if order is None:
             if self._is_whole:
-                self._note(Kind.IMPOSSIBLE, f"order {urn} was {what} and never accepted")
+                self._note(Kind.IMPOSSIBLE, f"order {urn} was {what} but never accepted")
         elif order.is_over:
-            self._note(Kind.IMPOSSIBLE, f"order {urn} was {what} after its end")
+            self._note(Kind.IMPOSSIBLE, f"order {urn} was {what} when it was no longer open")
             return None
         return order
 
     def _reduce(self, order: _Order, urn: int, qty: int) -> None:
         order.leaves -= qty
         if order.leaves < 0:
-            text = f"order {urn}: {-order.leaves} more were executed and canceled than ordered"
+            text = (
+                f"order {urn}: the executed and canceled quantity exceeds the order quantity "
+                f"by {-order.leaves}"
+            )
             self._note(Kind.IMPOSSIBLE, text)
         order.is_over = order.leaves <= 0

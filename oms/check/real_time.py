@@ -27,5 +27,5 @@ class RealTime:
         """The log has the event of a message that its client received at that time."""
         if told_ns < self._latest_ns and not self._is_told:
             self._is_told = True
-            text = f"{self._latest} was sent after {user} was told message {number}"
-            self._verdict.note(Kind.REORDERED, f"{text}, and stands before it in the log")
+            text = f"{self._latest} was sent after {user} received message {number}"
+            self._verdict.note(Kind.REORDERED, f"{text}, but precedes it in the log")

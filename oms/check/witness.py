@@ -199,7 +199,7 @@ class Witness:
         if sent is not None:
             self._real_time.note_sent(sent.first_ns, "order", urn, evidence.user)
         elif kind == _ACCEPTED and evidence.is_complete and out_seq > evidence.base:
-            text = f"{evidence.user}: order {urn} is in the log, and nobody sent it"
+            text = f"{evidence.user}: order {urn} is in the log, but no client sent it"
             self._verdict.note(Kind.INVENTED, text)
 
     def _check_money_and_shares(self) -> None:
@@ -213,19 +213,19 @@ class Witness:
                 ("held for orders", x.hold_total, x.hold_of_orders),
             ):
                 if one != other:
-                    text = f"currency {x.currency_id}: {what} {one}, and there is {other}"
+                    text = f"currency {x.currency_id}: {what} {one}, but the total is {other}"
                     self._verdict.note(Kind.UNBALANCED, text)
 
     def _conclude_orders(self, user: _User, day: Day, outcomes: set[int]) -> None:
         name, verdict = user.evidence.user, self._verdict
         for urn in sorted((day.accepted & day.sent.keys()) - user.commands):
-            text = f"{name}: order {urn} was accepted, and the log has no such command"
+            text = f"{name}: order {urn} was accepted, but the log has no such command"
             verdict.note(Kind.LOST, text)
         passed: set[int] = set()
         for written in day.connections:
             passed.update(written.passed())
         for urn in sorted(passed - outcomes - day.stale):
-            text = f"{name}: order {urn} was passed over, a later one was answered"
+            text = f"{name}: order {urn} has no response, but a later order has one"
             verdict.note(Kind.LOST, text)
         waiting = day.sent.keys() - day.accepted - day.rejected
         verdict.unanswered += len(waiting)
@@ -245,21 +245,24 @@ def conclude_stream(stream: _Stream, verdict: Verdict) -> None:
     for message, count in counts.items():
         happened = made[message]
         if not happened and not before[message]:
-            text = f"{user}: told and not in the log, from message {first} on: {_as_text(message)}"
+            text = (
+                f"{user}: received but not in the log, starting at message {first}: "
+                f"{_as_text(message)}"
+            )
             verdict.note(Kind.LOST, text, count)
         elif count > happened:
-            text = f"{user}: told {count + before[message]} times: {_as_text(message)}"
+            text = f"{user}: received {count + before[message]} times: {_as_text(message)}"
             verdict.note(Kind.DUPLICATED, text, count - happened)
     last = max((place for place, message in enumerate(expected) if counts[message]), default=-1)
     skipped = [message for message in expected[: last + 1] if not counts[message]]
     if skipped:
-        text = f"{user}: left out of what was told: {_as_text(skipped[0])}"
+        text = f"{user}: in the log but not received: {_as_text(skipped[0])}"
         verdict.note(Kind.LOST, text, len(skipped))
     places = {message: place for place, message in reversed(list(enumerate(expected)))}
     order = [places[message] for message in dict.fromkeys(ours) if message in places]
     descents = sum(after < place for place, after in pairwise(order))
     if descents:
-        text = f"{user}: told in another order than in the log, from message {first} on"
+        text = f"{user}: received in a different order than in the log, starting at message {first}"
         verdict.note(Kind.REORDERED, text, descents)
 
 

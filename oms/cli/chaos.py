@@ -30,6 +30,7 @@ from oms.cli.tables import print_tables, table
 from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.config import SettingsError
+from oms.errors import InvalidArgument, VenueUnavailable
 from oms.local.guardian import guarded_folder
 from oms.local.venue import StartCanceled
 from oms.replication.errors import JournalDamagedError
@@ -47,31 +48,48 @@ app = typer.Typer()
 @app.command(epilog=f"Faults:\n\n\b\n{help_lines()}")
 def chaos(
     *,
-    minutes: Annotated[float, typer.Option(min=0.05, help="Trade and break for so long.")] = 3,
+    minutes: Annotated[float, typer.Option(min=0.05, help="Duration of the run in minutes.")] = 3,
     rounds: Annotated[
-        int, typer.Option(min=0, help="Not for a time: every fault so often, power cuts twice.")
+        int,
+        typer.Option(
+            min=0,
+            help="Inject each fault this many times, and each power cut twice as often, "
+            "instead of running for --minutes (0: use --minutes).",
+        ),
     ] = 0,
-    seed: Annotated[int, typer.Option(help="Decides which faults come, and their numbers.")] = 1,
+    seed: Annotated[
+        int, typer.Option(help="Random seed for the order, duration and targets of the faults.")
+    ] = 1,
     only: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME", help="Only faults of this name; may be given again."),
+        typer.Option(
+            metavar="NAME", help="Inject only this fault. May be repeated (default: all faults)."
+        ),
     ] = None,
     nodes: Annotated[int, typer.Option(help="Number of nodes: 3 or 5.")] = NODE_COUNTS[0],
-    rate: Annotated[float, typer.Option(min=1, help="Orders a second, all robots.")] = 200,
+    rate: Annotated[
+        float, typer.Option(min=1, help="Orders per second from all simulated traders together.")
+    ] = 200,
     save: Annotated[
         Path | None,
-        typer.Option(help="New folder for the clients' histories and the log [chaos-SEED]."),
+        typer.Option(
+            help="New directory for the client histories and the log (default: chaos-SEED)."
+        ),
     ] = None,
     report: Annotated[
         Path | None,
-        typer.Option(metavar="FILE.html", help="Write a page about the run: a new file."),
+        typer.Option(metavar="FILE.html", help="Write an HTML report to this new file."),
     ] = None,
     as_json: Json = False,
 ) -> None:
-    """Do real faults to a venue while robots trade.
+    """Inject real faults into a temporary venue under load.
 
-    Exit code 1 if anything was lost, duplicated or reordered, 3 if the run proves nothing: fewer
-    than 1,000 orders a minute acknowledged, or none in flight at the kills.
+    The command starts its own venue with simulated traders, injects one fault after another, and
+    then compares what the clients received with the log.
+
+    The exit code is 1 if anything was lost, duplicated or reordered. It is 3 if the run is
+    inconclusive, for example because fewer than 1,000 orders per minute were acknowledged, or
+    because no orders were in flight when processes were killed.
     """
     require_linux("chaos", "network namespaces and FUSE")
     if report is not None:
@@ -91,7 +109,7 @@ def chaos(
         try:
             outcome, running = _run_plan(work / VENUE, plan, nodes, interrupts)
         except StartCanceled:
-            say("interrupted; every process is gone")
+            say("interrupted; all processes have been stopped")
             raise typer.Exit(EXIT_INTERRUPTED) from None
         except BaseException:
             _keep_venue(work, folder)
@@ -111,15 +129,15 @@ def _chosen_faults(only: list[str], node_count: int) -> list[str]:
     """The faults of the run. Raises: SettingsError."""
     possible = kinds_for(node_count)
     if node_count not in NODE_COUNTS:
-        why, do = f"--nodes must be 3 or 5, not {node_count}", "give --nodes 3 or --nodes 5"
+        why, do = f"--nodes must be 3 or 5, not {node_count}", "use --nodes 3 or --nodes 5"
     elif unknown := [name for name in only if name not in KINDS]:
         why = f"there is no fault named {', '.join(unknown)}"
-        do = f"name some of {', '.join(possible)}"
+        do = f"choose from {', '.join(possible)}"
     elif too_large := [name for name in only if name not in possible]:
         why, do = f"five nodes are required for {', '.join(too_large)}", "add --nodes 5"
     else:
         return only or possible
-    raise SettingsError(what="nothing was started", why=why, do=do, read=READ)
+    raise InvalidArgument(what="the chaos test was not started", why=why, do=do, read=READ)
 
 
 def _run_plan(
@@ -135,7 +153,7 @@ def _run_plan(
             run = Run(running, config, plan, say)
             with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
                 outcome = runner.run(_until_interrupted(run, interrupts))
-        say("every process has ended; the checker reads histories and log ...")
+        say("all processes have exited; checking the histories against the log ...")
         run.judge(outcome)
     except (ClientError, DiskError, HistoryError, JournalDamagedError) as error:
         raise _cut_off_error(error) from error
@@ -161,10 +179,10 @@ def _make_folder(folder: Path) -> Path:
     try:
         folder.mkdir(parents=True)
     except OSError as error:
-        raise SettingsError(
+        raise InvalidArgument(
             what=f"cannot save the histories in {folder}",
             why=error.strerror or str(error),
-            do="name a new folder with --save",
+            do="specify a new directory with --save",
             read=READ,
         ) from error
     return folder
@@ -173,10 +191,10 @@ def _make_folder(folder: Path) -> Path:
 def _check_new_file(report: Path) -> None:
     exists = os.path.lexists(report)
     if exists or not report.absolute().parent.is_dir():
-        raise SettingsError(
-            what=f"cannot write the page {report}",
-            why="it exists already" if exists else "its folder does not exist",
-            do="name a new file with --report",
+        raise InvalidArgument(
+            what=f"cannot write the report {report}",
+            why="the file already exists" if exists else "its directory does not exist",
+            do="specify a new file with --report",
             read=READ,
         )
 
@@ -191,20 +209,20 @@ def _write_page(report: Path, text: str, folder: Path) -> None:
         file = report.open("x", encoding="utf-8")
     with file:
         file.write(text)
-    say(f"the page: {report}")
+    say(f"HTML report: {report}")
 
 
 def _keep_venue(work: Path, folder: Path) -> None:
     if (work / VENUE).is_dir():
         shutil.move(work / VENUE, folder / VENUE)
-        say(f"the venue's folder is kept: {folder / VENUE}")
+        say(f"the venue's directory is kept: {folder / VENUE}")
 
 
 def _cut_off_error(error: Exception) -> SettingsError:
-    return SettingsError(
-        what="the run was cut off, so nothing is proved",
+    return VenueUnavailable(
+        what="the run was aborted, so it is inconclusive",
         why=str(error),
-        do="run it again with a lower --rate; a machine under load may be too slow",
+        do="run the command again with a lower --rate; a busy host may be too slow",
         read=READ,
     )
 
@@ -241,9 +259,9 @@ def _print_outcome(outcome: Outcome, plan: Plan) -> None:
         result.add_row(f"of these by {SPOKEN[protocol]}", f"{figures['acknowledged']:,}")
     for kind in Kind:
         result.add_row(kind.value, f"{verdict.count(kind):,}")
-    result.add_row("in flight at a kill, resolved since", f"{outcome.unknown_resolved:,}")
+    result.add_row("in flight at a kill, resolved later", f"{outcome.unknown_resolved:,}")
     result.add_row("processes killed", f"{done.kills:,}")
     result.add_row("power cuts", f"{done.power_cuts:,}")
     for name, value in spread(done.failover_ms).items() if done.failover_ms else ():
-        result.add_row(f"fail-over {name}, ms", f"{value:,.1f}")
+        result.add_row(f"failover {name}, ms", f"{value:,.1f}")
     print_tables(faults, result)

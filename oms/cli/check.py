@@ -16,20 +16,20 @@ from oms.check.verdict import Kind, Verdict
 from oms.check.witness import IsSkipped
 from oms.cli.options import Json
 from oms.cli.texts import say
-from oms.config import SettingsError
+from oms.errors import InvalidArgument
 from oms.node import skip_orders
 from oms.node.skip_orders import WrongSkipOrder
 from oms.replication.errors import JournalDamagedError
 
 _READ = "docs/proof.md, Checking"
 _MEANINGS = {
-    Kind.LOST: "sent to a client and not in the log, or missing among what it received",
-    Kind.DUPLICATED: "sent or executed more often than it happened",
-    Kind.REORDERED: "sent, or in the log, in an impossible order",
+    Kind.LOST: "received but not in the log, or in the log but not received",
+    Kind.DUPLICATED: "reported or executed more than once",
+    Kind.REORDERED: "received or logged in an impossible sequence",
     Kind.CONTRADICTED: "two messages of the venue contradict each other",
-    Kind.IMPOSSIBLE: "no order can have such a life",
-    Kind.INVENTED: "in the log, and sent by no client",
-    Kind.UNBALANCED: "money or shares from nowhere",
+    Kind.IMPOSSIBLE: "an order's events violate the order lifecycle",
+    Kind.INVENTED: "in the log, but not sent by any client",
+    Kind.UNBALANCED: "cash or shares do not add up",
 }
 
 
@@ -40,7 +40,9 @@ app = typer.Typer()
 def check(
     histories: Annotated[
         list[Path] | None,
-        typer.Argument(metavar="[HISTORIES]...", help="Clients' histories, or folders of them."),
+        typer.Argument(
+            metavar="[HISTORIES]...", help="Client history files, or their directories."
+        ),
     ] = None,
     *,
     log: Annotated[
@@ -48,8 +50,8 @@ def check(
         typer.Argument(
             metavar="LOG",
             help=(
-                "Data folder of the venue, or of a node; or a file of `oms log export --raw`. "
-                "Alone: what `oms chaos` has saved."
+                "The data directory of a venue or node, or a file from `oms log export --raw`. "
+                "Without HISTORIES, a directory that `oms chaos` has saved."
             ),
         ),
     ],
@@ -57,7 +59,8 @@ def check(
 ) -> None:
     """Compare what clients received with the log, message by message.
 
-    Exit code 1 if anything was lost, duplicated, reordered or cannot be.
+    Stop the venue first. The exit code is 1 if a message was lost, duplicated or reordered, if
+    there is any other violation, or if the input is damaged.
 
     Example: oms check histories/ venue
     """
@@ -68,10 +71,10 @@ def check(
         log = log_source.choose(log)
         verdict = judge(histories, log, is_skipped=_skipped_by(log))
     except (HistoryError, JournalDamagedError, WrongSkipOrder, OSError) as error:
-        raise SettingsError(
+        raise InvalidArgument(
             what="nothing was checked",
             why=_error_text(error),
-            do="name whole histories, and the folder of a node with a whole log",
+            do="specify intact history files, and the directory of a node with a complete log",
             read=_READ,
         ) from error
     finally:
@@ -89,10 +92,10 @@ def _saved_by_chaos(folder: Path) -> tuple[list[Path], Path]:
     """Find the histories and the log in a folder of `oms chaos`. Raises: SettingsError."""
     histories, log = folder / HISTORIES, folder / log_source.LOG_FILE
     if not histories.is_dir() or not log.is_file():
-        raise SettingsError(
+        raise InvalidArgument(
             what="nothing was checked",
-            why=f"{folder} has no {HISTORIES} and {log.name}, as `oms chaos` saves them",
-            do="name the clients' histories, then the log: oms check HISTORIES LOG",
+            why=f"{folder} does not contain {HISTORIES} and {log.name}, which `oms chaos` saves",
+            do="specify the client histories, then the log: oms check HISTORIES LOG",
             read=_READ,
         )
     return [histories], log
@@ -124,18 +127,18 @@ def _verdict_lines(verdict: Verdict) -> Iterator[str]:
     )
     if verdict.unanswered:
         yield (
-            f"{verdict.unanswered:,} orders without an answer, of which the log has an outcome of "
+            f"{verdict.unanswered:,} orders have no response; the log has an outcome for "
             f"{verdict.unknown_resolved:,}"
         )
     if verdict.unread:
-        yield f"{verdict.unread:,} messages that their clients did not read to the end"
+        yield f"{verdict.unread:,} messages at the end of their streams were not read by clients"
     if verdict.incomplete:
-        yield f"{verdict.incomplete} histories break off: what came later is not judged"
+        yield f"{verdict.incomplete} histories are truncated; later messages were not checked"
     if verdict.other_clocks:
-        yield f"{verdict.other_clocks} histories of other clocks: their times were not compared"
+        yield f"{verdict.other_clocks} histories use other clocks; their times were not compared"
     for kind in Kind:
         number = verdict.count(kind)
         yield f"{number:>8,} {kind.value:<13} {_MEANINGS[kind] if number else ''}".rstrip()
     if 0 < verdict.acknowledged <= verdict.count(Kind.LOST):
-        yield "as much is lost as was acknowledged: is this the log of the clients' venue?"
+        yield "every acknowledged order appears lost; check that the log is from the same venue"
     yield "clean" if verdict.is_clean else f"{verdict.violations:,} violations"

@@ -51,7 +51,7 @@ def _chosen_port(data: Path, name: str) -> int:
 
 def become(name: str, work: Callable[[Path, CountedLog], object]) -> int:
     """Run the process: `--settings DIR/NAME.toml`. Returns its exit code, if it ends by itself."""
-    parser = argparse.ArgumentParser(description=f"The process `{name}` of a venue.")
+    parser = argparse.ArgumentParser(description=f"Run the process `{name}` of a venue.")
     parser.add_argument("--settings", type=Path, required=True, help=f"DIR/{name}.toml")
     settings = parser.parse_args().settings.absolute()
     signal.signal(signal.SIGINT, signal.SIG_DFL)
@@ -96,7 +96,9 @@ class Companion:
     def why_not_alive(self) -> str:
         """Empty: the process works."""
         silent_s = time.monotonic() - self._turned_s
-        return f"it has done nothing for {silent_s:.0f} s" if silent_s > SILENT_S else ""
+        return (
+            f"the process has made no progress for {silent_s:.0f} s" if silent_s > SILENT_S else ""
+        )
 
     def why_not_ready(self) -> str:
         """The same: it serves no one."""

@@ -47,13 +47,13 @@ class CountedLog(Log):
 
 def describe(sheet: Sheet, log: Log) -> None:
     """Add start time, processor time, memory, and the log's counters."""
-    sheet.gauge("process_start_time_seconds", "When it started, since 1970.", _STARTED_S)
-    sheet.counter("process_cpu_seconds_total", "Time on a core.", time.process_time())
+    sheet.gauge("process_start_time_seconds", "Unix time at which the process started.", _STARTED_S)
+    sheet.counter("process_cpu_seconds_total", "CPU time used, in seconds.", time.process_time())
     sheet.gauge(
-        "process_resident_memory_bytes", "Memory that it occupies.", system.resident_bytes()
+        "process_resident_memory_bytes", "Resident memory in bytes.", system.resident_bytes()
     )
     if isinstance(log, CountedLog):
         means = "Lines written to the log."
         sheet.counters("quorate_log_lines_total", means, "level", dict(log.levels))
-    means = "Lines that nobody took: a full disk, a pipe that is not read."
+    means = "Log lines dropped because of a full disk or a blocked pipe."
     sheet.counter("quorate_log_lines_dropped_total", means, log.dropped_count)

@@ -110,9 +110,9 @@ class MetricsServer:
 def _listen(host: str, port: str) -> socket.socket:
     """Raises: OSError."""
     if not host:  # an empty host would listen on every address of the machine
-        raise OSError("it is no HOST:PORT")
+        raise OSError("the address must have the form HOST:PORT")
     if not port.isdecimal() or int(port) > PORT_MAX:
-        raise OSError(f"a port is a number up to {PORT_MAX}")
+        raise OSError(f"the port must be a number up to {PORT_MAX}")
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     return socket.create_server((host, int(port)), family=family)
 
@@ -121,10 +121,12 @@ def _answer(head: bytes, state: ProcessState) -> bytes:
     """The HTTP answer to a request with this head."""
     words = head.partition(b"\r\n")[0].decode("latin-1").split(" ")
     if _END_OF_HEAD not in head or len(words) != len(("method", "target", "version")):
-        return _respond(HTTPStatus.BAD_REQUEST, "this is no HTTP request, or too long a one\n")
+        return _respond(HTTPStatus.BAD_REQUEST, "the HTTP request is invalid or too long\n")
     method, target, _ = words
     if method not in {"GET", "HEAD"}:
-        return _respond(HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD\n", "Allow: GET, HEAD")
+        return _respond(
+            HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD are allowed\n", "Allow: GET, HEAD"
+        )
     status, text, kind = _page(target.partition("?")[0], state)
     return _respond(status, text, kind=kind, is_head=method == "HEAD")
 
@@ -137,7 +139,11 @@ def _page(path: str, state: ProcessState) -> tuple[HTTPStatus, str, str]:
     elif path == "/readyz":
         why_not = state.why_not_ready()
     else:
-        return HTTPStatus.NOT_FOUND, "there are /metrics, /livez and /readyz\n", _PLAIN
+        return (
+            HTTPStatus.NOT_FOUND,
+            "not found; the paths are /metrics, /livez and /readyz\n",
+            _PLAIN,
+        )
     status = HTTPStatus.SERVICE_UNAVAILABLE if why_not else HTTPStatus.OK
     return status, f"{why_not or 'ok'}\n", _PLAIN
 

@@ -7,7 +7,7 @@ of `oms/_core/engine.pyi`.
 
 from typing import TYPE_CHECKING
 
-from oms.config import SettingsError
+from oms.errors import InvalidConfiguration
 
 if TYPE_CHECKING:  # one of the two is loaded
     from oms._core.engine import Engine as CoreEngine
@@ -28,9 +28,9 @@ def make_engine(kind: str) -> Engine:
         from oms.reference.engine import Engine as ReferenceEngine  # noqa: PLC0415
 
         return ReferenceEngine()
-    raise SettingsError(
-        what=f"there is no engine {kind!r}",
-        why="the setting `engine` names neither of the two",
-        do='write engine = "core", or "reference" for tests',
+    raise InvalidConfiguration(
+        what=f"unknown engine {kind!r}",
+        why='the setting `engine` must be "core" or "reference"',
+        do='set engine = "core" in node.toml, or "reference" for tests',
         read="docs/trouble.md, When something does not start",
     )

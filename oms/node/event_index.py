@@ -41,7 +41,7 @@ class TooOldError(LookupError):
     """A topic's number from before what is kept."""
 
     def __init__(self, topic_seq: int, first: int) -> None:
-        super().__init__(f"topic_seq {topic_seq} is older than what is kept, from {first} on")
+        super().__init__(f"topic_seq {topic_seq} is no longer available: the oldest is {first}")
         self.first = first
 
 

@@ -8,7 +8,7 @@ unfinished genesis are the only ones in the log until it is complete.
 from pathlib import Path
 
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.messages.enums import CommandKind
 from oms.messages.records import (
     BATCH_HEADER,
@@ -28,17 +28,17 @@ def split_entries(data: bytes) -> list[bytes]:
     offset = 0
     while offset < len(data):
         if offset + BATCH_HEADER_BYTES > len(data):
-            raise ValueError(f"cut short at byte {offset}")
+            raise ValueError(f"the file is truncated at byte {offset}")
         marker, version, count, *_rest = BATCH_HEADER.unpack_from(data, offset)
         end = offset + BATCH_HEADER_BYTES + count * COMMAND_BYTES
         if (marker, version) != (BATCH_MARKER, BATCH_VERSION) or count > BATCH_COMMANDS_MAX:
-            raise ValueError(f"no log entry at byte {offset}")
+            raise ValueError(f"invalid log entry at byte {offset}")
         if end > len(data):
-            raise ValueError(f"the entry at byte {offset} is cut short")
+            raise ValueError(f"the entry at byte {offset} is truncated")
         entries.append(data[offset:end])
         offset = end
     if not entries:
-        raise ValueError("it is empty")
+        raise ValueError("the file is empty")
     return entries
 
 
@@ -53,10 +53,10 @@ def load_entries(path: Path) -> list[bytes]:
         why = str(error)
     else:
         return entries
-    raise SettingsError(
+    raise StorageError(
         what=f"cannot read the genesis file {path}",
         why=why,
-        do="format the venue again with `oms up --data DIR` in an empty folder",
+        do="create the venue again with `oms up --data DIR` in an empty directory",
         read="docs/trouble.md, When something does not start",
     )
 
@@ -64,12 +64,12 @@ def load_entries(path: Path) -> list[bytes]:
 def _check_rules(entry: bytes) -> None:
     """Raises: ValueError: no venue begins with it; SettingsError: this program lacks its rules."""
     if entry[BATCH_HEADER_BYTES : BATCH_HEADER_BYTES + 1] != bytes((CommandKind.GENESIS,)):
-        raise ValueError("no venue begins with its first entry")
+        raise ValueError("the first entry does not initialize a venue")
     (version,) = _RULE_VERSION.unpack_from(entry, BATCH_HEADER_BYTES)
     if not RULES_OLDEST <= version <= RULES_KNOWN:
-        raise SettingsError(
+        raise StorageError(
             what=f"the venue has rule version {version}",
-            why=f"this program has the rules of {RULES_OLDEST} to {RULES_KNOWN}",
-            do="start the venue with the program that it was made with",
+            why=f"this release supports rule versions {RULES_OLDEST} to {RULES_KNOWN}",
+            do="start the venue with the release that created it",
             read="docs/trouble.md, When something does not start",
         )

@@ -15,7 +15,7 @@ from oms.transport import topics
 from oms.transport.keys import Role
 from oms.transport.topics import Executions, MarketData
 
-NOT_ANY_MORE: Final = "this key is no login's any more: ask the operator for another one"
+NOT_ANY_MORE: Final = "this key no longer belongs to a user; request a new key from the operator"
 
 
 class Logins:
@@ -67,7 +67,7 @@ class Logins:
             case Executions(account_id):
                 if topics.may_read(user.entitlements.get(account_id, 0)):
                     return ""
-                return f"{user.name} has no right to read {topic}"
+                return f"user {user.name} does not have permission to read {topic}"
 
 
 def _owners(users: list[UserView], kind: CredentialKind) -> dict[bytes, UserView]:

@@ -17,6 +17,7 @@ from typing import Final
 
 from oms import system
 from oms.config import NodeSettings, SettingsError, load
+from oms.errors import StorageError, VenueUnavailable
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 from oms.node import genesis, poison, restoring
@@ -66,30 +67,30 @@ def _lock(folder: Path) -> int:
         folder.mkdir(parents=True, exist_ok=True)
         fd = os.open(folder / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
     except OSError as error:
-        raise SettingsError(
-            what=f"cannot use the data folder {folder}",
+        raise StorageError(
+            what=f"cannot use the data directory {folder}",
             why=error.strerror or str(error),
-            do="let the venue's user write to it",
+            do="give the venue's user write permission for the directory",
             read=_READ,
         ) from error
     try:
         fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError as error:
         os.close(fd)
-        raise SettingsError(
-            what=f"the data folder {folder} is in use",
+        raise VenueUnavailable(
+            what=f"the data directory {folder} is in use",
             why="another node process holds its lock",
-            do="stop that process first: `oms down --data DIR`",
+            do="stop that process first with `oms down --data DIR`",
             read=_READ,
         ) from error
     return fd
 
 
 def _damaged(error: JournalDamagedError) -> SettingsError:
-    return SettingsError(
+    return StorageError(
         what=f"journal damaged at log index {error.log_index}",
-        why=f"{error.reason}: no node is better than one that remembers otherwise",
-        do="delete nothing: the other nodes have the entry; keep the folder, go on without",
+        why=f"{error.reason}; a node does not start with a damaged journal",
+        do="do not delete anything; the other nodes have the entry, so replace this node",
         read="docs/trouble.md, A journal is damaged",
     )
 
@@ -107,7 +108,7 @@ class Node:
         self._engine = engine
         self._clock = clock
         self._supervisor = Supervisor()
-        self._supervisor.busy("restores its snapshot", START_S)
+        self._supervisor.busy("restoring the snapshot", START_S)
         self._cores = system.allowed_cores()
         self._guard = poison.open_guard(
             self._data, cluster_id=self._cluster_id, node_id=settings.node_id, say=say
@@ -253,7 +254,7 @@ class Node:
 
     def _raft_log(self, replica: Replica, snapshots: Snapshots) -> RaftLog:
         self._check_journal()
-        self._supervisor.busy("reads its journal", START_S)
+        self._supervisor.busy("reading the journal", START_S)
         try:
             return RaftLog(
                 self._settings.node_id,
@@ -280,10 +281,11 @@ class Node:
         journal, node_id = self._data / "journal", self._settings.node_id
         if not self._settings.has_journal or (journal.is_dir() and any(journal.iterdir())):
             return
-        raise SettingsError(
-            what=f"the journal of {node_id} is gone: {journal}",
-            why="it was made with this folder; a node never starts empty under its old name",
-            do=f"stop the venue, then `oms cluster replace {node_id} NEW` with a name never used",
+        raise StorageError(
+            what=f"the journal of {node_id} is missing: {journal}",
+            why="this node had a journal, and must not start with an empty log under its old name",
+            do=f"stop the venue, then run `oms cluster replace {node_id} NEW` with an unused "
+            "node name",
             read="docs/trouble.md, Replace a node",
         )
 
@@ -320,10 +322,10 @@ class Node:
         self._stop()
         if loop.successor:
             node_id = self._settings.node_id
-            raise SettingsError(
-                what=f"{node_id} belongs to the venue no more",
-                why=f"{loop.successor} took its place while it was away",
-                do="remove its folder, and never start it again",
+            raise VenueUnavailable(
+                what=f"{node_id} is no longer a member of the cluster",
+                why=f"{loop.successor} replaced this node while it was down",
+                do="remove this node's directory, and do not start the node again",
                 read="docs/machines.md, A machine is lost",
             )
         if self.wakeup.is_restart_wanted and not self.wakeup.is_stop_wanted:
@@ -335,7 +337,7 @@ class Node:
     def _stop(self) -> None:
         """The log first: once it is synced and closed, the others elect without waiting."""
         parts = self.parts
-        self._supervisor.busy("stops", STOP_S)
+        self._supervisor.busy("stopping", STOP_S)
         is_sound = not parts.status.loop_state.is_fenced
         if is_sound:
             parts.requests.stop_accepting()
@@ -355,7 +357,7 @@ def main(make: Callable[[str], Engine] = make_engine, make_clock: type[Clock] = 
     """Run a node; returns the exit code. `make` makes the engine that the settings name; tests
     give another engine or clock.
     """
-    parser = argparse.ArgumentParser(prog="oms.node.main", description="One node of a venue.")
+    parser = argparse.ArgumentParser(prog="oms.node.main", description="Run one node of a venue.")
     parser.add_argument("--settings", type=Path, required=True, help="node.toml")
     arguments = parser.parse_args()
     say = Log("?", sys.stderr)

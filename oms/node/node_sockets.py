@@ -10,7 +10,8 @@ from typing import NamedTuple
 import zmq
 
 from oms.bounds import FEED_CONNECTIONS_MAX
-from oms.config import NodeAddress, NodeSettings, SettingsError
+from oms.config import NodeAddress, NodeSettings
+from oms.errors import InvalidConfiguration, VenueUnavailable
 from oms.messages.link import Replaced
 from oms.node.outputs_fetch import Peer
 from oms.process_log import Log
@@ -60,10 +61,10 @@ class NodeSockets:
             try:
                 made.append(make(self._context, where, self._pair))
             except zmq.ZMQError as error:
-                raise SettingsError(
+                raise VenueUnavailable(
                     what=f"cannot listen on {where}",
                     why=str(error),
-                    do="free the port, or write another address in node.toml",
+                    do="free the port, or set another address in node.toml",
                     read=_READ,
                 ) from error
         self._made += made
@@ -89,10 +90,10 @@ class NodeSockets:
         for node in self._settings.nodes:
             if node.node_id == self._settings.node_id:
                 return node
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"node {self._settings.node_id!r} has no address",
-            why="it is not in the list of nodes",
-            do="add it to `nodes` in node.toml",
+            why="the node is not in the list of nodes",
+            do="add the node to `nodes` in node.toml",
             read=_READ,
         )
 

@@ -82,7 +82,10 @@ class OldDays:
             else:
                 others.append(path.name)
         if others:
-            reason = f"{day} is not removed: it contains {others[0]}, which is not the node's"
+            reason = (
+                f"{day} is not removed because it contains {others[0]}, which the node did "
+                "not create"
+            )
             self._say.warning("archive_not_tidied", reason=reason)
             return
         day.rmdir()

@@ -61,7 +61,7 @@ class OutputsFetch:
         if self.is_over:
             return
         if self._asked and now_ns > self._until_ns:
-            self._change_peer("no answer", now_ns)
+            self._change_peer("no response", now_ns)
         if not self._asked and now_ns >= self._ask_at_ns:
             self._ask_for_next(now_ns)
 
@@ -97,7 +97,7 @@ class OutputsFetch:
         _, code, body = reply
         if code != link.ANSWER:
             reason = body.decode(errors="replace")
-            self._change_peer(f"refused: {reason}", now_ns)
+            self._change_peer(f"rejected: {reason}", now_ns)
             return
         try:
             data = _decode(body).data
@@ -111,7 +111,7 @@ class OutputsFetch:
         data = data[: count * EVENT_BYTES]
         numbers = np.frombuffer(data, EVENT_DTYPE)["event_seq"]
         if not count or not np.array_equal(numbers, self._next_seq + np.arange(count)):
-            self._change_peer("these are not the records that were asked for", now_ns)
+            self._change_peer("the records received are not those requested", now_ns)
             return
         try:
             self._event_log.fill(self._next_seq, data)
@@ -126,7 +126,7 @@ class OutputsFetch:
             self._say.info("outputs_fetched", peer=self.peers[self._peer].node_id)
             self._event_log.filled()
         else:
-            self._change_peer("their checksum is not the snapshot's", now_ns)
+            self._change_peer("the checksum of the records does not match the snapshot", now_ns)
 
     def close(self) -> None:
         for peer in self.peers:

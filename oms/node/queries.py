@@ -29,7 +29,7 @@ ENTRIES_AT_ONCE: Final = 8  # of the log, each of up to 128 KiB
 FRAMES_MAX: Final = 512  # in one answer: encoding them takes a few milliseconds of the loop
 TOPIC_EVENTS_MAX: Final = RECORDS_MAX // 8  # in one answer, each with up to 5 records that lead it
 DEPTH_MAX: Final = 1_000
-FETCHING: Final = "outputs are being fetched; ask another node, or this one later"
+FETCHING: Final = "this node is still fetching its event log; use another node or try again later"
 _FOR_READERS: Final = {
     Role.FEED: (
         link.GetStatus,
@@ -89,7 +89,7 @@ class Queries:
     def answer(self, request: link.Request, role: Role) -> msgspec.Struct:
         """Answer one request other than Submit. Raises: CannotAnswer."""
         if role in READERS and not isinstance(request, _FOR_READERS[role]):
-            raise CannotAnswer(f"role {role} may not ask {type(request).__name__}")
+            raise CannotAnswer(f"role {role} may not send {type(request).__name__}")
         match request:
             case link.GetStatus():
                 return self.status()
@@ -119,10 +119,16 @@ class Queries:
                 return self._digest(log_index)
             case link.ReplayLog(from_index):
                 if role is not Role.ADMIN:
-                    raise CannotAnswer("the log holds passwords' hashes: it is the administrator's")
+                    raise CannotAnswer(
+                        "only an administrator may read the log, because it contains "
+                        "password hashes"
+                    )
                 return self.replay_log(from_index)
             case link.FollowTopic():
-                raise CannotAnswer("FollowTopic is for logins' keys: this one may have the feed")
+                raise CannotAnswer(
+                    "FollowTopic requires a user's feed key; with this key, subscribe to the "
+                    "feed socket"
+                )
             case (
                 link.Submit()
                 | link.CreateSnapshot()
@@ -139,7 +145,7 @@ class Queries:
         else:
             digest = self.digest_at(log_index)
         if digest is None:
-            raise CannotAnswer(f"the digest at log index {log_index} is not remembered")
+            raise CannotAnswer(f"the digest at log index {log_index} is not available")
         return link.DigestAt(log_index, f"{digest:016x}")
 
     def _directory(self, role: Role) -> views.Directory:
@@ -159,7 +165,9 @@ class Queries:
             from_event_seq -= 1  # an event is sent with all records that lead it
         data = self._read(from_event_seq, RECORDS_MAX)
         if not data and from_event_seq <= self.event_log.base:
-            raise CannotAnswer(f"event {from_event_seq} is of a day that is not kept here")
+            raise CannotAnswer(
+                f"event {from_event_seq} belongs to a day that this node does not store"
+            )
         if not data and from_event_seq < self.event_log.first_present:
             raise CannotAnswer(FETCHING)
         data = data[: whole_end(data, len(data))]
@@ -195,9 +203,11 @@ class Queries:
             raise CannotAnswer(FETCHING)
         self.index.catch_up()
         if asked.trading_date and self.index.trading_date != asked.trading_date:
-            raise CannotAnswer(f"{asked.trading_date} is not the day whose outputs are here")
+            raise CannotAnswer(
+                f"this node does not have the session messages of {asked.trading_date}"
+            )
         if asked.began_ns and self.index.began_ns(asked.session_id) != asked.began_ns:
-            raise CannotAnswer(f"the stream that is here did not begin at {asked.began_ns}")
+            raise CannotAnswer(f"this node's session stream did not begin at {asked.began_ns}")
         data, is_end = self.index.session(asked.session_id, asked.from_out_seq, RECORDS_MAX)
         return self._records(data, is_end=is_end)
 

@@ -56,7 +56,7 @@ class Reads:
         if not request.linearizable:
             self._for_index.append(waiting)
         elif asker.role is Role.FEED:  # it makes the leader write: not for everybody
-            self.replies.refuse(asker, f"role {asker.role} may not ask for linearizable reads")
+            self.replies.refuse(asker, f"role {asker.role} may not request linearizable reads")
         elif not is_accepting:
             self.replies.not_leader(asker, self.not_leader())
         else:
@@ -89,7 +89,7 @@ class Reads:
         for token, unproven in list(self._for_proof.items()):
             for waiting in unproven:
                 if now_ns > waiting.until_ns:
-                    reason = "no majority confirmed in time that this node leads; ask again"
+                    reason = "a majority did not confirm this node's leadership in time; try again"
                     self.replies.refuse(waiting.asker, reason)
             # An empty list stays until its token comes back or the leadership ends.
             self._for_proof[token] = [item for item in unproven if now_ns <= item.until_ns]

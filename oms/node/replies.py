@@ -55,7 +55,7 @@ class Replies:
         except OSError as error:
             if error.errno not in SCARCE:
                 raise
-            self.refuse(asker, f"{error.strerror}; ask again later")
+            self.refuse(asker, f"{error.strerror}; try again later")
         return None
 
     def answer(self, asker: Asker, answer: msgspec.Struct) -> None:

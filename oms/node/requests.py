@@ -106,7 +106,7 @@ class Requests:
             try:
                 request = _decode(parts[2].buffer)
             except (ValueError, RecursionError) as error:
-                self._replies.refuse(asker, f"not a request: {error}")
+                self._replies.refuse(asker, f"invalid request: {error}")
                 continue
             if asker.role is Role.LOGIN:
                 self.logins.take(asker, key_of(parts[2]), request, now_ns)
@@ -117,10 +117,12 @@ class Requests:
         if isinstance(request, link.Submit):
             self._submit(asker, request.command, now_ns)
         elif isinstance(request, link.CreateSnapshot):
-            if self._is_admin(asker, "have snapshots made") and self._has_place(asker):
+            if self._is_admin(asker, "create snapshots") and self._has_place(asker):
                 self._snapshot_wanted.append(asker)
         elif isinstance(request, link.TransferLeadership | link.ReplaceNode):
-            if self._is_admin(asker, "say who leads, or belongs") and self._has_place(asker):
+            if self._is_admin(asker, "transfer leadership or replace nodes") and self._has_place(
+                asker
+            ):
                 self.transfers.take(asker, request)
         elif isinstance(request, link.AnnounceGateway | link.GetGateways):
             self._serve_gateway_list(asker, request, now_ns)
@@ -155,7 +157,9 @@ class Requests:
         waiting += len(self.transfers) + len(self._snapshot_wanted) + len(self._snapshot_waiting)
         if waiting < REQUESTS_WAITING_MAX:
             return True
-        self._replies.refuse(asker, f"{REQUESTS_WAITING_MAX} requests are waiting; ask again later")
+        self._replies.refuse(
+            asker, f"{REQUESTS_WAITING_MAX} requests are already waiting; try again later"
+        )
         return False
 
     # ---- submit
@@ -166,7 +170,7 @@ class Requests:
         if not self.is_accepting:
             self._replies.not_leader(asker, self._not_leader())
         elif not self._sequencer.has_room:
-            self._replies.refuse(asker, "the sequencer is full; ask again later")
+            self._replies.refuse(asker, "the sequencer is full; try again later")
         elif self._has_place(asker):
             token = next(self._tokens)
             self._submitted[token] = _Submitted(asker, command, now_ns + REQUEST_WAIT_NS)

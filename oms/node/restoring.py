@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
@@ -69,7 +69,7 @@ def read(path: Path, cluster_id: int) -> Snapshot:
     snapshot = snapshot_file.read(path)
     if snapshot.cluster_id != cluster_id:
         raise SnapshotDamaged(
-            f"{path.name}: of cluster {snapshot.cluster_id:016x}, not of {cluster_id:016x}"
+            f"{path.name}: belongs to cluster {snapshot.cluster_id:016x}, not to {cluster_id:016x}"
         )
     return snapshot
 
@@ -79,10 +79,12 @@ def _file_of_outputs(node: Path, snapshot: Snapshot, base_index: int) -> Path:
     started from with everything there.
     """
     if snapshot.log_index < base_index:
-        raise SnapshotDamaged(f"{snapshot.log_index}: the log begins behind index {base_index}")
+        raise SnapshotDamaged(f"{snapshot.log_index}: the log begins after index {base_index}")
     source = _find_outputs(node, snapshot)
     if source is None:
-        raise SnapshotDamaged(f"{snapshot.log_index}: its outputs are not all there as they were")
+        raise SnapshotDamaged(
+            f"{snapshot.log_index}: the events that the snapshot requires are missing or changed"
+        )
     return source
 
 
@@ -165,10 +167,10 @@ def _start_without_outputs(
             to_event_seq=snapshot.event_seq,
         )
         return _restored(node, cluster_id, snapshot, snapshot.events_crc)
-    raise SettingsError(
-        what=f"there is no snapshot to start from, and the log begins behind index {base}",
-        why="what was before is in the archive, and no snapshot at or behind that index is whole",
-        do="`oms snapshot restore` from another folder, or give the node a new identity: "
-        "`oms cluster replace`",
+    raise StorageError(
+        what=f"there is no snapshot to start from, and the log begins after index {base}",
+        why="earlier entries are archived, and no snapshot at or after that index is intact",
+        do="run `oms snapshot restore` with another node's snapshot, or replace the node "
+        "with `oms cluster replace`",
         read="docs/trouble.md, Start a node from another node's snapshot",
     )

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.replication.snapshot_file import sync_folder
 
 FILE_NAME: Final = "skips.jsonl"
@@ -45,7 +46,8 @@ def find(orders: Mapping[int, SkipOrder], log_index: int, entry: bytes) -> SkipO
     order = orders.get(log_index)
     if order is not None and order.entry_hash != hash_of(entry):
         raise WrongSkipOrder(
-            f"log index {log_index} is {hash_of(entry)}, the order says {order.entry_hash}"
+            f"log index {log_index} has hash {hash_of(entry)}, but the skip instruction "
+            f"specifies {order.entry_hash}"
         )
     return order
 
@@ -66,7 +68,7 @@ def load(folder: Path) -> dict[int, SkipOrder]:
         except ValueError as error:
             raise _unusable(path, str(error)) from error
         if order.log_index in orders:
-            raise _unusable(path, f"two orders for log index {order.log_index}")
+            raise _unusable(path, f"there are two instructions for log index {order.log_index}")
         orders[order.log_index] = order
     return orders
 
@@ -80,7 +82,8 @@ def add(folder: Path, order: SkipOrder) -> bool:
     known = orders.get(order.log_index)
     if known is not None and known.entry_hash != order.entry_hash:
         raise _unusable(
-            folder / FILE_NAME, f"it names another entry at log index {order.log_index}"
+            folder / FILE_NAME,
+            f"the file specifies a different entry at log index {order.log_index}",
         )
     if known is not None:
         return False
@@ -103,8 +106,8 @@ def _write(folder: Path, orders: Iterable[SkipOrder]) -> None:
 
 
 def _unusable(path: Path, why: str) -> SettingsError:
-    return SettingsError(
-        what=f"cannot use the skip orders in {path}",
+    return StorageError(
+        what=f"cannot use the skip instructions in {path}",
         why=why,
         do="copy the file from another node of this venue; never edit or delete it",
         read="docs/trouble.md, An entry that kills nodes",

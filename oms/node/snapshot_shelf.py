@@ -16,6 +16,7 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
+from oms.errors import CommandRejected, StorageError
 from oms.node import restoring, skip_orders
 from oms.node.engine import make_engine
 from oms.node.event_file import EVENTS, AllEvents, seq_at
@@ -100,7 +101,7 @@ def faults(folder: NodeFolder, snapshot: Snapshot) -> list[str]:
     except ValueError as error:
         return [f"its state cannot be restored: {error}"]
     found = [
-        f"{name} {said} in its header, {is_so} in its state"
+        f"{name} is {said} in its header, but {is_so} in its state"
         for name, said, is_so in (
             ("log index", snapshot.log_index, engine.applied_index),
             ("event_seq", snapshot.event_seq, engine.event_seq),
@@ -110,9 +111,13 @@ def faults(folder: NodeFolder, snapshot: Snapshot) -> list[str]:
     ]
     crc = _events_crc(folder, snapshot)
     if crc is None:
-        found.append(f"{EVENTS} ends before event {snapshot.event_seq}, which it relies on")
+        found.append(
+            f"{EVENTS} ends before event {snapshot.event_seq}, which the snapshot requires"
+        )
     elif crc != snapshot.events_crc:
-        found.append(f"{EVENTS} up to event {snapshot.event_seq} is not what it was")
+        found.append(
+            f"{EVENTS} up to event {snapshot.event_seq} does not match the snapshot's checksum"
+        )
     return found
 
 
@@ -140,20 +145,20 @@ def stopped(folder: NodeFolder) -> Iterator[None]:
     try:
         fd = os.open(folder.path / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
     except OSError as error:
-        raise SettingsError(
-            what=f"cannot use the folder {folder.path}",
+        raise StorageError(
+            what=f"cannot use the directory {folder.path}",
             why=error.strerror or str(error),
-            do="name a node of this venue with --node",
+            do="specify a node of this venue with --node",
             read=_READ,
         ) from error
     try:
         try:
             fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError as error:
-            raise SettingsError(
-                what=f"node {folder.node_id} runs",
-                why="another process holds the lock of its folder",
-                do="stop it first; the other nodes go on",
+            raise CommandRejected(
+                what=f"node {folder.node_id} is running",
+                why="another process holds the lock on the node's directory",
+                do="stop the node first; the other nodes can keep running",
                 read=_READ,
             ) from error
         yield
@@ -168,7 +173,7 @@ def _load(source: Path, folder: NodeFolder) -> Snapshot:
         why = str(error)
     except OSError as error:
         why = f"{source}: {error.strerror or error}"
-    raise _refused(why, "take another snapshot; `oms snapshot list` shows which are valid")
+    raise _refused(why, "use another snapshot; `oms snapshot list` shows which are valid")
 
 
 def _check_by_log(
@@ -186,22 +191,23 @@ def _check_by_log(
         if snapshot.log_index > reader.last_index:
             damage = "" if reader.damage is None else f" ({reader.damage})"
             raise _refused(
-                f"{source.name} is of log index {snapshot.log_index}, the log of "
+                f"{source.name} is at log index {snapshot.log_index}, but the log of "
                 f"{folder.node_id} ends at {reader.last_index}{damage}",
-                "let the node catch up from the others first; it needs no snapshot for that",
+                "let the node catch up from the other nodes first, which requires no snapshot",
             )
         if snapshot.log_index < reader.base_index:
             raise _refused(
-                f"{source.name} is of log index {snapshot.log_index}, the log of {folder.node_id} "
-                f"begins behind {reader.base_index}",
-                "take a newer one",
+                f"{source.name} is at log index {snapshot.log_index}, but the log of "
+                f"{folder.node_id} begins after {reader.base_index}",
+                "use a newer snapshot",
             )
         begin = _first_snapshot(folder, reader.base_index, snapshot)
         if events is not None and begin and begin[0].event_seq > snapshot.events_base:
             raise _refused(
-                f"the log of {folder.node_id} can be replayed from event {begin[0].event_seq + 1} "
-                f"on, and the day's outputs begin at {snapshot.events_base + 1}",
-                "take the newest snapshot; what a start lacks it fetches from the other nodes",
+                f"the log of {folder.node_id} can be replayed only from event "
+                f"{begin[0].event_seq + 1}, but the day's events begin at "
+                f"{snapshot.events_base + 1}",
+                "use the newest snapshot; the node fetches missing events from the other nodes",
             )
         replay = LogReplay(
             make_engine(folder.engine),
@@ -214,8 +220,9 @@ def _check_by_log(
     if report.differences:
         found = "; ".join(f"{item.place}: {item.text}" for item in report.differences)
         raise _refused(
-            f"the log of {folder.node_id} does not make what is in {source.name}: {found}",
-            "keep both; `oms log verify` on every node shows which one differs",
+            f"replaying the log of {folder.node_id} does not produce the state in "
+            f"{source.name}: {found}",
+            "keep both; run `oms log verify` on every node to find which one differs",
         )
 
 
@@ -313,4 +320,4 @@ def _index_of(stem: str) -> int:
 
 
 def _refused(why: str, do: str) -> SettingsError:
-    return SettingsError(what="the snapshot is not restored", why=why, do=do, read=_READ)
+    return CommandRejected(what="the snapshot was not restored", why=why, do=do, read=_READ)

@@ -125,11 +125,11 @@ class StatusReader:
 def status_line(status: link.Status) -> str:
     """Role and leader, as `systemctl status` shows them."""
     if status.role == FENCED:
-        return "fenced: a majority has another state"
+        return "fenced: state differs from the majority's"
     if status.role == "leader":
-        does = "accepts orders" if status.accepting else "accepts no orders"
+        does = "accepting orders" if status.accepting else "not accepting orders"
         return f"leader of term {status.term}, {does}"
     of_whom = f"of {status.leader_id} " if status.leader_id else ""
-    vote = ", has no vote yet" if status.is_joining else ""
-    unled = "" if status.leader_id else ", hears no leader"
+    vote = ", cannot vote yet" if status.is_joining else ""
+    unled = "" if status.leader_id else ", no leader"
     return f"{status.role} {of_whom}in term {status.term}{unled}{vote}"

@@ -81,7 +81,7 @@ class Transfers:
             return
         to = wish.to
         if to == status.node_id:
-            self._replies.refuse(asker, f"{to} leads already")
+            self._replies.refuse(asker, f"{to} is already the leader")
             return
         refusal = log.transfer(to)
         if refusal:
@@ -94,9 +94,13 @@ class Transfers:
             answer = link.LeadershipTransferred(status.leader_id, status.term)
             self._replies.answer(item.asker, answer)
         elif status.role == "leader" and status.term == item.term and not status.is_transferring:
-            self._replies.refuse(item.asker, "given up: no other node took over in time")
+            self._replies.refuse(
+                item.asker, "the transfer was abandoned because no other node took over in time"
+            )
         elif now_ns > item.until_ns:
-            self._replies.refuse(item.asker, "this node leads no more; who does is unknown")
+            self._replies.refuse(
+                item.asker, "this node is no longer the leader, and the new leader is unknown"
+            )
         else:
             return False
         return True
@@ -111,13 +115,13 @@ class Transfers:
 def unusable(by: link.Replaced) -> str:
     """Why no node could follow this change, which is for all of them; empty: they can."""
     if not _NAME.fullmatch(by.node_id):
-        return f"{by.node_id!r} is no name of a node"
+        return f"{by.node_id!r} is not a valid node name"
     for place in (by.raft, by.pull, by.pub, by.feed, by.router):
         found = _PLACE.fullmatch(place)
         if found is None or not 0 < int(found[2]) <= _PORT_MAX:
-            return f"{place!r} is no address"
+            return f"{place!r} is not a valid address"
     try:
         is_key = len(by.key) == Z85_KEY_BYTES and bool(z85.decode(by.key))
     except (ValueError, KeyError, struct.error):
         is_key = False
-    return "" if is_key else f"the key of {by.node_id} is none"
+    return "" if is_key else f"the key of {by.node_id} is invalid"

@@ -29,9 +29,9 @@ class Successor:
         if not self.is_connected:
             return f"{self.node_id} is not connected"
         if not self.is_heard or self.may_lead is None:
-            return f"{self.node_id} does not answer"
+            return f"{self.node_id} does not respond"
         if not self.may_lead:
-            return f"{self.node_id} may not lead now"
+            return f"{self.node_id} cannot become the leader now"
         return ""
 
 

@@ -61,7 +61,9 @@ def first_segment(journal: Path, cluster_id: int) -> int:
         is_whole = crc == zlib.crc32(data[_HEAD.size :])
         if is_whole and (magic, cluster) == (_MAGIC, cluster_id) and number:
             return int(number)
-    raise JournalDamagedError(0, f"{journal / 'first'} is damaged: where the log begins is lost")
+    raise JournalDamagedError(
+        0, f"{journal / 'first'} is damaged, so the start of the log is unknown"
+    )
 
 
 def begin_with(journal: Path, cluster_id: int, number: int) -> None:
@@ -86,7 +88,7 @@ def move_before(journal: Path, number: int, folder: Path) -> list[Path]:
         elif filecmp.cmp(segment, target, shallow=False):
             segment.unlink()  # a power cut can leave a file in both places
         else:
-            raise FileExistsError(f"{target} is there already, and is another one than {segment}")
+            raise FileExistsError(f"{target} already exists and differs from {segment}")
         moved.append(target)
     return moved
 
@@ -106,7 +108,7 @@ def check_numbers(journal: Path, numbers: Sequence[int], lowest: int | None) -> 
     is_whole = bool(numbers) and list(numbers) == list(range(numbers[0], numbers[-1] + 1))
     if not is_whole or (lowest is not None and numbers[0] != max(1, lowest)):
         raise JournalDamagedError(
-            1, f"segments missing in {journal}: there are {list(numbers) or 'none'}"
+            1, f"segments are missing in {journal}: found {list(numbers) or 'none'}"
         )
 
 

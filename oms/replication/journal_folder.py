@@ -9,7 +9,7 @@ import shutil
 from pathlib import Path
 from typing import Final
 
-from oms.config import SettingsError
+from oms.errors import StorageError, VenueUnavailable
 from oms.replication import journal_format as fmt
 from oms.replication.segment_maker import make_segment, segment_path, sync_folder
 from oms.replication.vote_file import VoteFile
@@ -40,10 +40,10 @@ def format_folder(
         making.rename(folder)
     except OSError as error:
         shutil.rmtree(making)
-        raise SettingsError(
-            what=f"cannot make a journal in {folder}",
+        raise StorageError(
+            what=f"cannot create a journal in {folder}",
             why=error.strerror or str(error),
-            do="give an empty or a new folder",
+            do="specify a new or empty directory",
             read="docs/trouble.md, When something does not start",
         ) from error
     sync_folder(folder.parent)
@@ -56,10 +56,10 @@ def lock_folder(folder: Path) -> int:
         fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         os.close(fd)
-        raise SettingsError(
+        raise VenueUnavailable(
             what=f"cannot open the journal in {folder}",
-            why="another process has it open",
-            do="stop the node that runs on this folder first",
+            why="another process has the journal open",
+            do="stop the node that uses this directory first",
             read="docs/trouble.md, When something does not start",
         ) from error
     return fd

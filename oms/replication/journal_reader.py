@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final, Self
 
 from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.replication import journal_format as fmt
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_archive import find_segments
@@ -151,7 +152,7 @@ class JournalReader:
         found = self._found = Recovered()
         self._data = b""
         if not self._folder.is_dir():
-            raise _unreadable(self._folder, "there is no such folder")
+            raise _unreadable(self._folder, "the directory does not exist")
         synced = read_mark(self._folder, self._owner[0])  # what it tells of is read after it
         self._paths = find_segments(self._folder, self._owner[0], self._archive)
         sizes = [path.stat().st_size for path in self._paths.values()]
@@ -189,7 +190,9 @@ class JournalReader:
             raise _unreadable(self._folder, error.strerror or str(error)) from error
         found = fmt.entry_at(self._segment, offset, log_index)
         if found is None:
-            raise JournalDamagedError(log_index, f"changed in segment {number} at offset {offset}")
+            raise JournalDamagedError(
+                log_index, f"checksum mismatch in segment {number} at offset {offset}"
+            )
         payload, term = found
         is_ours = payload[:1] == OWN_TYPE
         batch = payload[1:] if is_ours else b""
@@ -197,9 +200,9 @@ class JournalReader:
 
 
 def _unreadable(folder: Path, why: str) -> SettingsError:
-    return SettingsError(
+    return StorageError(
         what=f"cannot read the journal in {folder}",
         why=why,
-        do="name the data folder of a venue and one of its nodes",
+        do="specify the data directory of a venue and one of its nodes",
         read="docs/operating.md, The log",
     )

@@ -12,7 +12,7 @@ import os
 import zlib
 from pathlib import Path
 
-from oms.config import SettingsError
+from oms.errors import StorageError
 from oms.plane.log import pack_position, record_bytes
 from oms.plane.log_constants import KIND_BASE, KIND_ENTRY, KIND_TRUNCATION
 from oms.replication import journal_format as fmt
@@ -70,11 +70,11 @@ class Recovered:
             return False
         _check_owner(folder, header, owner)
         if self.spans and self.span.number != number - 1:
-            raise self.damaged(f"segment {number} is used, the one before is not")
+            raise self.damaged(f"segment {number} is in use, but the previous segment is not")
         if header.number != number or (self.spans and (is_torn or not self.is_joined(header))):
             raise self.damaged(
-                f"segment {number - 1} does not join segment {number}, which calls itself "
-                f"{header.number}: record {self.records + 1} is not whole"
+                f"segment {number - 1} does not join segment {number}, whose header has "
+                f"number {header.number}: record {self.records + 1} is damaged"
             )
         self.begin(header)
         return True
@@ -204,28 +204,29 @@ def check_start(base_index: int, last_index: int, start_index: int) -> None:
     if start_index < base_index:
         raise JournalDamagedError(
             start_index + 1,
-            f"the log begins behind {base_index}, the newest snapshot that can be used covers "
-            f"{start_index}: put back a snapshot of {base_index} or later and the outputs it "
-            "relies on, or let a new node take this one's place (docs/trouble.md)",
+            f"the log begins after index {base_index}, but the newest usable snapshot "
+            f"covers {start_index}; restore a snapshot of index {base_index} or later "
+            "with the events that it requires, or replace this node (docs/trouble.md)",
         )
     if start_index > max(1, last_index):
         raise JournalDamagedError(
             last_index + 1,
-            f"it ends there, the snapshot covers {start_index}: acknowledged entries are gone; "
-            "let a new node take this one's place (docs/trouble.md)",
+            f"the journal ends there, but the snapshot covers index {start_index}, so "
+            "acknowledged entries are missing; replace this node (docs/trouble.md)",
         )
 
 
 def _check_owner(folder: Path, header: fmt.SegmentHeader, owner: tuple[int, str]) -> None:
     """Another node's or cluster's journal is refused. Raises: SettingsError."""
     if (header.cluster_id, header.node_id) != owner:
-        raise SettingsError(
-            what=f"the journal in {folder} is not this node's",
+        raise StorageError(
+            what=f"the journal in {folder} belongs to another node",
             why=(
-                f"it belongs to node {header.node_id} of cluster {header.cluster_id:016x}, "
-                f"this is node {owner[1]} of cluster {owner[0]:016x}"
+                f"it belongs to node {header.node_id} of cluster "
+                f"{header.cluster_id:016x}, but this is node {owner[1]} of cluster "
+                f"{owner[0]:016x}"
             ),
-            do="name the folder and the node that belong together; never copy a node's journal",
+            do="use this node's own directory; never copy a journal from one node to another",
             read="docs/trouble.md, When something does not start",
         )
 
@@ -255,8 +256,8 @@ def _read_full_segment(found: Recovered, folder: Path, cluster_id: int) -> None:
     found.walk(data)
     if len(data.rstrip(b"\0")) > span.end:
         raise found.damaged(
-            f"segment {span.number} does not join segment {span.number + 1}: the record at "
-            f"offset {span.end} is not whole"
+            f"segment {span.number} does not join segment {span.number + 1}: the record "
+            f"at offset {span.end} is damaged"
         )
     found.unindexed.append(
         index_of(
@@ -274,9 +275,9 @@ def check_end(found: Recovered, data: bytes, synced: int) -> bool:
     synced = max(synced, fmt.later_proof_of_sync(data, end))
     is_torn = len(data.rstrip(b"\0")) > end
     if synced > found.records:
-        why = f"is not whole, though {synced} records had been synced"
+        why = f"is damaged, although {synced} records had been synced"
     elif is_torn and has_wrong_bit(data, end, found.chain):
-        why = "was whole before one of its bits changed"
+        why = "has a flipped bit"
     else:
         return is_torn
     place = f"record {found.records + 1} in segment {found.span.number} at offset {end}"

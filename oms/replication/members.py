@@ -59,10 +59,14 @@ def obstacle_among(followers: Sequence[Successor], old: str) -> str:
         if one.node_id != old and (one.obstacle() or one.room != ROOM)
     ]
     if node_count - 1 - len(unable) < majority:
-        needed = "it is needed" if len(unable) == 1 else f"{majority} nodes must remain available"
+        needed = (
+            "that node is required for a majority"
+            if len(unable) == 1
+            else f"{majority} nodes must remain available"
+        )
         return f"{', '.join(unable)}: {needed}"
     if not any(one.node_id == old and not one.is_connected for one in followers):
-        return f"{old} is not lost, it runs: stop it first"
+        return f"{old} is still running; stop it first"
     return ""
 
 
@@ -223,11 +227,17 @@ class Members:
         """Why this change is not possible with the present list; empty: it is."""
         if self._pending:
             begun = self._pending[0].by
-            return f"{begun.old} is being replaced by {begun.node_id}: that has to end first"
+            return f"{begun.old} is being replaced by {begun.node_id}; wait until that has finished"
         if by.old not in self.addresses:
-            return f"{by.old} is no node of this cluster: {', '.join(sorted(self.addresses))} are"
+            return (
+                f"{by.old} is not a node of this cluster, whose nodes are "
+                f"{', '.join(sorted(self.addresses))}"
+            )
         if by.node_id in self.addresses or by.node_id in {one.old for one in self.done}:
-            return f"{by.node_id} is or was a node of this cluster: give a name that none ever had"
+            return (
+                f"{by.node_id} is or was a node of this cluster; choose a name that has never "
+                "been used"
+            )
         return ""
 
     # ---- inside
@@ -263,7 +273,9 @@ class Members:
             return []
         body = data[_CRC_BYTES:]
         if data[:_CRC_BYTES] != zlib.crc32(body).to_bytes(_CRC_BYTES, "little"):
-            raise JournalDamagedError(0, f"{self._path} is damaged: who the members are is lost")
+            raise JournalDamagedError(
+                0, f"{self._path} is damaged, so the cluster's members are unknown"
+            )
         return msgspec.msgpack.decode(body, type=list[Change])
 
     def _write(self) -> bool:

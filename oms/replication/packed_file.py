@@ -95,7 +95,7 @@ class PackedFile:
         count = -(-self.size // PIECE_BYTES) if magic == _MAGIC else 0
         places = os.pread(fd, 8 * count, max(0, tail_at - 8 * count))
         if magic != _MAGIC or zlib.crc32(places) != crc:
-            raise OSError("the packed file is damaged at its end")
+            raise OSError("the end of the compressed file is damaged")
         self._ends = (0, *struct.unpack(f"<{count}Q", places))
 
     def read(self, count: int, offset: int) -> bytes:

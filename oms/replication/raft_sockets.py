@@ -9,7 +9,7 @@ import socket
 from typing import Final
 
 from oms import system
-from oms.config import SettingsError
+from oms.errors import VenueUnavailable
 from oms.replication.errors import SCARCE
 
 # accept(2): what went wrong with the connection that was next in line.
@@ -96,10 +96,10 @@ def listen(address: tuple[str, int]) -> socket.socket:
         sock.listen(16)
     except OSError as error:
         sock.close()
-        raise SettingsError(
+        raise VenueUnavailable(
             what=f"cannot listen for other nodes on {address[0]}:{address[1]}",
             why=error.strerror or str(error),
-            do="free the address or give this node another one, in every node's file",
+            do="free the address, or change this node's address in every node's settings",
             read="docs/trouble.md, When something does not start",
         ) from error
     sock.setblocking(False)

@@ -110,7 +110,9 @@ def _check_state(path: Path, crc: int, expected: int) -> None:
 def _head(path: Path, data: bytes, file_bytes: int) -> tuple[Snapshot, int]:
     """The header of a file of so many bytes, and the state's checksum. Raises: SnapshotDamaged."""
     if file_bytes < HEADER_BYTES:
-        raise SnapshotDamaged(f"{path.name}: {file_bytes} bytes are shorter than a header")
+        raise SnapshotDamaged(
+            f"{path.name}: the file has {file_bytes} bytes, which is less than a header"
+        )
     magic, version, header_crc = _HEAD.unpack_from(data)
     if magic != MAGIC or version != VERSION:
         raise SnapshotDamaged(f"{path.name}: not a snapshot of version {VERSION}")
@@ -124,7 +126,7 @@ def _head(path: Path, data: bytes, file_bytes: int) -> tuple[Snapshot, int]:
     if state_bytes != length:
         raise SnapshotDamaged(f"{path.name}: {state_bytes} bytes of state, {length} expected")
     if path.name != path_of(path.parent, log_index).name:
-        raise SnapshotDamaged(f"{path.name}: its header says log index {log_index}")
+        raise SnapshotDamaged(f"{path.name}: the header specifies log index {log_index}")
     return Snapshot(
         cluster_id, log_index, event_seq, digest, b"", events_crc, events_base
     ), state_crc

@@ -159,8 +159,12 @@ class SnapshotReceiver:
         except snapshot_file.SnapshotDamaged as error:
             return str(error)
         if snapshot.cluster_id != self._cluster_id:
-            return f"{path.name} is of cluster {snapshot.cluster_id:016x}"
-        return "" if snapshot.log_index == name.log_index else f"{path.name} is not what it says"
+            return f"{path.name} belongs to cluster {snapshot.cluster_id:016x}"
+        return (
+            ""
+            if snapshot.log_index == name.log_index
+            else f"{path.name} is not the snapshot that was announced"
+        )
 
     def _give_up(self, error: OSError) -> None:
         """Drop the copy. An error that does not pass ends the process."""

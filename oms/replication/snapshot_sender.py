@@ -110,7 +110,11 @@ class SnapshotSender:
         offer = self._source.newest() if self._source is not None else None
         journal = self._journal
         if offer is None or not journal.base_index <= offer.log_index <= journal.last_index:
-            has = f"it has one of {offer.log_index}" if offer is not None else "it has none"
+            has = (
+                f"but this node's snapshot is at {offer.log_index}"
+                if offer is not None
+                else "but this node has none"
+            )
             reason = f"{peer_id} needs a snapshot of {journal.base_index} or later, {has}"
             if now >= self._say_again_s:
                 self._say_again_s = now + _SAY_AGAIN_S

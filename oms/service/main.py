@@ -47,8 +47,8 @@ def program(data: Path, name: str) -> Program:
 def main() -> None:
     """Become the process, or end with an exit code that tells systemd whether to try again."""
     parser = argparse.ArgumentParser(prog="oms.service.main", description=__doc__)
-    parser.add_argument("--data", type=Path, required=True, help="the venue's data folder")
-    parser.add_argument("name", help="a node, a gateway, timetable or history")
+    parser.add_argument("--data", type=Path, required=True, help="The venue's data directory.")
+    parser.add_argument("name", help="The process to run: a node, a gateway, timetable or history.")
     arguments = parser.parse_args()
     data: Path = arguments.data
     try:

@@ -41,6 +41,7 @@ import zmq
 from zmq.utils import z85
 
 from oms.config import SettingsError
+from oms.errors import InvalidConfiguration
 from oms.transport import sockets
 from oms.transport.connections import Connections
 from oms.transport.published_keys import (
@@ -190,7 +191,9 @@ class KeyFolder:
         secret = _read_z85_key(self._checked_secret(secret_file(name), name))
         public = zmq.curve_public(secret)
         if public not in sockets.either(self.public(name)):
-            raise not_its_key(self._path, name, "the secret is of another venue than cluster.toml")
+            raise not_its_key(
+                self._path, name, "the secret key does not match the public key in cluster.toml"
+            )
         return KeyPair(public, secret)
 
     def public(self, name: str) -> bytes:
@@ -212,7 +215,7 @@ class KeyFolder:
         path = self._path / public_file(name)
         if self._published and not path.exists():
             known = ", ".join(self._published)
-            raise not_its_key(self._path, name, f"{CLUSTER_FILE} has keys of {known}")
+            raise not_its_key(self._path, name, f"{CLUSTER_FILE} has keys only for {known}")
         return _read_z85_key(path)
 
     def allowed(self) -> dict[bytes, str]:
@@ -220,10 +223,11 @@ class KeyFolder:
         names = [*self._published, *(path.stem for path in sorted(self._path.glob("*.public")))]
         for name in names:
             if name.partition("-")[0] not in set(Role) - {Role.LOGIN}:
-                raise SettingsError(
+                raise InvalidConfiguration(
                     what=f"cannot use the keys in {self._path}",
-                    why=f"{name!r} is of no role that this folder has keys of",
-                    do="name it node-<id>, gateway, feed or admin, each with an optional -suffix",
+                    why=f"the name {name!r} does not begin with a known role",
+                    do="rename the key to node-<id>, gateway, feed or admin, with an "
+                    "optional -suffix",
                     read=_READ,
                 )
         return {self._raw_public_key(name): name for name in names}
@@ -233,7 +237,7 @@ class KeyFolder:
         try:
             return z85.decode(self._public_key(name))
         except (KeyError, struct.error) as error:
-            raise not_its_key(self._path, name, "its public key is damaged") from error
+            raise not_its_key(self._path, name, "the public key is damaged") from error
 
     def newcomers(self) -> dict[bytes, str]:
         """`allowed` again, once after each change of the files; empty while one is half written."""
@@ -253,9 +257,9 @@ class KeyFolder:
 
     def cluster_key(self) -> bytes:
         """Key of the Raft links; while changed, the former one behind it. Raises: SettingsError."""
-        files = [self._checked_secret(CLUSTER_KEY, "all nodes")]
+        files = [self._checked_secret(CLUSTER_KEY, "the cluster")]
         if (self._path / FORMER_CLUSTER_KEY).exists():
-            files.append(self._checked_secret(FORMER_CLUSTER_KEY, "all nodes"))
+            files.append(self._checked_secret(FORMER_CLUSTER_KEY, "the cluster"))
         return b"".join(_read_exactly(file, CLUSTER_KEY_BYTES) for file in files)
 
     def _checked_secret(self, file: str, owner: str) -> Path:
@@ -289,12 +293,12 @@ def _read_exactly(path: Path, size: int) -> bytes:
         key = key.strip() if size == Z85_KEY_BYTES else key  # an editor's line end
         if len(key) == size:
             return key
-        why = f"it holds {len(key)} bytes, a key has {size}"
-    raise SettingsError(
+        why = f"the file has {len(key)} bytes, but a key must have {size}"
+    raise InvalidConfiguration(
         what=f"cannot use the key file {path}",
         why=why,
-        do="put the folder's own file back from a copy; a node gets a new key with"
-        " `oms cluster replace`",
+        do="restore the original file from a copy; to give a node a new key, run `oms "
+        "cluster replace`",
         read=_READ,
     )
 

@@ -8,7 +8,7 @@ from typing import Final
 
 from oms import system
 from oms.bounds import OPEN_FILES_MAX
-from oms.config import SettingsError
+from oms.errors import InvalidConfiguration, VenueUnavailable
 from oms.transport.sockets import has_name
 
 NAME_WAIT_S: Final = 15
@@ -43,10 +43,11 @@ def wait_for_name(address: str) -> None:
             socket.getaddrinfo(host, int(port), socket.AF_INET, socket.SOCK_STREAM)
         except OSError as error:
             if time.monotonic() >= until_s:
-                raise SettingsError(
-                    what=f"nobody knows the address of {host}",
-                    why=f"{error.strerror or error}, for {NAME_WAIT_S} s",
-                    do="write a number instead of the name, or see to the machine's name server",
+                raise VenueUnavailable(
+                    what=f"cannot resolve the host name {host}",
+                    why=f"{error.strerror or error} (retried for {NAME_WAIT_S} s)",
+                    do="use an IP address instead of the name, or check the host's DNS "
+                    "configuration",
                     read=_READ,
                 ) from error
             time.sleep(_NAME_AGAIN_S)
@@ -59,7 +60,7 @@ def pin_to_core(core: int | None) -> None:
     if core is None:
         return
     if not system.can_pin():
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"cannot run on core {core}",
             why="this system cannot pin a process to a core",
             do="remove the setting `core`",
@@ -69,9 +70,9 @@ def pin_to_core(core: int | None) -> None:
         system.run_on({core})
     except (OSError, ValueError, OverflowError) as error:
         cores = ", ".join(str(number) for number in sorted(system.allowed_cores()))
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"cannot run on core {core}",
-            why=f"this process may run on these cores: {cores}",
-            do="write one of them as `core`, or leave the line away",
+            why=f"this process may run only on these cores: {cores}",
+            do="set `core` to one of these cores, or remove the setting",
             read=_READ,
         ) from error

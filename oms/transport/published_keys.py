@@ -12,6 +12,7 @@ import msgspec
 
 from oms import config
 from oms.config import SettingsError
+from oms.errors import InvalidConfiguration
 
 CLUSTER_FILE: Final = "cluster.toml"
 READ: Final = "docs/machines.md"
@@ -19,12 +20,16 @@ Z85_KEY_BYTES: Final = 40
 FORMER: Final = "-former"  # after a name: its key before, valid while keys are changed
 _T = TypeVar("_T")
 _OTHERS: Final = 0o077  # a file's permissions for group and others
-_COPY_AGAIN: Final = "copy the whole folder again that `oms cluster init` made for this machine"
+_COPY_AGAIN: Final = (
+    "copy the complete directory that `oms cluster init` created for this host again"
+)
 _WHERE: Final = {  # by owner: what to do where a secret is missing
-    "admin": "name the operator's folder, with --cluster DIR or OMS_CLUSTER",
-    "gateway": "copy it from the machine of another gateway, or the whole folder again that"
-    " `oms cluster init` made for this one",
-    "all nodes": "copy it from the machine of another node, as `oms cluster replace` says",
+    "admin": "specify the operator's directory with --cluster DIR or OMS_CLUSTER",
+    "gateway": (
+        "copy the key from another gateway's host, or copy the complete directory that `oms "
+        "cluster init` created for this host again"
+    ),
+    "the cluster": "copy the key from another node's host, as `oms cluster replace` describes",
 }
 
 
@@ -46,10 +51,10 @@ def load_cluster(path: Path, kind: type[_T]) -> _T:
         return config.load(path, kind)
     except SettingsError as error:
         cause = error.__cause__
-        raise SettingsError(
+        raise InvalidConfiguration(
             what=f"cannot use {path}",
             why=getattr(cause, "strerror", None) or str(cause),
-            do="correct the file, or copy another machine's: it is the same on all of them",
+            do="correct the file, or copy it from another host; it is identical on all hosts",
             read=READ,
         ) from cause
 
@@ -62,30 +67,30 @@ def published(folder: Path) -> dict[str, bytes]:
     found = {one.name: one.key.encode() for one in load_cluster(path, _PublicKeys).keys}
     for name, key in found.items():
         if len(key) != Z85_KEY_BYTES:
-            raise not_its_key(folder, name, f"its public key in {path} is not whole")
+            raise not_its_key(folder, name, f"the public key in {path} is incomplete")
     return found
 
 
 def check_secret(path: Path, owner: str) -> None:
     """Raises: SettingsError when the file is missing, or others can read it."""
     if not path.exists():
-        raise SettingsError(
-            what=f"the folder {path.parents[1]} has no key of {owner}",
-            why=f"there is no {path}: each machine has its own secrets alone",
-            do=_WHERE.get(owner, f"give this on the machine of {owner}, or {_COPY_AGAIN}"),
+        raise InvalidConfiguration(
+            what=f"the directory {path.parents[1]} has no key for {owner}",
+            why=f"{path} does not exist; each host has only its own secret keys",
+            do=_WHERE.get(owner, f"run this command on the host of {owner}, or {_COPY_AGAIN}"),
             read=READ,
         )
     if path.stat().st_mode & _OTHERS:
-        raise SettingsError(
-            what=f"cannot use the secret {path}",
-            why="others on this machine can read it",
-            do=f"`chmod 600 {path}`; if a stranger may have read a node's, give that node another"
-            " one with `oms cluster replace`",
+        raise InvalidConfiguration(
+            what=f"cannot use the secret key {path}",
+            why="other users of this host can read the file",
+            do=f"run `chmod 600 {path}`; if a node's key may have been stolen, replace that "
+            "node with `oms cluster replace`",
             read=READ,
         )
 
 
 def not_its_key(folder: Path, name: str, why: str) -> SettingsError:
-    return SettingsError(
+    return InvalidConfiguration(
         what=f"cannot use the keys in {folder} as {name}", why=why, do=_COPY_AGAIN, read=READ
     )

@@ -191,7 +191,7 @@ def run_in(folder, names, node_module):
         (["--nodes", "4"], "--nodes must be 3 or 5, not 4"),
         (["--only", "wipe-disks"], "five nodes are required for wipe-disks"),
         (["--save", "."], "File exists"),
-        (["--report", "nowhere/page.html"], "its folder does not exist"),
+        (["--report", "nowhere/page.html"], "its directory does not exist"),
     ],
 )
 def test_what_cannot_be_done_is_said_before_anything_starts(tmp_path, monkeypatch, arguments, why):

@@ -303,7 +303,7 @@ def test_when_the_file_system_is_killed_only_what_was_synced_is_left(disk):
     disk._process.kill()
     disk._process.wait()
     assert contents(disk.backing) == {"old": b"old content"}
-    with pytest.raises(DiskError, match="has ended"):
+    with pytest.raises(DiskError, match="has exited"):
         disk.count()
 
 

@@ -26,7 +26,7 @@ def test_leadership_goes_where_the_administrator_says(venue):
     for to in (*others, leader):
         assert transfer(leader_of(venue), to).leader_id == to
         wait_for(lambda: venue.leader() == to)  # noqa: B023
-    with pytest.raises(RequestRefused, match="leads already"):
+    with pytest.raises(RequestRefused, match="is already the leader"):
         transfer(leader, leader)
     with pytest.raises(NotTheLeader):
         transfer(others[0], None)

@@ -60,7 +60,7 @@ def test_kills_without_an_order_in_flight_prove_nothing() -> None:
     outcome.done.in_flight = [0, 0]
     assert "in flight" in outcome.proves_nothing()[0]
     outcome.done.in_flight = [0, 5, 0]
-    assert "at 2 of the 3 instants" in outcome.proves_nothing()[0]
+    assert "at 2 of the 3 times" in outcome.proves_nothing()[0]
     outcome.done.in_flight = [0, 5]
     assert outcome.proves_nothing() == []
     outcome.done.in_flight = []  # faults that kill nothing
@@ -79,4 +79,4 @@ def test_no_fault_proves_nothing() -> None:
     """The run was interrupted before its first fault."""
     outcome = good()
     outcome.done = Done()
-    assert "not a single fault" in outcome.proves_nothing()[0]
+    assert "no fault was injected" in outcome.proves_nothing()[0]

@@ -103,8 +103,8 @@ def test_the_figures_and_the_way_to_have_it_again_are_there() -> None:
 @pytest.mark.parametrize(
     ("change", "verdict"),
     [
-        ({"broken": ["2 violations"]}, "A promise was broken"),
-        ({"proves_nothing": ["too few"]}, "Nothing was broken, and nothing is proved"),
+        ({"broken": ["2 violations"]}, "A guarantee was violated"),
+        ({"proves_nothing": ["too few"]}, "Inconclusive: no violation, but too little evidence"),
     ],
 )
 def test_a_run_that_is_no_proof_does_not_look_like_one(

@@ -223,7 +223,7 @@ def test_an_order_that_a_gateway_lost_is_found(tmp_path: Path) -> None:
     venue.step()
     verdict = verdict_of(venue)
     assert found(verdict) == {Kind.LOST}
-    assert "passed over" in verdict.examples[0]
+    assert "a later order has one" in verdict.examples[0]
 
 
 def test_a_user_whom_the_log_does_not_know_is_found(tmp_path: Path) -> None:

@@ -86,7 +86,7 @@ def test_a_broken_protocol_ends_the_connection_in_the_history(tmp_path: Path) ->
         connection.read(soupbin.sequenced(ANSWER))
     frames = list(read_history(tmp_path / "a.history").frames())
     assert [frame.kind for frame in frames] == [1, 2, 6, 7]
-    assert b"the venue broke the protocol" in frames[2].body
+    assert b"the venue violated the protocol" in frames[2].body
 
 
 def test_a_history_cut_anywhere_is_read_to_its_last_whole_frame(tmp_path: Path) -> None:
@@ -126,7 +126,7 @@ def test_a_frame_taken_out_is_noticed(tmp_path: Path) -> None:
     data = path.read_bytes()
     end = data.index(ANSWER) + len(ANSWER)
     start = end - len(ANSWER) - 8 - 28
-    with pytest.raises(HistoryError, match="changed at offset"):
+    with pytest.raises(HistoryError, match="damaged at offset"):
         History(path, data[:start] + data[end:])
 
 
@@ -153,7 +153,7 @@ def test_histories_are_found_in_folders_and_by_name(tmp_path: Path) -> None:
     found = find_histories([tmp_path, tmp_path / "a.history"])
     assert [path.name for path in found] == ["a.history", "b.history"]
     (tmp_path / "empty").mkdir()
-    with pytest.raises(HistoryError, match="there is no"):
+    with pytest.raises(HistoryError, match="contains no"):
         find_histories([tmp_path / "empty"])
 
 

@@ -47,30 +47,30 @@ def test_a_login_answered_with_another_number_is_found(tmp_path: Path) -> None:
     client.login(lies_about_number=1)
     verdict = verdict_of(venue)
     assert Kind.CONTRADICTED in found(verdict)
-    assert "went on with" in verdict.examples[0]
+    assert "continued with" in verdict.examples[0]
 
 
 @pytest.mark.parametrize(
     ("story", "kind", "words"),
     [
-        ([acceptance(1), acceptance(1, order_id=7)], Kind.DUPLICATED, "answered before"),
-        ([acceptance(1), executed(1, 60), executed(1, 60)], Kind.IMPOSSIBLE, "more were"),
-        ([acceptance(1), executed(1, 60), canceled(1, 50)], Kind.IMPOSSIBLE, "more were"),
-        ([acceptance(1), canceled(1, 100), executed(1, 1)], Kind.IMPOSSIBLE, "after its end"),
+        ([acceptance(1), acceptance(1, order_id=7)], Kind.DUPLICATED, "already had a response"),
+        ([acceptance(1), executed(1, 60), executed(1, 60)], Kind.IMPOSSIBLE, "exceeds the order"),
+        ([acceptance(1), executed(1, 60), canceled(1, 50)], Kind.IMPOSSIBLE, "exceeds the order"),
+        ([acceptance(1), canceled(1, 100), executed(1, 1)], Kind.IMPOSSIBLE, "no longer open"),
         ([acceptance(1), executed(1, 10, PRICE + 1)], Kind.IMPOSSIBLE, "beyond its limit"),
         ([acceptance(1), executed(1, 1), executed(1, 1)], Kind.DUPLICATED, "twice in match 77"),
         ([executed(1, 10)], Kind.IMPOSSIBLE, "never accepted"),
-        ([acceptance(1), broken(1)], Kind.IMPOSSIBLE, "broken and never executed"),
-        ([acceptance(1), executed(1, 9), broken(2)], Kind.IMPOSSIBLE, "broken and never executed"),
-        ([acceptance(1), executed(1, 9), broken(1), broken(1)], Kind.DUPLICATED, "broken twice"),
-        ([acceptance(1, qty=99)], Kind.CONTRADICTED, "otherwise than entered"),
-        ([acceptance(1, price=PRICE + 100)], Kind.CONTRADICTED, "otherwise than entered"),
+        ([acceptance(1), broken(1)], Kind.IMPOSSIBLE, "busted but never executed"),
+        ([acceptance(1), executed(1, 9), broken(2)], Kind.IMPOSSIBLE, "busted but never executed"),
+        ([acceptance(1), executed(1, 9), broken(1), broken(1)], Kind.DUPLICATED, "busted twice"),
+        ([acceptance(1, qty=99)], Kind.CONTRADICTED, "other than those entered"),
+        ([acceptance(1, price=PRICE + 100)], Kind.CONTRADICTED, "other than those entered"),
         ([acceptance(2)], Kind.INVENTED, "never entered"),
-        ([executed(1, 1), acceptance(1)], Kind.REORDERED, "older than the one before"),
+        ([executed(1, 1), acceptance(1)], Kind.REORDERED, "older than the previous"),
         (
             [acceptance(1), ouch.encode(m.Rejected((1 << 46) + 2_000_000_000, 1, 3, b""))],
             Kind.DUPLICATED,
-            "answered before",
+            "already had a response",
         ),
         (
             [
@@ -84,7 +84,7 @@ def test_a_login_answered_with_another_number_is_found(tmp_path: Path) -> None:
                 ),
             ],
             Kind.IMPOSSIBLE,
-            "which never was",
+            "which never existed",
         ),
     ],
 )  # fmt: skip
@@ -158,7 +158,7 @@ def test_two_buyers_of_one_match_are_found(tmp_path: Path) -> None:
         client.hear(executed(1, 40))
     verdict = verdict_of(venue)
     assert verdict.unbalanced == 1
-    assert any("on one side" in text for text in verdict.examples)
+    assert any("on the same side" in text for text in verdict.examples)
 
 
 def test_damaged_evidence_is_refused(tmp_path: Path) -> None:
@@ -167,16 +167,16 @@ def test_damaged_evidence_is_refused(tmp_path: Path) -> None:
     log = venue.close()
     data = log.read_bytes()
     (tmp_path / "cut.raw").write_bytes(data[:-20] + b"\1" * 40)
-    with pytest.raises(SettingsError, match="is no batch"):
+    with pytest.raises(SettingsError, match="not a valid batch"):
         check([tmp_path], tmp_path / "cut.raw")
     with pytest.raises(SettingsError, match="cannot read the log"):
         check([tmp_path], tmp_path / "absent.raw")
     (tmp_path / "nothing").mkdir()
-    with pytest.raises(HistoryError, match="there is no"):
+    with pytest.raises(HistoryError, match="contains no"):
         check([tmp_path / "nothing"], log)
     path = venue.clients[0].path
     history = bytearray(path.read_bytes())
     history[200] ^= 1
     path.write_bytes(history)
-    with pytest.raises(HistoryError, match="changed at offset"):
+    with pytest.raises(HistoryError, match="damaged at offset"):
         check([tmp_path], log)

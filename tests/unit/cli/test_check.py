@@ -88,7 +88,7 @@ def test_a_violation_is_exit_code_1_and_is_told(tmp_path: Path) -> None:
     done = CliRunner().invoke(app, ["check", str(tmp_path), str(log)])
     assert done.exit_code == 1
     assert "1 lost" in done.output
-    assert "lost: REP01: told and not in the log" in done.output
+    assert "lost: REP01: received but not in the log" in done.output
 
 
 def test_what_chaos_has_saved_is_named_by_its_folder(tmp_path: Path) -> None:
@@ -109,7 +109,7 @@ def test_the_log_of_another_venue_is_suspected(tmp_path: Path) -> None:
     other = RecordedVenue(tmp_path / "other").close()
     done = CliRunner().invoke(app, ["check", str(tmp_path / "ours"), str(other)])
     assert done.exit_code == 1
-    assert "is this the log of the clients' venue?" in done.output
+    assert "check that the log is from the same venue" in done.output
 
 
 def test_the_log_of_a_node_is_read_from_its_folder(tmp_path: Path) -> None:
@@ -136,7 +136,7 @@ def test_of_a_venue_the_furthest_log_is_read(tmp_path: Path) -> None:
 def test_a_log_without_its_beginning_is_refused(tmp_path: Path) -> None:
     """The checker replays a log from its first entry."""
     (tmp_path / "empty").mkdir()
-    with pytest.raises(SettingsError, match="kept from its beginning"):
+    with pytest.raises(SettingsError, match="starts at the first entry"):
         log_source.choose(tmp_path / "empty")
 
 

@@ -35,10 +35,10 @@ def test_it_is_nowhere_if_they_say_so(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("settings", "reason"),
     [
-        ('metrics = "9100"', "it is no HOST:PORT"),  # not every address of the machine
-        ("metrics = 9100", "it is no HOST:PORT"),
-        ('metrics = "127.0.0.1:http"', "a port is a number"),
-        ('metrics = "127.0.0.1:65536"', "a port is a number"),
+        ('metrics = "9100"', "must have the form HOST:PORT"),  # not every address of the machine
+        ("metrics = 9100", "must have the form HOST:PORT"),
+        ('metrics = "127.0.0.1:http"', "the port must be a number"),
+        ('metrics = "127.0.0.1:65536"', "the port must be a number"),
         ("metrics = = 1", "Invalid value"),
     ],
 )

@@ -118,7 +118,7 @@ def test_topics_keep_the_day_before_and_say_what_is_too_old(
     assert numbers(index.accounts.read(7, 2, 10)) == [4, 6]
     assert numbers(index.accounts.read(7, 2, 1)) == [4]
     assert numbers(index.accounts.read(7, 3, 10)) == [6]
-    with pytest.raises(LookupError, match="from 2 on"):
+    with pytest.raises(LookupError, match="the oldest is 2"):
         index.accounts.read(7, 1, 10)
 
 

@@ -103,7 +103,7 @@ def test_a_request_that_needs_a_file_is_refused(
         with pytest.raises(OSError, match="Input/output"):
             leader.requests.on_readable(0)
     assert refused[0][2] == REFUSAL
-    assert b"ask again later" in refused[0][3]
+    assert b"try again later" in refused[0][3]
     leader.router.incoming.append(request)
     leader.requests.on_readable(0)
     assert leader.router.take()[0][2] == ANSWER

@@ -24,7 +24,7 @@ def test_every_cut_is_noticed() -> None:
     ends = {len(b"".join(ENTRIES[:count])) for count in range(1, 4)}
     for length in range(len(whole)):
         if length not in ends:
-            with pytest.raises(ValueError, match=r"short|empty"):
+            with pytest.raises(ValueError, match=r"truncated|empty"):
                 split_entries(whole[:length])
 
 
@@ -32,10 +32,10 @@ def test_what_is_no_entry_is_refused(tmp_path: Path) -> None:
     with pytest.raises(SettingsError, match="No such file"):
         load_entries(tmp_path / "genesis.bin")
     (tmp_path / "genesis.bin").write_bytes(ENTRIES[0] + b"\0" * 64)
-    with pytest.raises(SettingsError, match="no log entry at byte"):
+    with pytest.raises(SettingsError, match="invalid log entry at byte"):
         load_entries(tmp_path / "genesis.bin")
     (tmp_path / "genesis.bin").write_bytes(ENTRIES[0])
-    with pytest.raises(SettingsError, match="no venue begins"):
+    with pytest.raises(SettingsError, match="does not initialize a venue"):
         load_entries(tmp_path / "genesis.bin")
 
 

@@ -123,7 +123,7 @@ def test_a_reader_hears_no_account_that_it_has_no_right_for(reader: KeyedReader)
             reader.turn()
             code, reason = reader.refusal()
             assert code == link.FORBIDDEN
-            assert f"has no right to read {topic}" in reason
+            assert f"does not have permission to read {topic}" in reason
         reader.ask(link.ReplayTopic(topic, 1))
         reader.turn()
         assert reader.refusal()[0] == link.FORBIDDEN
@@ -164,11 +164,11 @@ def test_a_key_that_was_replaced_hears_nothing_more(reader: KeyedReader) -> None
     set_key(reader.one, 2, OTHER_KEY)
     reader.one.apply(order(1))
     reader.turn()
-    assert "no login's any more" in reader.refusal()[1]
+    assert "no longer belongs to a user" in reader.refusal()[1]
     for request in (link.GetStatus(), link.FollowTopic("md.OAK|", 1)):
         reader.ask(request)
         reader.turn()
-        assert "no login's any more" in reader.refusal()[1]
+        assert "no longer belongs to a user" in reader.refusal()[1]
     new = KeyedReader(reader.one, OTHER_KEY)
     new.now_ns = reader.now_ns
     new.ask(link.ReplayTopic("exec.1|", 1))
@@ -202,6 +202,8 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.TransferLeadership(),
         link.ReplaceNode(link.Replaced("n1", "n4", *[""] * 6)),
         link.ReplayLog(1),
+        link.AnnounceGateway(1, "g1", "0.31.0", 9),
+        link.GetGateways(),
     ],
 )
 def test_nothing_but_topics_and_status_is_answered(
@@ -211,7 +213,7 @@ def test_nothing_but_topics_and_status_is_answered(
     reader.ask(request_)
     code, reason = reader.refusal()
     assert (code, reason) == (
-        link.FORBIDDEN, f"a login's key may not ask {type(request_).__name__}"
+        link.FORBIDDEN, f"a user's feed key does not permit the request {type(request_).__name__}"
     )  # fmt: skip
 
 
@@ -310,11 +312,11 @@ def test_more_readers_and_topics_than_there_is_room_for_are_refused(
         reader.ask(link.FollowTopic("exec.1|", 1), identity)
     reader.turn()
     reader.ask(link.FollowTopic("exec.1|", 1), b"x" * 16)
-    assert "2 readers follow here" in reader.refusal()[1]
+    assert "limit of 2 subscribers" in reader.refusal()[1]
     for number in range(2, FOLLOWED_TOPICS_MAX + 1):
         reader.ask(link.FollowTopic(f"exec.{number}|", 1))
     reader.ask(link.FollowTopic("md.OAK|", 1))
-    assert f"{FOLLOWED_TOPICS_MAX} topics" in reader.refusal()[1]
+    assert f"{FOLLOWED_TOPICS_MAX} followed topics" in reader.refusal()[1]
 
 
 def test_a_topic_that_is_asked_for_again_takes_one_place(reader: KeyedReader) -> None:
@@ -322,7 +324,7 @@ def test_a_topic_that_is_asked_for_again_takes_one_place(reader: KeyedReader) ->
     for number in (b"00000001", b"00000002"):
         reader.ask(link.FollowTopic("exec.1|", 1), request_id=number)
     reader.turn()
-    assert "asked for again" in reader.refusal()[1]
+    assert "a newer request for" in reader.refusal()[1]
     reader.one.apply(order(1))
     reader.turn()
     [[_, request_id, code, _]] = reader.one.router.take()

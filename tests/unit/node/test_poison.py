@@ -112,7 +112,7 @@ def test_after_two_deaths_the_node_refuses_and_names_entry_and_way_out(tmp_path:
     assert len(text.splitlines()) == 4
     digest = skip_orders.hash_of(entry.batch)
     assert f"--index {suspect} --hash {digest}" in text
-    assert "every node would die of it" in text
+    assert "every node that applies it would crash" in text
     skip_orders.add(node.folder.path, skip(suspect, entry.batch))
     start(node.folder.path).close()
 
@@ -137,7 +137,7 @@ def test_orders_are_kept_with_who_when_and_why(tmp_path: Path) -> None:
 
 def test_two_orders_for_one_index_are_refused(tmp_path: Path) -> None:
     skip_orders.add(tmp_path, skip(9, BAD))
-    with pytest.raises(SettingsError, match="another entry"):
+    with pytest.raises(SettingsError, match="a different entry"):
         skip_orders.add(tmp_path, skip(9, GOOD))
 
 
@@ -145,7 +145,7 @@ def test_two_orders_for_one_index_are_refused(tmp_path: Path) -> None:
 def test_orders_that_cannot_be_read_stop_the_start(tmp_path: Path, content: bytes) -> None:
     """Without its orders a node would go another way than the others."""
     (tmp_path / skip_orders.FILE_NAME).write_bytes(content)
-    with pytest.raises(SettingsError, match="skip orders"):
+    with pytest.raises(SettingsError, match="skip instructions"):
         start(tmp_path)
 
 

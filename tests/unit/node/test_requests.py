@@ -189,7 +189,7 @@ def test_a_feed_key_reads_no_sessions_and_no_accounts(one: OneReplica) -> None:
         link.GetOpenOrders(SESSION),
     ):
         ask(one, request, role="feed")
-        assert "may not ask" in refusal(one)
+        assert "may not send" in refusal(one)
 
 
 def test_events_replay_in_portions(one: OneReplica, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -304,7 +304,7 @@ TOPIC = encode(link.FollowTopic("md.OAK|", 1))
 def test_a_body_that_is_no_request_is_refused(one: OneReplica, body: bytes) -> None:
     one.router.incoming.append([b"who", b"12345678", body])
     one.requests.on_readable(0)
-    assert "not a request" in refusal(one)
+    assert "invalid request" in refusal(one)
 
 
 def test_a_message_without_a_request_id_is_dropped_and_logged(one: OneReplica) -> None:

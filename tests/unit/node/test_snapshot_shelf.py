@@ -67,7 +67,7 @@ def test_a_snapshot_of_another_cluster_is_no_good(node: NodeOnDisk) -> None:
     kept = snapshot_file.read(node.snapshot_path(8))
     snapshot_file.write(node.folder.snapshots, replace(kept, cluster_id=CLUSTER_ID + 1))
     views, _ = snapshot_shelf.load_all(node.folder)
-    assert "of cluster" in views[0].fault
+    assert "belongs to cluster" in views[0].fault
 
 
 def test_verifying_finds_what_its_checksum_does_not(node: NodeOnDisk) -> None:
@@ -79,7 +79,7 @@ def test_verifying_finds_what_its_checksum_does_not(node: NodeOnDisk) -> None:
         (replace(kept, log_index=7), "log index"),
         (replace(kept, event_seq=kept.event_seq - 1), "event_seq"),
         (replace(kept, state=kept.state[:-1]), "cannot be restored"),
-        (replace(kept, events_crc=0), "not what it was"),
+        (replace(kept, events_crc=0), "does not match the snapshot's checksum"),
     ):
         assert any(word in text for text in snapshot_shelf.faults(node.folder, wrong))
     node.folder.events.unlink()
@@ -144,7 +144,7 @@ def test_what_does_not_belong_here_is_refused(node: NodeOnDisk, tmp_path: Path) 
     elsewhere = tmp_path / "elsewhere"
     elsewhere.mkdir()
     foreign = snapshot_file.write(elsewhere, replace(kept, cluster_id=CLUSTER_ID + 1))
-    refused(node, foreign, "of cluster")
+    refused(node, foreign, "belongs to cluster")
     refused(node, tmp_path / "nothing", "No such file")
 
 
@@ -158,13 +158,13 @@ def test_a_state_that_the_nodes_own_log_does_not_make_is_refused(
     node: NodeOnDisk, tmp_path: Path
 ) -> None:
     """Same cluster, same index, another history: one of the two logs is wrong."""
-    refused(node, other(tmp_path, at=8, first=2), "does not make")
+    refused(node, other(tmp_path, at=8, first=2), "does not produce")
 
 
 def test_a_running_node_is_refused(node: NodeOnDisk, tmp_path: Path) -> None:
     fd = os.open(node.folder.path / "lock", os.O_RDWR | os.O_CREAT)
     try:
         fcntl.flock(fd, fcntl.LOCK_EX)
-        refused(node, other(tmp_path, at=8), "node n1 runs")
+        refused(node, other(tmp_path, at=8), "node n1 is running")
     finally:
         os.close(fd)

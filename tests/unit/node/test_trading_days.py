@@ -166,12 +166,12 @@ def test_a_stream_of_another_day_is_refused(venue: Venue, monkeypatch: pytest.Mo
     assert isinstance(
         queries.answer(link.ReplaySession(SESSION, 1, first_day), Role.GATEWAY), link.Records
     )
-    with pytest.raises(CannotAnswer, match="20261124 is not the day"):
+    with pytest.raises(CannotAnswer, match="session messages of 20261124"):
         queries.answer(link.ReplaySession(SESSION, 1, 20261124), Role.GATEWAY)
     with monkeypatch.context() as full:
         full.setattr(os, "pwrite", no_space)
         venue.roll(20261124)
-        with pytest.raises(CannotAnswer, match="20261124 is not the day"):
+        with pytest.raises(CannotAnswer, match="session messages of 20261124"):
             queries.answer(link.ReplaySession(SESSION, 1, 20261124), Role.GATEWAY)
     assert isinstance(
         queries.answer(link.ReplaySession(SESSION, 1, 20261124), Role.GATEWAY), link.Records
@@ -467,7 +467,7 @@ def test_what_is_missing_is_refused_and_not_made_up(venue: Venue) -> None:
     venue.one.event_log.begin_at(100, missing_to=104)
     venue.one.index.restart()
     for request in (link.ReplayEvents(102), link.ReplaySession(SESSION, 1)):
-        with pytest.raises(CannotAnswer, match="outputs are being fetched"):
+        with pytest.raises(CannotAnswer, match="still fetching its event log"):
             venue.one.queries.answer(request, Role.GATEWAY)
     with pytest.raises(CannotAnswer) as refused:
         venue.one.queries.answer(link.ReplayTopic("md.OAK|", 1), Role.GATEWAY)

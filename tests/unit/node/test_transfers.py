@@ -80,7 +80,7 @@ def test_a_transfer_that_is_given_up_is_said_to_be(desk: Desk) -> None:
     assert desk.run(is_transferring=True) == []
     [(code, [reason])] = desk.run(is_transferring=False)
     assert code == REFUSAL
-    assert "given up" in str(reason)
+    assert "was abandoned" in str(reason)
 
 
 def test_what_cannot_begin_is_refused_with_the_reason(desk: Desk) -> None:
@@ -89,7 +89,7 @@ def test_what_cannot_begin_is_refused_with_the_reason(desk: Desk) -> None:
     assert desk.run() == [(REFUSAL, ["n2 has no room"])]
     desk.ask("n1")
     [(code, [reason])] = desk.run()
-    assert (code, reason) == (REFUSAL, "n1 leads already")
+    assert (code, reason) == (REFUSAL, "n1 is already the leader")
 
 
 def test_a_follower_names_the_leader(desk: Desk) -> None:

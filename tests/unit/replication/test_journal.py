@@ -92,7 +92,7 @@ def test_hole_in_synced_entries_is_refused(tmp_path: Path, has_mark: bool) -> No
     with segment_path(tmp_path / "j", 1).open("r+b") as file:
         file.seek(start)
         file.write(bytes(48))
-    with pytest.raises(JournalDamagedError, match="not whole") as caught:
+    with pytest.raises(JournalDamagedError, match="is damaged") as caught:
         reopen(tmp_path / "j")
     assert caught.value.log_index == 11
 
@@ -243,7 +243,7 @@ def test_segments_join_and_a_missing_one_is_refused(tmp_path: Path) -> None:
     assert number > 2
     journal.close()
     shutil.move(segment_path(tmp_path / "j", 2), tmp_path / "aside")
-    with pytest.raises(JournalDamagedError, match="segments missing"):
+    with pytest.raises(JournalDamagedError, match="segments are missing"):
         reopen(tmp_path / "j", 8192)
     shutil.copy(segment_path(tmp_path / "j", 3), segment_path(tmp_path / "j", 2))
     with pytest.raises(JournalDamagedError, match="does not join"):
@@ -276,7 +276,7 @@ def test_folder_of_another_cluster_or_node_is_refused(
     with pytest.raises(SettingsError) as caught:
         DiskJournal(tmp_path / "j", cluster_id=cluster, node_id=node, on_fatal=raise_fatal)
     lines = str(caught.value).splitlines()
-    assert [line[:5] for line in lines] == ["what:", "why: ", "do:  ", "read:"]
+    assert [line.split()[0] for line in lines] == ["error:", "detail:", "hint:", "see:"]
 
 
 def test_folder_in_use_is_refused(tmp_path: Path) -> None:
@@ -302,7 +302,7 @@ def test_journal_that_ends_before_the_snapshot_is_refused(
     """An emptied node must not vote as if it had never acknowledged anything."""
     if has_folder:
         make(tmp_path / "j").close()
-    with pytest.raises(JournalDamagedError, match="snapshot covers 9"):
+    with pytest.raises(JournalDamagedError, match="snapshot covers index 9"):
         DiskJournal.open(
             tmp_path / "j",
             cluster_id=CLUSTER,

@@ -216,7 +216,7 @@ def test_the_archive_is_never_written_over(node: Path) -> None:
     folder.mkdir(parents=True)
     segment_path(folder, 1).write_bytes(b"another log")
     journal = open_journal(node)
-    with pytest.raises(FileExistsError, match="another one"):
+    with pytest.raises(FileExistsError, match="differs from"):
         journal.archive(folder, 300)
     assert segment_path(folder, 1).read_bytes() == b"another log"
     assert journal.archive(node / "archive" / "2", 300)
@@ -250,7 +250,7 @@ def test_a_lost_first_segment_is_told_from_an_archived_one(node: Path) -> None:
     first = journal._writer.spans[0].number
     journal.close()
     segment_path(node / "journal", first).unlink()
-    with pytest.raises(JournalDamagedError, match="segments missing"):
+    with pytest.raises(JournalDamagedError, match="segments are missing"):
         open_journal(node)
 
 
@@ -261,7 +261,7 @@ def test_a_flipped_bit_in_the_file_that_names_the_first_segment_is_refused(node:
     path = node / "journal" / "first"
     for bit in range(len(path.read_bytes()) * 8):
         flip(path, bit)
-        with pytest.raises(JournalDamagedError, match="where the log begins"):
+        with pytest.raises(JournalDamagedError, match="start of the log is unknown"):
             open_journal(node)
         flip(path, bit)
     open_journal(node).close()

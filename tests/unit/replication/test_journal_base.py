@@ -45,9 +45,9 @@ def test_a_log_goes_on_behind_its_base(tmp_path: Path) -> None:
         assert (journal.getCurrentTerm(), journal.getVotedForNodeId()) == (4, "n2")
         assert journal.getRaftCommitIndex() == 50
         assert journal.entries(51, 9, 1 << 20) == []
-        with pytest.raises(ReplicationError, match="begins behind 50"):
+        with pytest.raises(ReplicationError, match="begins after 50"):
             journal.entries(50, 9, 1 << 20)
-        with pytest.raises(ReplicationError, match="begins behind 50"):
+        with pytest.raises(ReplicationError, match="begins after 50"):
             journal.term_at(49)
         journal.close()
         journal = reopen(tmp_path / "j")
@@ -121,7 +121,7 @@ def test_a_torn_tail_behind_a_base_is_cut_and_a_hole_before_it_is_not(tmp_path: 
     journal.close()
     data[150:190] = bytes(40)
     path.write_bytes(data)
-    with pytest.raises(JournalDamagedError, match="not whole") as caught:
+    with pytest.raises(JournalDamagedError, match="is damaged") as caught:
         reopen(tmp_path / "j", 4096)
     assert caught.value.log_index == 1
 
@@ -135,7 +135,11 @@ def test_snapshot_and_log_must_meet(tmp_path: Path) -> None:
     journal.close()
     for start in (50, 55, 60):
         open_at(tmp_path / "j", start).close()
-    for start, reason in ((49, "begins behind 50"), (0, "begins behind 50"), (61, "ends there")):
+    for start, reason in (
+        (49, "begins after index 50"),
+        (0, "begins after index 50"),
+        (61, "ends there"),
+    ):
         with pytest.raises(JournalDamagedError, match=reason) as caught:
             open_at(tmp_path / "j", start)
         assert "docs/trouble.md" in caught.value.reason

@@ -159,7 +159,7 @@ def test_a_missing_segment_is_damage(folder: Path) -> None:
     segment_path(folder, 2).unlink()
     with read(folder) as reader:
         assert reader.damage is not None
-        assert "segments missing" in reader.damage.reason
+        assert "segments are missing" in reader.damage.reason
 
 
 def test_what_a_running_node_is_writing_is_no_damage(
@@ -190,5 +190,5 @@ def test_what_a_running_node_is_writing_is_no_damage(
 def test_another_nodes_journal_and_none_are_refused(folder: Path, tmp_path: Path) -> None:
     with pytest.raises(SettingsError, match="belongs to node n1"):
         read(folder, "n2")
-    with pytest.raises(SettingsError, match="no such folder"):
+    with pytest.raises(SettingsError, match="directory does not exist"):
         read(tmp_path / "nothing")

@@ -119,8 +119,8 @@ def test_settings_that_name_the_new_node_tell_that_it_came(cluster: TurnedLogs) 
     ("change", "why"),
     [
         (by("n3", "n2"), "n2 is or was a node"),
-        (by("n9", "n4"), "n9 is no node of this cluster: n1, n2, n3 are"),
-        (by("n2", "n4"), "n3 is not connected: it is needed"),
+        (by("n9", "n4"), "n9 is not a node of this cluster, whose nodes are n1, n2, n3"),
+        (by("n2", "n4"), "n3 is not connected: that node is required"),
     ],
 )
 def test_what_cannot_be_is_refused_in_words(
@@ -143,7 +143,7 @@ def test_a_second_one_waits_until_the_first_has_its_vote(cluster: TurnedLogs) ->
     assert "n3 is being replaced by n4" in leader.replace(by("n3", "n5"))
     cluster.until(lambda: followed(cluster) == {"n1", "n2"})
     other = next(name for name in ("n1", "n2") if name != cluster.leader_name())
-    assert "n4 is not connected: it is needed" in cluster.leader().replace(by(other, "n5"))
+    assert "n4 is not connected: that node is required" in cluster.leader().replace(by(other, "n5"))
     assert cluster.leader().replace(by("n3", "n4")) == "", "asked again: it is so"
     join(cluster, "n4", ["n1", "n2", "n4"])
     kill(cluster, other)
@@ -182,7 +182,7 @@ def test_a_damaged_list_is_refused(cluster: TurnedLogs) -> None:
     data = bytearray(path.read_bytes())
     data[-1] ^= 1
     path.write_bytes(data)
-    with pytest.raises(JournalDamagedError, match="who the members are"):
+    with pytest.raises(JournalDamagedError, match="members are unknown"):
         cluster.start("n1")
 
 

@@ -269,7 +269,7 @@ def test_snapshot_of_another_cluster_is_refused(cluster: TurnedLogs) -> None:
     index, state = cluster.shelf(leader).load()
     Shelf(cluster.shelf(leader).folder, cluster_id=9).put(index, state)
     cluster.start(away)
-    cluster.until(lambda: any("of cluster" in reason for _, _, reason in cluster.reports))
+    cluster.until(lambda: any("belongs to cluster" in reason for _, _, reason in cluster.reports))
     assert cluster.installed == []
     cluster.shelf(leader).put(index, state)
     cluster.settle()

@@ -128,7 +128,7 @@ def test_snapshot_beyond_the_journal_is_refused(cluster: TurnedLogs) -> None:
     cluster.start_all()
     cluster.put(b"1")
     cluster.kill("n2")
-    with pytest.raises(JournalDamagedError, match="snapshot covers 99"):
+    with pytest.raises(JournalDamagedError, match="snapshot covers index 99"):
         cluster.start("n2", start_index=99)
 
 

@@ -116,7 +116,9 @@ def test_node_of_another_version_is_refused_and_the_cure_named() -> None:
     """The log would mean something else to it, and it would fence itself one day."""
     hello = bytearray(body(session("n1", "n2").start()))
     hello[4] -= 1
-    with pytest.raises(LinkError, match=r"version 3, this node 4.*Stop all nodes, start all"):
+    with pytest.raises(
+        LinkError, match=r"version 3, and this node uses 4.*Stop all nodes, then start"
+    ):
         session("n2", None).handshake(bytes(hello))
 
 
@@ -126,7 +128,7 @@ def test_node_with_another_list_of_nodes_is_refused() -> None:
         cluster_id=7, key=KEY, own_id="n1", members=frozenset({"n1", "n2", "n4"}), dials="n2",
         nonce=b"1" * 16,
     )  # fmt: skip
-    with pytest.raises(LinkError, match="another list of nodes"):
+    with pytest.raises(LinkError, match="different list of nodes"):
         session("n2", None).handshake(body(changed.start()))
 
 
@@ -149,7 +151,7 @@ def test_node_that_may_not_dial_here_is_refused(name: str) -> None:
 
 
 def test_hello_meant_for_another_node_is_refused() -> None:
-    with pytest.raises(LinkError, match="meant for another node"):
+    with pytest.raises(LinkError, match="intended for a node other"):
         session("n3", None).handshake(body(session("n1", "n2").start()))
 
 

@@ -74,7 +74,7 @@ def test_node_that_does_not_answer_is_not_handed_over_to(logs):
     logs.nodes[silent].pause(10 * SECOND)
     logs.world.run(logs.world.now_ns + 400 * MS)
     node = logs.nodes[old]
-    assert node.guard(partial(node.log.transfer, silent)) == f"{silent} does not answer"
+    assert node.guard(partial(node.log.transfer, silent)) == f"{silent} does not respond"
     node.log.set_may_lead(False)
     until(logs, lambda: accepting(logs) == [other])
     assert logs.world.leaders[logs.nodes[other].log.status().term] == other

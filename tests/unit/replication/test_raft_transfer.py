@@ -53,10 +53,10 @@ def test_nobody_named_means_the_most_up_to_date_one_that_is_there(cluster: Turne
 def test_what_cannot_be_is_said_and_changes_nothing(cluster: TurnedLogs) -> None:
     leader, name = cluster.leader(), cluster.leader_name()
     follower = cluster.follower_names()[0]
-    assert leader.transfer(name) == f"{name} leads already"
+    assert leader.transfer(name) == f"{name} is already the leader"
     assert leader.transfer("n9") == "n9 is not a node of this cluster"
     refusal = cluster.logs[follower].transfer(None)
-    assert refusal == f"{follower} does not lead, {name} does"
+    assert refusal == f"{follower} is not the leader (current leader: {name})"
     assert leader.propose(b"second")
 
 
@@ -74,7 +74,7 @@ def test_transfer_that_does_not_work_is_given_up_and_the_leader_goes_on(
     monkeypatch.setattr(leader._transport, "send", lossy)
     assert leader.transfer(target) == ""
     assert leader.transfer(target) == ""
-    assert leader.transfer(other) == f"{target} is taking over already"
+    assert leader.transfer(other) == f"{target} is already taking over"
     cluster.until(lambda: not leader.status().is_transferring)
     assert leader.status().is_accepting
     assert leader.status().term == term
@@ -87,7 +87,7 @@ def test_node_that_may_not_lead_hands_over_and_takes_nothing_over(cluster: Turne
     old.set_may_lead(False)
     cluster.until(lambda: cluster.leader_name() != name)
     new = cluster.leader()
-    cluster.until(lambda: "may not lead now" in new.transfer(name))
+    cluster.until(lambda: "cannot become the leader now" in new.transfer(name))
     assert not old.status().may_lead
     other = next(n for n in cluster.names if n not in {name, cluster.leader_name()})
     cluster.kill(cluster.leader_name())

@@ -205,7 +205,7 @@ def test_wrong_key_or_cluster_never_connects(wire: Wire, options: dict[str, byte
 
 
 def test_short_key_is_refused() -> None:
-    with pytest.raises(SettingsError, match="32 are needed"):
+    with pytest.raises(SettingsError, match="32 are required"):
         End("n1", free_addresses(["n1", "n2"]), key=b"short")
 
 

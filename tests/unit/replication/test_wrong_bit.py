@@ -54,7 +54,7 @@ def test_a_reader_says_it_too(segment: tuple[Path, int, int]) -> None:
     for is_changed in (True, False):
         flip(path, 8 * (begin + 700))
         with JournalReader(path.parent, cluster_id=CLUSTER, node_id="n1") as reader:
-            assert ("one of its bits changed" in str(reader.damage)) == is_changed
+            assert ("has a flipped bit" in str(reader.damage)) == is_changed
 
 
 def test_sectors_that_were_not_written_are_a_torn_tail(segment: tuple[Path, int, int]) -> None:

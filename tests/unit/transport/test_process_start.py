@@ -108,7 +108,7 @@ def test_a_name_server_that_comes_late_is_waited_for(monkeypatch: pytest.MonkeyP
 
 def test_a_name_that_nobody_knows_is_refused_in_words(monkeypatch: pytest.MonkeyPatch) -> None:
     names = Names(monkeypatch, known_at_s=1e9)
-    with pytest.raises(SettingsError, match=r"address of node-1\n.*Temporary"):
+    with pytest.raises(SettingsError, match=r"host name node-1\n.*Temporary"):
         wait_for_name("node-1:7001")
     assert names.now_s >= process_start.NAME_WAIT_S
     wait_for_name("10.0.0.1:7001")
