@@ -17,4 +17,4 @@ def test_a_relative_path_from_any_folder_finds_the_script(name: str, folder: str
         [f"./{path}", "--help"], cwd=place, capture_output=True, text=True, check=False
     )
     assert done.returncode == 0, done.stderr
-    assert "Called by" in done.stdout
+    assert {"setup": "--quiet", "release": "--into DIR"}[name] in done.stdout
