@@ -1,4 +1,4 @@
-"""docs/extending.md: its three walks are gone in a copy of the source, as the page has them."""
+"""Applies the three examples of docs/extending.md to a copy of the source, and runs them."""
 
 import os
 import re
@@ -6,6 +6,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -18,13 +19,9 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/extending.md").read_text("utf-8")
 WALKS = dict(re.findall(r"(?ms)^## (.+?)\n(.+?)(?=^## |\Z)", PAGE))
-LINES_MAX = 20
+CODE_LINES_MAX = 20
 PLACE = re.compile(r"# (\S+), (above|below) `(.+)`\n")
 OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
-SCENARIO = """# A buyer takes the best price and leaves the next one.
-alice sell 100 AAPL @ 10.00 #1
-alice sell 100 AAPL @ 10.01 #2
-"""
 
 
 @pytest.fixture(scope="module")
@@ -47,9 +44,15 @@ def data(tmp_path):
     Processes(tmp_path / "venue/run", tmp_path / "venue/logs").stop(["l1", "g1", "n1"], 5)
 
 
+def blocks(walk, language):
+    """The code blocks of a section, without the indentation of their list items."""
+    found = re.findall(rf"(?s)```{language}\n(.*?) *```", WALKS[walk])
+    return [textwrap.dedent(block) for block in found]
+
+
 def follow(tree, walk):
     """Write what the page has into the files that it names."""
-    for code in re.findall(r"(?s)```python\n(.*?)```", WALKS[walk]):
+    for code in blocks(walk, "python"):
         _, *parts = PLACE.split(code)
         for name, side, line, added in zip(*[iter(parts)] * 4, strict=True):
             before = (tree / name).read_text("utf-8")
@@ -73,7 +76,7 @@ def run(tree, *words):
 def test_each_walk_is_short_and_names_what_there_is():
     assert len(WALKS) == 3
     for walk, text in WALKS.items():
-        assert len(text.strip().splitlines()) <= LINES_MAX, walk
+        assert 0 < "".join(blocks(walk, "python")).count("\n") <= CODE_LINES_MAX, walk
         for name in re.findall(r"`([\w/]+(?:/[\w.]+))`", text):
             folders = (ROOT, ROOT / "oms/_core")
             is_new = name.startswith("gateways/lines")
@@ -82,22 +85,24 @@ def test_each_walk_is_short_and_names_what_there_is():
 
 def test_a_new_order_type(tree):
     """The reference engine plays it."""
-    follow(tree, "A new order type")
-    [order] = re.findall(r"`(bob .+?)`", WALKS["A new order type"])
-    (tree / "best.scn").write_text(SCENARIO + order + "\n")
+    follow(tree, "Add an order type")
+    [scenario] = blocks("Add an order type", "text")
+    (tree / "best.scn").write_text(scenario)
     played = run(tree, "-m", "tests.scenarios.play", "best.scn")
     assert "> bob executed #1 100 @ 10.00 removed, 50 left" in played
     assert "> bob canceled #1 50, 0 left" in played
+    [shown] = blocks("Add an order type", "console")
+    assert shown == f"$ python -m tests.scenarios.play best.scn\n{played}"
 
 
 @pytest.mark.before_merge
 @pytest.mark.usefixtures("binary_only")
 def test_a_new_gateway_and_a_new_report(tree, data):
     """An order by the one is in the other."""
-    follow(tree, "A new report")
+    follow(tree, "Add a report")
     (tree / "gateways/lines").mkdir()
     shutil.copy(tree / "tests/support/lines_gateway.py", tree / "gateways/lines/main.py")
-    follow(tree, "A new gateway")
+    follow(tree, "Add a gateway")
     done = oms_here("up", "--data", str(data), "--nodes", "1", "--no-projector", environment={})
     assert done.returncode == 0, done.stdout + done.stderr
     said = run(tree, "-c", OMS, "gateway", "add", "--protocol", "lines", "--data", data)
@@ -110,4 +115,5 @@ def test_a_new_gateway_and_a_new_report(tree, data):
         assert [next(answers) for _ in range(3)] == [
             "LOGGED_IN\n", "ORDER_ACCEPTED a1 10\n", "ORDER_REJECTED a2 0\n"
         ]  # fmt: skip
-    assert "UNKNOWN_INSTRUMENT" in run(tree, "-c", OMS, "report", "refused", "--data", data)
+    assert blocks("Add a gateway", "text") == ["LOGGED_IN\nORDER_ACCEPTED a1 10\n"]
+    assert "UNKNOWN_INSTRUMENT" in run(tree, "-c", OMS, "report", "rejected", "--data", data)
