@@ -178,5 +178,5 @@ def test_a_replaced_node_that_comes_back_says_who_has_its_place(tmp_path: Path) 
             words = [sys.executable, "-m", "oms.cli.main", *commands["n3"]]
             back = subprocess.run(words, capture_output=True, text=True, timeout=END_S, check=False)
             assert back.returncode == os.EX_CONFIG
-            assert "n4 took its place while it was away" in back.stderr
+            assert "n4 replaced this node while it was down" in back.stderr
             assert oms("cluster", "health", *venue) == "healthy\n"

@@ -122,7 +122,7 @@ def test_each_login_hears_its_account_and_the_market_and_nothing_else(
                 FeedReader(
                     venue.nodes, folders[login], [own(config, other)], from_seq=from_seq
                 ) as feed,
-                pytest.raises(FeedForbidden, match=f"{login} has no right to read"),
+                pytest.raises(FeedForbidden, match=f"{login} does not have permission to read"),
             ):
                 next_of_today(feed, ANSWER_S)
 
@@ -137,7 +137,7 @@ def test_a_right_that_is_taken_away_ends_at_once(venue, config, folders, trading
         assert len(read_to(feed, trading.trade())) == 2
         admin(venue, "grant", "MAKE1", "T1", "none")
         trading.trade()
-        with pytest.raises(FeedForbidden, match="MAKE1 has no right to read"):
+        with pytest.raises(FeedForbidden, match="MAKE1 does not have permission to read"):
             next_of_today(feed, ANSWER_S)
 
 
@@ -149,7 +149,7 @@ def test_a_new_key_takes_the_place_of_the_old_one(venue, config, tmp_path, tradi
     with FeedReader(venue.nodes, old, [topic], from_seq=1) as feed:
         read_to(feed, trading.trade())
         admin(venue, "feed-key", "TAKE1", "--out", str(new))
-        with pytest.raises(FeedForbidden, match="no login's any more"):
+        with pytest.raises(FeedForbidden, match="no longer belongs to a user"):
             next_of_today(feed, ANSWER_S)
     with FeedReader(venue.nodes, old, [topic], from_seq=1) as feed:
         assert next_of_today(feed, 1) is None

@@ -33,7 +33,7 @@ def test_a_node_that_lost_its_journal_refuses_and_is_replaced(venue):
             shutil.rmtree(venue.data / "n1" / name)
         done = venue.terminal.run("oms up")
         assert done.returncode == 1
-        assert "the journal of n1 is gone" in done.stdout
+        assert "the journal of n1 is missing" in done.stdout
         refused = venue.terminal.run("oms cluster replace n1 n4")
         assert refused.returncode == 1
         assert re.search("the venue is running: history, g1, .*, n2, n3", refused.stdout)

@@ -155,7 +155,7 @@ def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, re
             ):
                 venue.start()
             health = oms("cluster", "health", "--data", str(folder), expect=4).stderr
-            assert "n3: does not respond: the data folder" in health
+            assert "n3: does not respond: the data directory" in health
             assert "hint: n3: stop that process first" in health
         else:
             venue.start()

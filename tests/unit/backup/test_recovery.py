@@ -70,7 +70,7 @@ def test_a_node_that_is_behind_is_not_chosen(stopped):
 def test_an_offline_backup_refuses_a_running_node_and_a_damaged_journal(stopped, out):
     words = "backup", out, "--offline", "--data", stopped.folder.path, "--node", "n1"
     with snapshot_shelf.stopped(stopped.node()):
-        assert "n1 runs" in run(*words, code=1)
+        assert "n1 is running" in run(*words, code=1)
     flip(stopped.node().journal / "segment-00000002", 700)
     assert "damaged" in run(*words, code=1)
     with pytest.raises(SettingsError, match="there is no backup"):

@@ -59,8 +59,8 @@ def files(folder: Path) -> dict[Path, bytes]:
         ("snapshot restore FILE --node n1", "each node's files are on its own host"),
         ("node format", "no node's secret"),
         ("node run", "no node's secret"),
-        ("gateway format g1", "each machine has its own secrets alone"),
-        ("gateway run g1", "each machine has its own secrets alone"),
+        ("gateway format g1", "each host has only its own secret keys"),
+        ("gateway run g1", "each host has only its own secret keys"),
         ("admin timetable show", "only changed manually"),
     ],
 )

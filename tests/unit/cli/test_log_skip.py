@@ -95,7 +95,7 @@ def test_nothing_is_ordered_while_a_node_runs(nodes: list[NodeOnDisk], tmp_path:
     last = nodes[0].last_index
     with (nodes[1].folder.path / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        with pytest.raises(SettingsError, match="n2 runs"):
+        with pytest.raises(SettingsError, match="n2 is running"):
             log_skip.skip(tmp_path, last, hash_at(nodes[0], last), "")
     assert ordered(nodes) == [{}] * 3
 

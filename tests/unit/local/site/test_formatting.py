@@ -83,11 +83,11 @@ def _no_folder(site: Path) -> None:
 @pytest.mark.parametrize(
     ("harm", "why"),
     [
-        (_of_another_cluster, "the secret is of another venue"),
+        (_of_another_cluster, "the secret key does not match"),
         (_of_another_host, "the venue has no node n9"),
-        (_readable, "others on this machine can read it"),
-        (_readable_cluster_key, "others on this machine can read it"),
-        (_without_key, "each machine has its own secrets alone"),
+        (_readable, "other users of this host can read"),
+        (_readable_cluster_key, "other users of this host can read"),
+        (_without_key, "each host has only its own secret keys"),
         (_gateways_folder, "it contains no node's secret key"),
         (_retired, "it has been replaced"),
         (_no_folder, "it has no cluster.toml"),

@@ -119,7 +119,7 @@ def test_another_node_takes_a_lost_ones_place(site: Path) -> None:
     assert keys.node_name("n3") not in [one.name for one in cluster.keys]
     for_subscribers = (site / "operator/keys/node-n4.public").read_bytes()
     assert for_subscribers == keys.KeyFolder(out / "keys").public("node-n4")
-    with pytest.raises(SettingsError, match="from the machine of another node"):
+    with pytest.raises(SettingsError, match="from another node's host"):
         format_node(site, "n4")
     shutil.copy(site / "n1/keys/cluster.key", out / "keys")
     assert format_node(site, "n4")
