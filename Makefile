@@ -1,6 +1,6 @@
 # The commands to learn. Each is a line or two over scripts/ and the tools of .venv.
 .DEFAULT_GOAL := help
-.PHONY: help build debug annotate fmt lint types test check bench mutants sanitize replay docs lock release clean
+.PHONY: help build debug annotate fmt lint types test check bench mutants sanitize replay docs reference lock release clean
 
 PY := .venv/bin/python
 BIN := .venv/bin
@@ -54,8 +54,13 @@ mutants: build ## Run the mutation tests, which check that deliberate bugs are d
 replay: ## Repeat a randomized test run: make replay SEED=123 [TESTS=tests/properties]
 	@scripts/test --hypothesis-seed=$(SEED) $(or $(TESTS),tests/properties)
 
-docs: build ## are the links in the documents good?
+docs: build ## Check the manual's links, and build it as a site in build/site
 	$(PY) scripts/tidy.py --documents
+	$(BIN)/sphinx-build --quiet --fail-on-warning --fresh-env --conf-dir docs . build/site
+	@echo "Open build/site/docs/index.html in a browser."
+
+reference: build ## Regenerate the pages in docs/reference from the source
+	$(PY) -m scripts.reference
 
 lock: build ## Write the installed versions to requirements.lock
 	@{ sed -n '/^#/p' requirements.lock; \

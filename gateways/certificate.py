@@ -176,5 +176,5 @@ def _valid_until_s(pem: bytes) -> float | None:
 
 def _error(why: str, do: str) -> SettingsError:
     return InvalidConfiguration(
-        what="cannot start the gateway", why=why, do=do, read="docs/configuration.md, TLS"
+        what="cannot start the gateway", why=why, do=do, read="docs/security.md, TLS"
     )

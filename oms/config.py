@@ -487,7 +487,7 @@ def load(path: Path, kind: type[_T]) -> _T:
         what=f"cannot read the settings in {path}",
         why=why,
         do=do,
-        read=_READ_VENUE if is_venue else "docs/trouble.md, When something does not start",
+        read=_READ_VENUE if is_venue else "docs/trouble.md, Startup errors",
     ) from cause
 
 

@@ -43,7 +43,7 @@ def read_own_fields(folder: Path) -> dict[str, str]:
             what=f"cannot load the user-defined FIX fields from {path}",
             why=str(error),
             do="correct the file and restart the gateway",
-            read="docs/protocols/fix.md, Fields of your own",
+            read="docs/protocols/fix.md, User-defined fields",
         ) from error
     return fields
 

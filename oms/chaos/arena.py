@@ -31,7 +31,7 @@ GONE_S: Final = 10.0
 GATEWAYS: Final = 2
 OTHER_GATEWAYS: Final = [protocol for protocol in new_venues_others() for _ in range(GATEWAYS)]
 NODE_MODULE: Final = "oms.chaos.fault_node"
-READ: Final = "docs/proof.md, Chaos"
+READ: Final = "docs/proof.md, Chaos testing"
 
 
 class Arena:

@@ -16,7 +16,7 @@ from oms.replication.journal_reader import JournalReader
 
 NODE_FILE: Final = "node.toml"
 LOG_FILE: Final = "log.raw"  # the usual name of an exported log
-_READ: Final = "docs/proof.md, The log that is checked"
+_READ: Final = "docs/proof.md, Selecting the log"
 _READ_BYTES: Final = 1 << 20
 
 

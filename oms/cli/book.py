@@ -24,7 +24,7 @@ TRADES_SHOWN: Final = 8
 PICTURE_S: Final = 0.1  # between two updates in a terminal
 LOOK_S: Final = 1.0  # between two checks that a publisher still answers
 _CLEAR: Final = "\x1b[H\x1b[J"
-_READ: Final = "docs/protocols/market_data.md, In a terminal"
+_READ: Final = "docs/protocols/market_data.md, View a book in the terminal"
 
 app = typer.Typer()
 

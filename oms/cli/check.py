@@ -21,7 +21,7 @@ from oms.node import skip_orders
 from oms.node.skip_orders import WrongSkipOrder
 from oms.replication.errors import JournalDamagedError
 
-_READ = "docs/proof.md, Checking"
+_READ = "docs/proof.md, Checking client histories"
 _MEANINGS = {
     Kind.LOST: "received but not in the log, or in the log but not received",
     Kind.DUPLICATED: "reported or executed more than once",

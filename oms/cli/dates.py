@@ -21,7 +21,7 @@ def trading_date(text: str) -> int:
         what=f"{text!r} is not a valid date",
         why="a date must be a calendar day in the form 2026-12-22 or 20261222",
         do="correct the date; nothing was changed",
-        read="docs/operating.md, End a day, begin the next",
+        read="docs/administration.md, Start the next trading day",
     )
 
 

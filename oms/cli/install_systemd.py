@@ -23,7 +23,7 @@ from oms.service.units import TARGET, USER, Place, files, operators_files, unit_
 
 _TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108  # each service has its own
 _HIDDEN: Final = ("/home", "/root", "/run/user", *_TEMPORARY)  # from services
-_READ: Final = "docs/operating.md, As a service"
+_READ: Final = "docs/operating.md, Run as a systemd service"
 _UNWRITABLE: Final = frozenset('"\\$')  # characters that a path in a unit file cannot have
 
 app = typer.Typer()

@@ -47,7 +47,7 @@ def _node_folder(venue: DataFolder, node_id: str) -> NodeFolder:
             what=f"there is no node {node_id!r}",
             why=f"the venue in {venue.path} has the nodes {', '.join(known)}",
             do="specify one of these nodes with --node",
-            read="docs/operating.md, The data folder",
+            read="docs/operating.md, The data directory",
         )
     if venue.is_lost(node_id):
         raise StorageError(

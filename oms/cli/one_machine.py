@@ -74,5 +74,5 @@ def check_majority(venue: LocalVenue) -> None:
             what=f"the venue in {venue.folder.path} is unavailable",
             why=f"{who} {does}, but a majority requires {majority}",
             do=f"{do}; nothing was changed",
-            read="docs/trouble.md, No node runs",
+            read="docs/trouble.md, No node accepts orders",
         )

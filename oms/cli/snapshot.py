@@ -26,7 +26,7 @@ from oms.replication.snapshot_file import Snapshot
 
 STATUS_S: Final = 1.0
 NAMED_S: Final = 5.0  # how long to wait for a node that was named
-_READ: Final = "docs/operating.md, Snapshots"
+_READ: Final = "docs/operating.md, Create and verify a snapshot"
 _encode = msgspec.json.Encoder().encode
 
 app = typer.Typer(help="List, verify, create or restore snapshots.", no_args_is_help=True)

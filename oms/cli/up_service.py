@@ -40,7 +40,7 @@ _BOOTED: Final = "run/systemd/system"  # exists where systemd is the first proce
 _ENDED: Final = frozenset({"inactive", "failed"})
 _END_S: Final = 2.0  # for systemd to notice the end of a process
 _LOOK: Final = "run `systemctl status 'quorate*'` to see the last log lines of each process"
-_READ: Final = "docs/operating.md, As a service"
+_READ: Final = "docs/operating.md, Run as a systemd service"
 
 
 def is_service(data: Path, root: Path = ROOT) -> bool:

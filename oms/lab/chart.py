@@ -33,7 +33,7 @@ def draw(venue: Venue, instrument_id: int, account_id: int) -> str:
             what="cannot draw the chart",
             why="the instrument has no trades on this trading day",
             do="choose another symbol, or draw the chart after the first trade",
-            read="docs/lab.md, A chart",
+            read="docs/lab.md, Draw a chart",
         )
     is_fill = records["kind"] == int(EventKind.ORDER_EXECUTED)
     fills = records[is_fill & (records["account_id"] == account_id)]

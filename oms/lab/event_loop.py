@@ -119,5 +119,5 @@ class MarketLoop(asyncio.SelectorEventLoop):
                 "call the function directly, or test against real processes with the `venue` "
                 "fixture"
             ),
-            read="docs/lab.md, Time",
+            read="docs/lab.md, Simulated time",
         )

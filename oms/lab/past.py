@@ -159,7 +159,7 @@ def _read_folder(path: Path) -> bytes:
                     "use the directory of a node that has the complete archive, or a log that "
                     "was exported earlier"
                 ),
-                read="docs/operating.md, The log",
+                read="docs/logs.md, Inspect and verify the log",
             )
         if last is not None and reader.last_index < last:
             raise damaged(path, str(reader.damage or f"its log ends at {reader.last_index:,}"))

@@ -214,7 +214,7 @@ class RecordedDay(Market):
             what=f"the strategy stopped making progress at {now} of the recorded day",
             why=f"it used {STILL_S:.0f} s of CPU time without letting simulated time pass, at {at}",
             do="add a wait to the loop, for example `client.sleep(0.1)`",
-            read="docs/lab.md, Time",
+            read="docs/lab.md, Simulated time",
         )
 
     def report(self) -> Report:

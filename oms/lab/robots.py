@@ -41,7 +41,7 @@ def make_a_market(
                     "give the instrument the phase CONTINUOUS, a reference price, and a lot size "
                     "of at most 50"
                 ),
-                read="docs/lab.md, Robots",
+                read="docs/lab.md, Add simulated traders",
             )
     start_trading(crowd.takers)
 

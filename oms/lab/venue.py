@@ -190,7 +190,7 @@ class Venue:
                 what="the program is waiting for an event that will not arrive",
                 why="the market has had no activity for six hours of simulated time",
                 do="pass a timeout to the wait, or add simulated traders with Market(robots=100)",
-                read="docs/lab.md, Time",
+                read="docs/lab.md, Simulated time",
             )
 
     def run(self, until_ns: int, is_enough: Callable[[], bool]) -> bool:

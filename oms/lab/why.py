@@ -98,7 +98,7 @@ def _find_latest(entries: Entries, name: str, user: str) -> tuple[int, OrderStat
             what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
             why=why,
             do="look up the order with `oms report orders`, or use the log of another day",
-            read="docs/lab.md, Why was it not filled?",
+            read="docs/lab.md, Find out why an order was not filled",
         )
     return max(mine, key=lambda one: one[0])
 

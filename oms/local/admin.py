@@ -34,7 +34,7 @@ ATTEMPT_MAX_S: Final = 4.0
 STATUS_S: Final = 0.5
 PAUSE_OF_ATTEMPT: Final = 0.1  # each attempt may add an entry to the log: not too many of them
 ADMIN_GATEWAY_ID: Final = 0  # not a gateway's: without a lease the session is never logged out
-_READ: Final = "docs/operating.md, Admin commands"
+_READ: Final = "docs/administration.md, Admin commands"
 
 _T = TypeVar("_T", bound=msgspec.Struct)
 
@@ -275,7 +275,7 @@ class AdminSession:
             what=f"the venue rejected the command {type(command).__name__}",
             why=self._explain(command, reason, field_at(event.qty, event.bad_field)),
             do="correct the command and run it again; it had no effect",
-            read="docs/operating.md, Admin commands",
+            read="docs/administration.md, Admin commands",
         )
         refused.reason = reason
         raise refused

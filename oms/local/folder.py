@@ -54,7 +54,7 @@ REPLACING_FILE: Final = "venue.toml.replacing"  # the next venue.toml: oms/local
 # an operator would not give to a draft, as `node.toml.new` is.
 STAGED_SUFFIX: Final = ".quorate.new"
 JOURNAL: Final = "journal"
-READ: Final = "docs/operating.md, The data folder"
+READ: Final = "docs/operating.md, The data directory"
 _CLUSTER_ID: Final = pick(CommandKind.GENESIS, "cluster_id")
 
 

@@ -20,7 +20,7 @@ from oms.local.ports import bind_error
 
 PORT_MAX: Final = 65_535
 EVERYWHERE: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104  # and where we reach it
-_READ: Final = "docs/configuration.md, Clients on other machines"
+_READ: Final = "docs/security.md, Clients on other hosts"
 
 shown = place  # people read an address as it is in settings
 

@@ -1,4 +1,4 @@
-"""New keys for all processes of a venue that trades (docs/operating.md, Change every key).
+"""New keys for all processes of a venue that trades (docs/security.md, Rotate all keys).
 
 Called by `oms cluster keys`. `change` makes them, and the former keys remain valid: running nodes
 accept the new ones, and a restarted process uses its new key and reaches the others by either.
@@ -32,7 +32,7 @@ from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, Z85_KEY_BYTES, PublicKey
 
 STAGED: Final = "new-keys"
-READ: Final = "docs/operating.md, Change every key"
+READ: Final = "docs/security.md, Rotate all keys"
 _OWNER_FILE: Final = "cluster-id"  # in the staging directory
 _ANSWER_S: Final = 2.0
 _SECRET: Final = keys.secret_file("")

@@ -50,7 +50,7 @@ _PASSING: Final = frozenset(  # refusals that end by themselves, as while a day 
         RejectReason.BAD_VALUE,
     }
 )
-_READ: Final = "docs/configuration.md, A test venue"
+_READ: Final = "docs/configuration.md, Test venues"
 
 # Commands of a genesis whose effect can be changed later.
 _Kept = (

@@ -36,7 +36,7 @@ POLL_S: Final = 0.02
 MARKET_QTY: Final = 1_000  # robots quote so much on each side, then trade it
 _NODE_MODULE: Final = "oms.node.main"
 _GATEWAY_MODULES: Final = {protocol: kind.module for protocol, kind in KINDS.items()}
-_READ: Final = "docs/trouble.md, When something does not start"
+_READ: Final = "docs/trouble.md, Startup errors"
 
 
 class VenueError(VenueUnavailable):

@@ -32,5 +32,5 @@ def make_engine(kind: str) -> Engine:
         what=f"unknown engine {kind!r}",
         why='the setting `engine` must be "core" or "reference"',
         do='set engine = "core" in node.toml, or "reference" for tests',
-        read="docs/trouble.md, When something does not start",
+        read="docs/trouble.md, Startup errors",
     )

@@ -57,7 +57,7 @@ def load_entries(path: Path) -> list[bytes]:
         what=f"cannot read the genesis file {path}",
         why=why,
         do="create the venue again with `oms up --data DIR` in an empty directory",
-        read="docs/trouble.md, When something does not start",
+        read="docs/trouble.md, Startup errors",
     )
 
 
@@ -71,5 +71,5 @@ def _check_rules(entry: bytes) -> None:
             what=f"the venue has rule version {version}",
             why=f"this release supports rule versions {RULES_OLDEST} to {RULES_KNOWN}",
             do="start the venue with the release that created it",
-            read="docs/trouble.md, When something does not start",
+            read="docs/trouble.md, Startup errors",
         )

@@ -58,7 +58,7 @@ from oms.transport.process_start import pin_to_core, raise_open_files
 
 START_S: Final = 600  # to read a snapshot and its outputs, and as long again to read the journal
 STOP_S: Final = 60
-_READ = "docs/trouble.md, When something does not start"
+_READ = "docs/trouble.md, Startup errors"
 
 
 def _lock(folder: Path) -> int:
@@ -326,7 +326,7 @@ class Node:
                 what=f"{node_id} is no longer a member of the cluster",
                 why=f"{loop.successor} replaced this node while it was down",
                 do="remove this node's directory, and do not start the node again",
-                read="docs/machines.md, A machine is lost",
+                read="docs/machines.md, Replace a lost host",
             )
         if self.wakeup.is_restart_wanted and not self.wakeup.is_stop_wanted:
             system.run_on(self._cores)

@@ -21,7 +21,7 @@ from oms.transport.keys import ZapHandler
 from oms.transport.process_start import open_files_max, wait_for_name
 from oms.transport.sockets import Socket
 
-_READ = "docs/trouble.md, When something does not start"
+_READ = "docs/trouble.md, Startup errors"
 
 
 class Doors(NamedTuple):

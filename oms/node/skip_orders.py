@@ -110,5 +110,5 @@ def _unusable(path: Path, why: str) -> SettingsError:
         what=f"cannot use the skip instructions in {path}",
         why=why,
         do="copy the file from another node of this venue; never edit or delete it",
-        read="docs/trouble.md, An entry that kills nodes",
+        read="docs/trouble.md, A log entry crashes the nodes",
     )

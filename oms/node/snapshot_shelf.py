@@ -27,7 +27,7 @@ from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
 
 SET_ASIDE: Final = "set-aside"
 _MAKING: Final = "events.log.making"  # a start does not look at it
-_READ: Final = "docs/operating.md, Snapshots"
+_READ: Final = "docs/operating.md, Create and verify a snapshot"
 
 
 class NodeFolder(msgspec.Struct, frozen=True):

@@ -44,7 +44,7 @@ def format_folder(
             what=f"cannot create a journal in {folder}",
             why=error.strerror or str(error),
             do="specify a new or empty directory",
-            read="docs/trouble.md, When something does not start",
+            read="docs/trouble.md, Startup errors",
         ) from error
     sync_folder(folder.parent)
 
@@ -60,6 +60,6 @@ def lock_folder(folder: Path) -> int:
             what=f"cannot open the journal in {folder}",
             why="another process has the journal open",
             do="stop the node that uses this directory first",
-            read="docs/trouble.md, When something does not start",
+            read="docs/trouble.md, Startup errors",
         ) from error
     return fd

@@ -204,5 +204,5 @@ def _unreadable(folder: Path, why: str) -> SettingsError:
         what=f"cannot read the journal in {folder}",
         why=why,
         do="specify the data directory of a venue and one of its nodes",
-        read="docs/operating.md, The log",
+        read="docs/logs.md, Inspect and verify the log",
     )

@@ -227,7 +227,7 @@ def _check_owner(folder: Path, header: fmt.SegmentHeader, owner: tuple[int, str]
                 f"{owner[0]:016x}"
             ),
             do="use this node's own directory; never copy a journal from one node to another",
-            read="docs/trouble.md, When something does not start",
+            read="docs/trouble.md, Startup errors",
         )
 
 

@@ -100,7 +100,7 @@ def listen(address: tuple[str, int]) -> socket.socket:
             what=f"cannot listen for other nodes on {address[0]}:{address[1]}",
             why=error.strerror or str(error),
             do="free the address, or change this node's address in every node's settings",
-            read="docs/trouble.md, When something does not start",
+            read="docs/trouble.md, Startup errors",
         ) from error
     sock.setblocking(False)
     return sock

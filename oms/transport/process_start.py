@@ -13,7 +13,7 @@ from oms.transport.sockets import has_name
 
 NAME_WAIT_S: Final = 15
 _NAME_AGAIN_S: Final = 0.2
-_READ: Final = "docs/trouble.md, When something does not start"
+_READ: Final = "docs/trouble.md, Startup errors"
 
 
 def raise_open_files() -> None:

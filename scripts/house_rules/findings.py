@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 MESSAGES = {
     "folders": "no folder of the import table (scripts/tidy.toml) has this module: give it a row",
-    "imports": "{folder} may not import {name} (ARCHITECTURE.md, Who imports whom): it may import"
+    "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it may import"
     " {ours}; move the code to the folder it belongs to, or hand the value in",
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"
     " bytes, messages and now_ns as arguments",
@@ -21,21 +21,21 @@ MESSAGES = {
     " `noexcept nogil` or `except? -1`",
     "floats": "code that decides knows integers only (CONTRIBUTING.md, Names): prices in 10^-4,"
     " times in nanoseconds",
-    "size": "{count} lines, at most {most} (CONTRIBUTING.md, Shape of a file): one concept a file,"
+    "size": "{count} lines, at most {most} (CONTRIBUTING.md, File structure): one concept a file,"
     " so split it",
-    "columns": "{count} columns, at most {most} (CONTRIBUTING.md, Shape of a file): break the line",
+    "columns": "{count} columns, at most {most} (CONTRIBUTING.md, File structure): break the line",
     "unfinished": "nothing is left for later in the code (CONTRIBUTING.md, Comments): finish it, or"
     " write it in the issue",
     "homeless": "'{name}' names no concept (CONTRIBUTING.md, Names): a file is named after what it"
     " holds",
-    "header": "no header (CONTRIBUTING.md, Shape of a file): say what the file is for, who calls it"
+    "header": "no header (CONTRIBUTING.md, File structure): say what the file is for, who calls it"
     " and what it promises",
     "names": "'{name}': we say {instead}, not {word} (CONTRIBUTING.md, Names)",
     "sockets": "sockets are made in oms/transport/sockets.py, where every option is written out; a"
     " place that needs one of its own has an [[allowed]] row in scripts/tidy.toml",
     "own-venue": "a test takes the venue of its worker, the fixture `venue` (tests/README.md, Real"
     " processes); who cannot stands with a reason under [own_venues] in scripts/tidy.toml",
-    "init": "__init__.py is empty (CONTRIBUTING.md, Shape of a file): import from the module that"
+    "init": "__init__.py is empty (CONTRIBUTING.md, File structure): import from the module that"
     " has it",
     "unused": "nobody imports this module: remove it, or list it under [entry_points] in"
     " scripts/tidy.toml",

@@ -27,9 +27,11 @@ NAMELESS = re.compile(
 # These words are never right in the manual or in a message. Keep the list short: a banned word is
 # easily replaced by another odd one, which only a reader notices.
 NONSTANDARD = re.compile(
-    r"(?<![\w/.-])(?:anew|verbs?|mend(?:s|ed)?|time-outs?|fail-overs?|tables of reports)\b(?![/.]\w)",
+    r"(?<![\w/.-])(?:anew|verbs?|mend(?:s|ed)?|time-outs?|fail-overs?|tables of reports)"
+    r"\b(?![/.]\w)",
     re.IGNORECASE,
 )
+RELEASED_TEXTS = "gateways/fix/texts_before_rules_9.py"  # A resent message must be identical.
 
 
 def check_page_terms(path: str, text: str) -> Iterator[Finding]:
@@ -41,7 +43,7 @@ def check_page_terms(path: str, text: str) -> Iterator[Finding]:
 
 def check_message_terms(source: Source) -> Iterator[Finding]:
     """Find the nonstandard words in string literals of several words, other than docstrings."""
-    if not source.is_python:
+    if not source.is_python or source.path == RELEASED_TEXTS:
         return
     nodes = list(ast.walk(ast.parse(source.text)))
     docstrings = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}

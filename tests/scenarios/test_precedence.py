@@ -1,4 +1,4 @@
-"""An order that breaks two rules is refused for the first one in docs/trading.md, Precedence.
+"""An order that breaks two rules is refused for the first one in docs/trading.md, Reject reasons.
 
 Each rule has a way to break it without breaking the others; one order breaks it together with each
 of the next three in the table, on both engines. If a rule can be broken in several ways, each with

@@ -23,7 +23,7 @@ from oms.messages import link, views
 from oms.messages.event_records import Event
 
 UNSIGNED: Final = (0, 0, 0, 0)  # filled in by the session
-_READ: Final = "docs/operating.md, Admin commands"
+_READ: Final = "docs/administration.md, Admin commands"
 
 
 class VenueHere(Protocol):

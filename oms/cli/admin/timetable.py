@@ -36,7 +36,9 @@ def set_timetable(
     data: Data,
     file: Annotated[
         Path,
-        typer.Argument(help="The trading schedule, as a TOML file (docs/operating.md, Timetable)."),
+        typer.Argument(
+            help="The trading schedule, as a TOML file (docs/administration.md, Trading schedule)."
+        ),
     ],
 ) -> None:
     """Install a trading schedule from a file.

@@ -17,7 +17,7 @@ from oms.messages import link
 
 STATUS_S: Final = 1.0
 POLL_S: Final = 0.05
-_READ: Final = "docs/operating.md, Fail over on purpose"
+_READ: Final = "docs/operating.md, Transfer leadership"
 
 app = typer.Typer()
 

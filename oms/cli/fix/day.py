@@ -143,7 +143,7 @@ class Day:
             what=f"there is no message {first}",
             why=f"the last MsgSeqNum that the venue sent on that day is {numbers[-1]}",
             do="specify a lower number with --from, or another --day",
-            read="docs/operating.md, What was said by FIX",
+            read="docs/logs.md, FIX messages",
         )
 
     def _venue_messages(self, own: Numbered) -> Iterator[FixMessage]:

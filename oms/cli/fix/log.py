@@ -25,7 +25,7 @@ from oms.node.event_file import EventFile
 
 _TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond
 _SOH: Final = "\x01"
-_READ: Final = "docs/operating.md, What was said by FIX"
+_READ: Final = "docs/logs.md, FIX messages"
 
 
 class Form(Enum):

@@ -75,7 +75,7 @@ def kept_directory(folder: NodeFolder) -> views.Directory:
             why="the node is not running, and its snapshots and log are not sufficient to rebuild"
             " its state",
             do="start the venue with `oms up`, or choose another node with --node",
-            read="docs/operating.md, The log",
+            read="docs/logs.md, Inspect and verify the log",
         )
     return engine.directory()
 
@@ -111,7 +111,7 @@ def rescalings(folder: NodeFolder, from_event_seq: int) -> list[Rescaled]:
             why="an instrument's decimal places have changed since, and this node no longer has"
             " the earlier log",
             do="choose another node with --node, or move the archived days back",
-            read="docs/operating.md, The log",
+            read="docs/logs.md, Inspect and verify the log",
         )
     return found
 

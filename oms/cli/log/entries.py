@@ -27,7 +27,7 @@ from oms.output_files import new_file
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_reader import JournalEntry, JournalReader
 
-_READ = "docs/operating.md, The log"
+_READ = "docs/logs.md, Inspect and verify the log"
 _encode = msgspec.json.Encoder().encode
 
 app = typer.Typer()

@@ -229,5 +229,5 @@ def no_day(folder: NodeFolder, day: int, current: int) -> SettingsError:
         why=f"the node has events for {', '.join(map(date_text, [*days, current]))}",
         do="choose another --day or --node, or move the day's directory back to"
         f" {folder.path}/archive",
-        read="docs/operating.md, The log",
+        read="docs/logs.md, Inspect and verify the log",
     )

@@ -27,7 +27,7 @@ from oms.node.snapshot_shelf import NodeFolder, stopped
 from oms.replication import snapshot_file
 from oms.replication.errors import JournalDamagedError
 
-_READ: Final = "docs/trouble.md, An entry that kills nodes"
+_READ: Final = "docs/trouble.md, A log entry crashes the nodes"
 
 app = typer.Typer()
 

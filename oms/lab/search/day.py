@@ -180,7 +180,7 @@ def _unwritable(path: Path, error: OSError) -> SettingsError:
         what=f"cannot save the failing day as {path}",
         why=error.strerror or str(error),
         do="move that file away, or copy the program to a writable directory",
-        read="docs/lab.md, Search",
+        read="docs/position-errors.md, Search a program",
     )
 
 
@@ -203,5 +203,5 @@ def _unplayable(path: Path, why: str) -> SettingsError:
         what=f"{path} is not a valid day file",
         why=why,
         do="pass a file that `oms lab search` wrote, or run the search again",
-        read="docs/lab.md, Search",
+        read="docs/position-errors.md, Search a program",
     )

@@ -76,7 +76,7 @@ class Program:
             what=f"cannot load the program {self.path.name}",
             why=why,
             do="pass a Python file that defines `trade(client, day)`",
-            read="docs/lab.md, Search",
+            read="docs/position-errors.md, Search a program",
         )
 
     def line_of(self, frame: FrameType | None) -> int:
@@ -137,7 +137,7 @@ def _function_that_refuses(what: str) -> Callable[[object], NoReturn]:
         raise Failure(
             "refused",
             f"the program started {what}, which cannot run in simulated time; use the pytest "
-            "fixture `venue` (docs/testing.md, A venue in your tests)",
+            "fixture `venue` (docs/testing.md, Fixtures)",
         )
 
     return refuse

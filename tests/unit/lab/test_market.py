@@ -205,5 +205,5 @@ def test_a_silent_client_is_logged_out_and_comes_back():
 
 def test_an_order_prints_in_the_decimals_of_its_instrument():
     market = Market()
-    market.admin("instrument", "add", "GOLD", "--quantity-scale", 2, "--lot-size", "0.01")
+    market.admin("instrument", "add", "GOLD", "--decimals", 2)
     assert "BUY 1.25 GOLD @ 12.05" in repr(market.client().enter("GOLD", "BUY", 125, 1205))
