@@ -25,7 +25,7 @@ def leave_network() -> None:
     user, group = os.getuid(), os.getgid()
     if ctypes.CDLL(None, use_errno=True).unshare(_CLONE_NEWUSER | _CLONE_NEWNET):
         number = ctypes.get_errno()
-        raise OSError(number, f"no network namespace: {os.strerror(number)}")
+        raise OSError(number, f"cannot create a network namespace: {os.strerror(number)}")
     for name, text in (
         ("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")
     ):  # fmt: skip

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.config import SettingsError
+from oms.errors import InvalidArgument, InvalidConfiguration
 
 _HERE: Final = Path(__file__).parent
 _MESSAGE_BYTES_MAX: Final = 1_024
@@ -25,7 +25,7 @@ Address = tuple[str, int]
 
 
 def run(command: Sequence[str], gateways: Sequence[Address], key: tuple[str, str]) -> int:
-    """Run the bot; returns its exit code. `key`: id and secret. Raises: SettingsError."""
+    """Run the bot; returns its exit code. `key`: id and secret. Raises: QuorateError."""
     port = gateways[0][1]
     here, there = socket.socketpair()
     with here:
@@ -39,11 +39,17 @@ def run(command: Sequence[str], gateways: Sequence[Address], key: tuple[str, str
             why = here.recv(_MESSAGE_BYTES_MAX)  # empty: its program has started
     if why or not doors:
         bot.wait()
-        raise SettingsError(
+        if doors:  # The namespace exists, so the command itself could not be executed.
+            raise InvalidArgument(
+                what="the bot was not started",
+                why=f"cannot run {command[0]!r}: {why.decode()}",
+                do="check the command that follows `--`",
+                read="docs/bots.md, Nobody else hears of it",
+            )
+        raise InvalidConfiguration(
             what="the bot was not started",
-            why=why.decode() or "its process has ended at once",
-            do="let users have network namespaces (`unshare -rn true` tries it), or look for the"
-            " command's name",
+            why=why.decode() or "the process exited before its network was set up",
+            do="enable unprivileged user and network namespaces; `unshare -rn true` must succeed",
             read="docs/bots.md, Nobody else hears of it",
         )
     signal.signal(signal.SIGINT, lambda *_: None)  # the terminal sends it to the bot, too

@@ -21,15 +21,18 @@ app = typer.Typer()
 
 @app.command("run-bot")
 def run_bot(
-    command: Annotated[list[str], typer.Argument(help="What starts the bot.")],
-    login: Annotated[str, typer.Option("--as", metavar="USER", help="Whose orders it enters.")],
+    command: Annotated[list[str], typer.Argument(help="The bot's command line, after `--`.")],
+    login: Annotated[
+        str, typer.Option("--as", metavar="USER", help="The user that the bot trades as.")
+    ],
     data: Folder,
 ) -> None:
-    """Run a trading bot on this venue, and nowhere else.
+    """Run a Binance or Alpaca bot against this venue only.
 
-    Its SDK (ccxt, python-binance) finds the venue and USER's API key by itself. The bot runs in a
-    network namespace that has one way out, to the venue; where the system gives none, it does not
-    start. Exit code: the bot's own.
+    The bot's SDK (ccxt, python-binance, binance-connector, alpaca-py or alpaca-trade-api) is
+    redirected to the venue and given USER's API key. The bot runs in a network namespace from
+    which it can reach only the venue. If no namespace can be created, the bot is not started.
+    The command exits with the bot's exit code.
 
     Example: oms run-bot --as ALICE -- python bot.py
     """

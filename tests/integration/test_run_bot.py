@@ -14,7 +14,7 @@ import pytest
 
 from oms.bots import launch
 from oms.cli.run_bot import own_key
-from oms.config import SettingsError
+from oms.errors import InvalidConfiguration
 from oms.local.admin import AdminSession
 from oms.local.requests import NodeRequests
 from oms.local.samples import GUEST
@@ -154,6 +154,6 @@ def test_without_such_a_network_the_bot_is_not_started(monkeypatch, tmp_path) ->
     assert flag in text
     (tmp_path / "inside.py").write_text(text.replace(flag, "_CLONE_NEWNET: Final = 1"))
     monkeypatch.setattr(launch, "_HERE", tmp_path)
-    with pytest.raises(SettingsError, match="no network namespace"):
+    with pytest.raises(InvalidConfiguration, match="cannot create a network namespace"):
         launch.run(["touch", str(began)], [("127.0.0.1", 9)], ("id", "secret"))
     assert not began.exists()
