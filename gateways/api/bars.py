@@ -29,7 +29,11 @@ class BarsWanted(NoParameters, frozen=True, kw_only=True):
 
 
 async def bars(call: Call) -> Answer:
-    """Open, high, low, close and quantity of each minute, or longer, of a trading day."""
+    """Get an instrument's bars (candles).
+
+    Returns the open, high, low, close and volume of each interval in which there was a trade, for
+    the latest 2,880 minutes of one trading day. Past days require the reporting database.
+    """
     wanted, venue = call.expect(BarsWanted), call.venue
     instrument_id, date = venue.instrument(call.path["symbol"]).instrument_id, wanted.trading_date
     from_ns, length = since_ns(wanted.since), wanted.minutes
@@ -46,7 +50,7 @@ async def bars(call: Call) -> Answer:
 
 
 async def statistics(call: Call) -> Answer:
-    """First, highest, lowest and last price, quantity and value of the last 24 hours."""
+    """Get an instrument's statistics for the last 24 hours."""
     venue, symbol = call.venue, call.path["symbol"]
     _, *scales = venue.names.label(venue.instrument(symbol).instrument_id)
     until_ns = venue.requests.log_ns()

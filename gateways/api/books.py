@@ -8,7 +8,7 @@ import asyncio
 from struct import iter_unpack
 from typing import Final
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import SEE_LOG, Refusal
 from oms.gateways.api.questions import Questions
 from oms.gateways.itch.days import Days
 from oms.link.event_order import EventOrder
@@ -61,11 +61,11 @@ class Books:
                 request = ReplayEvents(self._order.next_seq)
                 past, _ = await self._questions.ask(request, Records)
                 if not past.data:
-                    raise Refusal("UNAVAILABLE", "no node has the day's events", retry_after_s=1)
+                    raise Refusal("UNAVAILABLE", "no node returned today's events", retry_after_s=1)
                 self.hear(past.data)
         self._update_books(b"")
         if self._is_broken:
-            raise Refusal("INTERNAL", "the gateway's log has more")
+            raise Refusal("INTERNAL", SEE_LOG)
         symbol = self._symbol_of(instrument_id).decode().rstrip()
         day = self._market.days.get(self._market.newest)
         book = None if day is None else day.books.books.get(symbol)

@@ -16,7 +16,7 @@ from oms.gateways.api.identity import signed_text
 from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.logins import Login, Logins
 from oms.gateways.api.names import Asker
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.problems import SEE_LOG, Refusal, wrong_field
 from oms.gateways.api.text import read_time
 from oms.gateways.api.venue import Venue
 from oms.link.events import Clock
@@ -24,7 +24,7 @@ from oms.messages.enums import Entitlement
 from oms.process_log import Log, trace_of
 
 JsonObject = dict[str, object]
-Seq = Annotated[int, Meta(ge=0, le=(1 << 62), description="answer nothing older than this event")]
+Seq = Annotated[int, Meta(ge=0, le=(1 << 62))]
 Limit = Annotated[int, Meta(ge=1, le=PAGE_ROWS_MAX)]
 _MS: Final = 1_000_000
 _T = TypeVar("_T", bound=msgspec.Struct)
@@ -124,8 +124,14 @@ class Route(msgspec.Struct, frozen=True):
     problems: tuple[str, ...] = ()
 
     @property
+    def summary(self) -> str:
+        """The first line of the docstring."""
+        return (self.handle.__doc__ or "").partition("\n")[0]
+
+    @property
     def description(self) -> str:
-        return " ".join((self.handle.__doc__ or "").split())
+        """The rest of the docstring."""
+        return " ".join((self.handle.__doc__ or "").partition("\n")[2].split())
 
 
 class RequestParts(NamedTuple):
@@ -150,7 +156,7 @@ async def carry_out(call: Call, parts: RequestParts) -> Answer:
     route = parts.route
     for field, value in parts.path.items():
         if not value:
-            raise wrong_field(field, "it is missing")
+            raise wrong_field(field, "is required")
     query = parts.query | {"min_seq": call.parameters.min_seq}
     parameters = convert(query, route.parameters, strict=False)
     body = None if route.takes is None else convert(parts.body, route.takes)
@@ -163,14 +169,14 @@ def since_ns(text: str | None) -> int:
     """The time of a parameter `since`; 0 if it is left out. Raises: Refusal."""
     found = 0 if text is None else read_time(text)
     if found is None:
-        raise wrong_field("since", f"{text} is no time")
+        raise wrong_field("since", f"must be a valid time, not {text}")
     return found
 
 
 def fault(shared: Shared, path: str, error: Exception) -> Refusal:
     """Log an unexpected error of the gateway, and return the client's answer."""
     shared.log.error("request_fault", path=path, trace=trace_of(error))
-    return Refusal("INTERNAL", "the gateway's log has more")
+    return Refusal("INTERNAL", SEE_LOG)
 
 
 def identify(
@@ -189,7 +195,7 @@ def identify(
         except Refusal as refusal:
             return refusal, b""
     if b"quorate-signature" not in headers:
-        return Refusal("UNKNOWN_CREDENTIALS", f"say who asks: {how}"), b""
+        return Refusal("UNKNOWN_CREDENTIALS", f"authentication is required; send {how}"), b""
 
     def header(name: bytes) -> str:
         return headers.get(name, b"").decode("latin-1")

@@ -15,7 +15,7 @@ from oms.gateways.api.followed_topic import FollowedTopic
 from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import SEE_LOG, Refusal
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.requests import Requests
@@ -75,7 +75,7 @@ class ChannelTable:
         task = self._channels.get(name)
         if task is None:
             if len(self._channels) >= CHANNELS_MAX:
-                raise Refusal("CAPACITY", "this gateway follows as many accounts as it can")
+                raise Refusal("CAPACITY", f"the gateway is at its limit of {CHANNELS_MAX} channels")
             content = partial(make, name, self._names)
             channel = Channel(name, topic.decode(), content, self._questions.past)
             channel.followed.fail = partial(self._drop_failed, channel, followed, number)
@@ -84,13 +84,13 @@ class ChannelTable:
         try:
             channel = await asyncio.shield(task)
         except TimeoutError:
-            text = f"{name} could not be read in time"
+            text = f"timed out while loading channel {name}"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
         finally:
             if task.done() and (task.cancelled() or task.exception() is not None):
                 self._channels.pop(name, None)
         if channel.is_over:
-            raise Refusal("INTERNAL", "the gateway's log has more")
+            raise Refusal("INTERNAL", SEE_LOG)
         return channel
 
     def _drop_failed(

@@ -136,7 +136,7 @@ class Channel:
         """
         self._had_listener = True
         if after > self.seq:
-            raise Refusal("NOT_FOUND", f"{self.name} is at {self.seq}: {after} has not come yet")
+            raise Refusal("NOT_FOUND", f"after {after} is beyond {self.name}'s last seq {self.seq}")
         if after == self.seq or self._reaches_back_to(after + 1):
             begin()
             self._join(listener, after + 1)
@@ -199,4 +199,4 @@ class _Past:
 
 
 def _not_kept(after: int) -> Refusal:
-    return Refusal("NOT_FOUND", f"what came behind {after} is not kept any more")
+    return Refusal("NOT_FOUND", f"the events after seq {after} are no longer available")

@@ -1,8 +1,8 @@
 """The requests and answers of the API, as plain data.
 
 Used by every gateway: requests are checked against these classes, and OpenAPI describes them with
-their docstrings, which clients read. Fields have the glossary's names. Amounts, ids and numbers of
-the log are text, because JSON's numbers lose digits. Fields are only added, with a default.
+their docstrings and `descriptions.toml`. Amounts, IDs and sequence numbers are strings, because
+JSON numbers lose digits. Fields are only added, with a default.
 """
 
 from typing import Annotated, Final, Literal
@@ -47,7 +47,7 @@ class OrderEntry(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
 
 
 class OrderChange(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """What is to be different about a live order; what is not named stays."""
+    """The changes to an open order. Omitted fields keep their values, except for `min_qty`."""
 
     order_qty: fields.Decimal | None = None  # the total, including the executed quantity
     price: fields.Decimal | None = None
@@ -63,7 +63,7 @@ class OrderChange(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
 
 
 class MassCancel(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """All live orders of an account, or those that fit."""
+    """A request to cancel an account's open orders, optionally of one instrument or side."""
 
     account: fields.Name
     symbol: fields.Name | None = None
@@ -71,7 +71,7 @@ class MassCancel(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
 
 
 class TokenRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """User and password; both are left out in a signed request."""
+    """The credentials for a token. Omit both fields in a signed request."""
 
     user: Annotated[str, Meta(min_length=1, max_length=16)] | None = None
     password: Annotated[str, Meta(min_length=1, max_length=128)] | None = None
@@ -81,7 +81,7 @@ class TokenRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_o
 
 
 class Order(msgspec.Struct, frozen=True, kw_only=True):
-    """An order as it stands."""
+    """The current state of an order."""
 
     order_id: str
     client_order_id: str | None
@@ -115,14 +115,14 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Orders(msgspec.Struct, frozen=True):
-    """One page, in the log's order."""
+    """One page of orders."""
 
     orders: list[Order]
     next: str | None  # the next page's cursor
 
 
 class Execution(msgspec.Struct, frozen=True, kw_only=True):
-    """One side of a trade. `is_busted`: it was taken back."""
+    """An execution (fill), which is one side of a trade."""
 
     exec_id: str
     match_id: str
@@ -141,14 +141,14 @@ class Execution(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Executions(msgspec.Struct, frozen=True):
-    """One page, in the log's order."""
+    """One page of executions."""
 
     executions: list[Execution]
     next: str | None
 
 
 class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", tag="event"):
-    """An event of an order, with the order as it is afterwards."""
+    """An order event, with the state of the order after the event."""
 
     channel: str
     seq: str
@@ -162,19 +162,19 @@ class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", ta
 
 
 class OrderEvents(msgspec.Struct, frozen=True):
-    """An order's events, as in stream `orders`."""
+    """The history of an order."""
 
     events: list[OrderEvent]
 
 
 class Canceled(msgspec.Struct, frozen=True):
-    """How many orders a mass cancel has ended."""
+    """The result of a mass cancel."""
 
     canceled: int
 
 
 class Balance(msgspec.Struct, frozen=True):
-    """Money of one currency; `hold` is kept for live orders."""
+    """An account's cash in one currency."""
 
     currency: str
     cash: str
@@ -182,7 +182,7 @@ class Balance(msgspec.Struct, frozen=True):
 
 
 class Position(msgspec.Struct, frozen=True, kw_only=True):
-    """What an account has of an instrument; below zero: it is short."""
+    """An account's position in one instrument."""
 
     symbol: str
     qty: str
@@ -197,7 +197,7 @@ LimitName = Literal["OPEN_ORDERS", "EXPOSURE", "LONG", "SHORT"]
 
 
 class Limit(msgspec.Struct, frozen=True):
-    """What an account may have at once, and how much of that it has."""
+    """A risk limit of an account, and its current usage."""
 
     name: LimitName
     used: str
@@ -206,7 +206,7 @@ class Limit(msgspec.Struct, frozen=True):
 
 
 class Account(msgspec.Struct, frozen=True, kw_only=True):
-    """An account as it stands."""
+    """The current state of an account."""
 
     account: str
     balances: list[Balance]
@@ -218,20 +218,20 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Accounts(msgspec.Struct, frozen=True):
-    """The accounts that the asker may read, and what else it may do with each."""
+    """The accounts on which the user has a permission."""
 
     accounts: dict[str, list[str]]
 
 
 class Tick(msgspec.Struct, frozen=True):
-    """From this price on, prices are multiples of `tick`."""
+    """One price range of a tick size table."""
 
     price: str
     tick: str
 
 
 class Instrument(msgspec.Struct, frozen=True, kw_only=True):
-    """An instrument as it stands."""
+    """The definition and current state of an instrument."""
 
     symbol: str
     phase: str
@@ -248,13 +248,13 @@ class Instrument(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Instruments(msgspec.Struct, frozen=True):
-    """All there are."""
+    """The instruments of the venue."""
 
     instruments: list[Instrument]
 
 
 class Level(msgspec.Struct, frozen=True):
-    """All orders at one price."""
+    """One price level of an order book."""
 
     price: str
     qty: str
@@ -262,7 +262,7 @@ class Level(msgspec.Struct, frozen=True):
 
 
 class Book(msgspec.Struct, frozen=True):
-    """The best levels of a book, best first."""
+    """The best price levels of an order book."""
 
     symbol: str
     bids: list[Level]
@@ -271,7 +271,7 @@ class Book(msgspec.Struct, frozen=True):
 
 
 class Trade(msgspec.Struct, frozen=True, kw_only=True):
-    """What the public sees of a trade. `side` is the incoming order's."""
+    """A trade, as published in market data."""
 
     match_id: str
     price: str
@@ -282,20 +282,20 @@ class Trade(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Trades(msgspec.Struct, frozen=True):
-    """An instrument's last trades, the newest last."""
+    """An instrument's latest trades."""
 
     trades: list[Trade]
 
 
 class Token(msgspec.Struct, frozen=True):
-    """A bearer token, good at every gateway of the venue."""
+    """A bearer token, which is valid at every HTTP and gRPC gateway of the venue."""
 
     token: str
     expires_at: str
 
 
 class Bar(msgspec.Struct, frozen=True):
-    """What was traded in some minutes; there is none where nothing was."""
+    """A bar (candle). An interval without trades has no bar."""
 
     time: str  # its start
     open: str
@@ -306,14 +306,14 @@ class Bar(msgspec.Struct, frozen=True):
 
 
 class Bars(msgspec.Struct, frozen=True):
-    """An instrument's bars of one trading day, the newest last."""
+    """An instrument's bars for one trading day."""
 
     bars: list[Bar]
     seq: str  # the last event of channel `market` that is included; 0 for past days
 
 
 class Statistics(msgspec.Struct, frozen=True, kw_only=True):
-    """What was traded in 24 hours, the trading day before included; no price: nothing was."""
+    """An instrument's trading in the last 24 hours, including the previous trading day."""
 
     symbol: str
     since: str
@@ -327,7 +327,7 @@ class Statistics(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Clock(msgspec.Struct, frozen=True, kw_only=True):
-    """What time it is here; when it opens and closes next, if a timetable is followed."""
+    """The venue's time and its next trading hours."""
 
     time: str
     trading_date: str
@@ -337,7 +337,7 @@ class Clock(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class CalendarDay(msgspec.Struct, frozen=True):
-    """From when to when a date trades continuously."""
+    """The hours of continuous trading on one day."""
 
     trading_date: str
     open: str
@@ -345,14 +345,14 @@ class CalendarDay(msgspec.Struct, frozen=True):
 
 
 class Calendar(msgspec.Struct, frozen=True):
-    """The dates that trade, as the timetable has them."""
+    """The trading days, according to the trading schedule."""
 
     days: list[CalendarDay]
     time_zone: str | None  # None: the venue follows no timetable
 
 
 class Member(msgspec.Struct, frozen=True, kw_only=True):
-    """A node, as the gateway has heard of it last."""
+    """The last status that the gateway received from a node."""
 
     name: str
     role: str  # leader, follower, candidate or fenced
@@ -364,7 +364,7 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class LeaderChange(msgspec.Struct, frozen=True):
-    """Since then that node leads."""
+    """A change of the cluster's leader."""
 
     time: str
     leader: str
@@ -372,7 +372,7 @@ class LeaderChange(msgspec.Struct, frozen=True):
 
 
 class Gateway(msgspec.Struct, frozen=True):
-    """One through which somebody is logged in."""
+    """A gateway that has at least one session logged in."""
 
     protocol: str  # OUCH, FIX, HTTP or GRPC
     sessions: int  # HTTP and GRPC gateways have one session for all users
@@ -380,7 +380,7 @@ class Gateway(msgspec.Struct, frozen=True):
 
 
 class Cluster(msgspec.Struct, frozen=True, kw_only=True):
-    """The leader, the nodes, and the venue."""
+    """The status of the cluster."""
 
     venue_id: str  # part of the text that clients sign
     leader: str | None
@@ -397,14 +397,14 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Fault(msgspec.Struct, frozen=True):
-    """One field that is wrong; `pointer` names it (RFC 6901)."""
+    """An error in one field of a request."""
 
     pointer: str
     detail: str
 
 
 class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """Why a request has no other answer (RFC 9457)."""
+    """An error response in the format of RFC 9457 (problem details)."""
 
     type: str
     title: str

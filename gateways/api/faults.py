@@ -50,21 +50,24 @@ def _pattern_of(kind: object) -> re.Pattern[str]:
 
 
 _IN_WORDS: Final = (
-    (re.compile(r"got `null`"), "it is null: say what it is, or leave it out"),
-    (re.compile(r"Expected `str.*`, got `(int|float)`"), 'it is text: write it in quotes, as "10"'),
-    (re.compile(r"Expected `int.*`, got `str`"), "it is a whole number, without quotes"),
-    (re.compile(r"Expected `bool.*`, got"), "it is true or false"),
+    (re.compile(r"got `null`"), "must not be null; send a value or omit the field"),
+    (
+        re.compile(r"Expected `str.*`, got `(int|float)`"),
+        'must be a string in quotes, such as "10"',
+    ),
+    (re.compile(r"Expected `int.*`, got `str`"), "must be an integer without quotes"),
+    (re.compile(r"Expected `bool.*`, got"), "must be true or false"),
     *(
-        (_pattern_of(kind), f"it must be {_meta_of(kind).description}")
+        (_pattern_of(kind), f"must be {_meta_of(kind).description}")
         for kind in (Decimal, SignedDecimal, ClientOrderId, Time)
     ),
-    (_pattern_of(TradingDate), "it must be a day's eight digits: 20261221"),
-    (_pattern_of(SeqText), 'it must be a `seq` that an answer has said: "811"'),
-    (re.compile(r"Expected `int` >= (\d+)"), r"it must be at least \1"),
-    (re.compile(r"Expected `int` <= (\d+)"), r"it must be at most \1"),
-    (re.compile(r"Expected `str` of length >= (\d+)"), r"it must not be empty"),
-    (re.compile(r"Expected `str` of length <= (\d+)"), r"it has at most \1 characters"),
-    (re.compile(r"Expected `(\w+).*`, got `(\w+)`"), r"it is of the kind \2, and must be \1"),
+    (_pattern_of(TradingDate), "must be a date in the form YYYYMMDD, such as 20261221"),
+    (_pattern_of(SeqText), 'must be a sequence number in quotes, such as "811"'),
+    (re.compile(r"Expected `int` >= (\d+)"), r"must be at least \1"),
+    (re.compile(r"Expected `int` <= (\d+)"), r"must be at most \1"),
+    (re.compile(r"Expected `str` of length >= (\d+)"), r"must not be empty"),
+    (re.compile(r"Expected `str` of length <= (\d+)"), r"must have at most \1 characters"),
+    (re.compile(r"Expected `(\w+).*`, got `(\w+)`"), r"must be of type \1, not \2"),
 )
 _OURS: Final = others_words("fields")
 
@@ -76,12 +79,12 @@ def read_json(text: bytes, decoder: msgspec.json.Decoder[_T]) -> _T:
     except msgspec.ValidationError as error:
         raise wrong(str(error), decoder.type) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise Refusal("MALFORMED", f"this is no JSON: {error}") from None
+        raise Refusal("MALFORMED", f"the request is not valid JSON: {error}") from None
     if text.count(b":") != len(_by_key(text)):  # a key is there twice, or a value contains a colon
         keys = [key for key, _ in json.loads(text, object_pairs_hook=list)]
         for key in keys:
             if keys.count(key) > 1:
-                raise wrong_field(key, "it is there twice")
+                raise wrong_field(key, "appears twice")
     return found
 
 
@@ -90,7 +93,7 @@ def read_query(text: bytes) -> dict[str, str]:
     pairs = parse_qsl(text.decode("latin-1"), keep_blank_values=True)
     given = dict(pairs)
     if len(given) != len(pairs):
-        raise Refusal("MALFORMED", "a parameter is given twice")
+        raise Refusal("MALFORMED", "a query parameter appears twice")
     return given
 
 
@@ -101,20 +104,22 @@ def wrong(text: str, kind: type[msgspec.Struct] | None = None) -> Refusal:
     name = ""
     if missing := _MISSING.search(detail):
         name = missing[1]
-        detail = "it is missing"
+        detail = "is required"
     elif unknown := _UNKNOWN.search(detail):
         name = unknown[1]
-        detail = f"there is no such field{_suggest_field(unknown[1], kind)}"
+        detail = f"is not a known field{_suggest_field(unknown[1], kind)}"
     elif (value := _ENUM.search(detail)) and kind is not None:
-        detail = f"{value[1]} is none of {', '.join(_allowed_words(kind, path.lstrip('.')))}"
+        allowed = ", ".join(_allowed_words(kind, path.lstrip(".")))
+        detail = f"must be one of {allowed}, not {value[1]}"
     else:
         found = ((pattern.search(detail), words) for pattern, words in _IN_WORDS)
-        detail = next((one.expand(words) for one, words in found if one is not None), detail)
+        general = f"is invalid: {detail}"
+        detail = next((one.expand(words) for one, words in found if one is not None), general)
     pointer = re.sub(r"\.|\[(\d+)\]", lambda found: "/" + (found[1] or ""), path)
     if name:
         pointer += "/" + name.replace("~", "~0").replace("/", "~1")  # RFC 6901
     field = f"{path}.{name}".strip(".") or "the body"
-    return Refusal("MALFORMED", f"{field}: {detail}", errors=(Fault(pointer, detail),))
+    return Refusal("MALFORMED", f"{field} {detail}", errors=(Fault(pointer, detail),))
 
 
 def _suggest_field(name: str, kind: type[msgspec.Struct] | None) -> str:
@@ -125,7 +130,7 @@ def _suggest_field(name: str, kind: type[msgspec.Struct] | None) -> str:
     likely = fields.get(plain) or _OURS.get(plain)
     if likely in fields.values():
         return f"; did you mean {likely}?"
-    return f"; there are {', '.join(kind.__struct_fields__)}"
+    return f"; the fields are {', '.join(kind.__struct_fields__)}"
 
 
 def _allowed_words(kind: type[msgspec.Struct], field: str) -> tuple[str, ...]:

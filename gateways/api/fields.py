@@ -16,14 +16,14 @@ def _form(pattern: str, description: str, example: str) -> Meta:
 
 
 _DIGITS: Final = r"[0-9]{1,15}(\.[0-9]{1,12})?"
-_DECIMAL: Final = "a decimal in plain digits, as text: "
+_DECIMAL: Final = "a decimal string without an exponent or separators, such as "
 Decimal: TypeAlias = Annotated[str, _form(_DIGITS, f"{_DECIMAL}108.05", "108.05")]
 SignedDecimal: TypeAlias = Annotated[str, _form(f"-?{_DIGITS}", f"{_DECIMAL}-0.05", "-0.05")]
-_ID: Final = "1 to 64 printable ASCII characters without a space"
+_ID: Final = "1 to 64 printable ASCII characters without spaces"
 ClientOrderId: TypeAlias = Annotated[str, _form(r"[!-~]{1,64}", _ID, "mm-1")]
 _NOW: Final = "2026-12-21T14:30:00Z"
-Time: TypeAlias = Annotated[str, _form(TIME[1:-1], f"a time in UTC, as {_NOW}", _NOW)]
-_DAY: Final = "what began on that day; without it: live orders, and what happened lately"
+Time: TypeAlias = Annotated[str, _form(TIME[1:-1], f"a time in UTC, such as {_NOW}", _NOW)]
+_DAY: Final = "a date in the form YYYYMMDD"
 TradingDate: TypeAlias = Annotated[str, _form(r"[0-9]{8}", _DAY, "20261221")]
 SeqText: TypeAlias = Annotated[str, Meta(pattern=r"^[0-9]{1,18}$(?!\n)")]
 Name: TypeAlias = Annotated[str, Meta(min_length=1, max_length=32)]

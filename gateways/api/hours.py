@@ -28,7 +28,11 @@ class CalendarWanted(NoParameters, frozen=True, kw_only=True):
 
 
 async def clock(call: Call) -> Answer:
-    """What time it is, whether the venue trades, and when it opens and closes next."""
+    """Get the market clock.
+
+    Returns the venue's time, whether any instrument is trading continuously, and the next open
+    and close. The last two require a trading schedule in the gateway's data directory.
+    """
     venue, timetable = call.venue, await _timetable(call)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
@@ -46,7 +50,10 @@ async def clock(call: Call) -> Answer:
 
 
 async def calendar(call: Call) -> Answer:
-    """The dates that trade, and from when to when."""
+    """Get the trading calendar.
+
+    Returns the trading days and their hours. The list is empty without a trading schedule.
+    """
     wanted, timetable = call.expect(CalendarWanted), await _timetable(call)
     if timetable is None:
         return Answer(c.Calendar([], None))
@@ -55,7 +62,7 @@ async def calendar(call: Call) -> Answer:
         try:
             first = date_of(int(wanted.trading_date))
         except ValueError as error:
-            raise wrong_field("trading_date", str(error)) from None
+            raise wrong_field("trading_date", f"is invalid: {error}") from None
     days = [
         c.CalendarDay(str(one.trading_date), write_time(one.open_ns), write_time(one.close_ns))
         for one in timetable.hours(first, wanted.days)
@@ -67,4 +74,4 @@ async def _timetable(call: Call) -> Timetable | None:
     try:
         return await asyncio.to_thread(call.venue.timetable)
     except SettingsError as error:
-        raise Refusal("UNAVAILABLE", "the venue's timetable cannot be read") from error
+        raise Refusal("UNAVAILABLE", "the venue's trading schedule cannot be read") from error

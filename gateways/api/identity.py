@@ -70,7 +70,7 @@ class Identity:
             (since_ms,) = _SINCE.unpack_from(body, _BODY.size)
         expiry_ms = min(now_ms + TOKEN_MS, since_ms + RENEWED_MS)
         if expiry_ms <= now_ms:
-            raise _unknown("the token was renewed for as long as that is possible: log in again")
+            raise _unknown("a token cannot be renewed for more than 12 hours; log in again")
         return self._seal(_BODY.pack(user_id, expiry_ms, mark) + _SINCE.pack(since_ms)), expiry_ms
 
     def _seal(self, body: bytes) -> str:
@@ -86,7 +86,7 @@ class Identity:
         user_id, expiry_ms = self._checked.get(token) or self._check_token(token, names)
         asker = names.asker_by_id(user_id)
         if asker is None or expiry_ms < now_ms:
-            raise _unknown("the token is over: ask for another one at POST /v1/tokens")
+            raise _unknown("the token has expired; request a new token with POST /v1/tokens")
         self._checked[token] = user_id, expiry_ms
         return asker
 
@@ -94,11 +94,11 @@ class Identity:
         body, mac = _split_token(token)
         is_whole = len(body) in {_BODY.size, _BODY.size + _SINCE.size}
         if not is_whole or not hmac.compare_digest(mac, self._sign(body)):
-            text = "this is no token of this venue: POST /v1/tokens gives one, or says why not"
+            text = "the token is not valid for this venue; request a token with POST /v1/tokens"
             raise _unknown(text)
         user_id, expiry_ms, mark = _BODY.unpack_from(body)
         if not is_valid(user_id, mark, names):
-            raise _unknown("the password or key behind this token has been changed or removed")
+            raise _unknown("the password or key used to obtain this token has been revoked")
         return user_id, expiry_ms
 
     def of_signature(
@@ -106,7 +106,7 @@ class Identity:
     ) -> tuple[Asker, bytes]:
         """The user that has signed, and its public key. Raises: Refusal."""
         if not timestamp.isascii() or not timestamp.isdigit() or len(timestamp) > 16:
-            raise _unknown("Quorate-Timestamp is no count of milliseconds since 1970")
+            raise _unknown("Quorate-Timestamp must be the Unix time in milliseconds")
         skew_ms = int(timestamp) - now_ms
         if abs(skew_ms) > SKEW_MS:
             where = "ahead of" if skew_ms > 0 else "behind"
@@ -115,7 +115,7 @@ class Identity:
         try:
             made = b64decode(signature, validate=True)
         except (Base64Error, ValueError):
-            raise _unknown("Quorate-Signature is not base64") from None
+            raise _unknown("Quorate-Signature is not valid base64") from None
         asker = names.asker(user)
         for view in () if asker is None else asker.user.credentials:
             if view.kind == CredentialKind.ED25519 and asker is not None:
@@ -126,7 +126,7 @@ class Identity:
                 return asker, view.verifier
         venue_id = f"{names.directory.cluster_id:016x}"
         raise _unknown(
-            f"no key of {user!r} has signed this; what is signed are the lines {venue_id},"
+            f"the signature matches no key of user {user!r}; sign these five lines: {venue_id},"
             " Quorate-Timestamp, method, path with query, and the body"
         )
 

@@ -54,7 +54,7 @@ class Limits:
 
 
 def refusal(left: Left) -> Refusal:
-    text = f"{left.most} {left.kind} in {WINDOW_S} s are the limit"
+    text = f"the rate limit of {left.most} {left.kind} per {WINDOW_S} s is exceeded"
     return Refusal("TOO_MANY_REQUESTS", text, retry_after_s=left.wait_s)
 
 

@@ -122,7 +122,7 @@ class Names:
         """The account that the user may enter orders for. Raises: Refusal, if it is not one."""
         own = [one for one in asker.rights if one and asker.may(one, Entitlement.ENTER)]
         if len(own) != 1:
-            text = f"say which; the user may enter for {self.list_accounts(own)}"
+            text = f"is required; the user may enter orders for: {self.list_accounts(own)}"
             raise wrong_field("account", text)
         return own[0]
 
@@ -130,9 +130,9 @@ class Names:
         return ", ".join(self.accounts[one] for one in islice(account_ids, HINTS_MAX)) or "none"
 
     def no_instrument(self, symbol: str) -> str:
-        """The text of a refusal: the symbol is unknown; with a suggestion."""
+        """The error text for an unknown symbol, with a suggestion."""
         by_capitals = {one.upper(): one for one in self.symbols}
         near = get_close_matches(symbol.strip().upper(), by_capitals, n=1)
         others = ", ".join(islice(self.symbols, HINTS_MAX))
-        hint = f"did you mean {by_capitals[near[0]]}?" if near else f"there are {others}"
-        return f"there is no instrument {symbol!r}; {hint}"
+        hint = f"did you mean {by_capitals[near[0]]}?" if near else f"symbols include {others}"
+        return f"symbol {symbol!r} is not listed; {hint}"

@@ -25,7 +25,7 @@ async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvent
     channel = await venue.account_channel(asker, order.account)
     state = (await venue.states(asker, order.account)).by_id.get(int(order.order_id))
     if state is None or not state.first_seq:
-        raise Refusal("NOT_OFFERED", "events are told of orders of today and the day before")
+        raise Refusal("NOT_OFFERED", "events are kept only for this and the previous trading day")
     orders, events = Orders({}), []
     now: OrderState | None = None
     async for data, offset in _between(channel, state.first_seq, state.event_seq):
@@ -52,7 +52,7 @@ async def _between(channel: Channel, first: int, last: int) -> AsyncIterator[tup
             at = max(at, topic_seq + 1)
         if event_seq >= last:
             return
-    raise Refusal("CAPACITY", f"too much has happened in {channel.name} since the order came")
+    raise Refusal("CAPACITY", f"{channel.name} has too many events since the order was entered")
 
 
 async def _piece_with(channel: Channel, event_seq: int) -> int:

@@ -22,7 +22,7 @@ from oms.gateways.api.past_days import DayQuery
 from oms.gateways.api.problems import Refusal
 from oms.messages.enums import Entitlement
 
-Cursor = Annotated[int, Meta(ge=0, le=(1 << 62), description="`next` of the page before")]
+Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
 _NAME_BYTES: Final = 18
 _T = TypeVar("_T")
 _R = TypeVar("_R", c.OrderEntry, c.OrderChange)
@@ -53,7 +53,11 @@ class NamedOrder(NoParameters, frozen=True, kw_only=True):
 
 
 async def _enter(call: Call) -> Answer:
-    """Enter an order. The same request again is answered by the first one's order."""
+    """Place an order.
+
+    Returns the order after matching, with status 201. A repeated request with the same
+    `client_order_id` places no second order, and returns the first order with status 200.
+    """
     entry = _in_time(call, call.expect(c.OrderEntry))
     name = entry.client_order_id or _made_up_name(call.signed)
     order, is_repeat = await call.venue.enter(call.asker, entry, name)
@@ -74,17 +78,25 @@ def _made_up_name(signed: bytes) -> str:
 
 
 async def _look(call: Call) -> Answer:
-    """An order as it stands, meant by its number or by one of the asker's own ids."""
+    """Get an order."""
     return Answer(await _order(call))
 
 
 async def _life(call: Call) -> Answer:
-    """The events of an order of today or the day before, as in stream `orders`."""
+    """List an order's events.
+
+    Returns the same messages as the WebSocket channel `orders`. The order must have been entered
+    on the current or previous trading day.
+    """
     return Answer(await order_life(call.venue, call.asker, await _order(call)))
 
 
 async def _change(call: Call) -> Answer:
-    """Change a live order; what is not named stays."""
+    """Modify an open order.
+
+    Omitted fields keep their values, except for `min_qty`. Set a new `client_order_id` to make
+    the request safe to repeat.
+    """
     order = await _order(call, is_target=True)
     change = _in_time(call, call.expect(c.OrderChange))
     order, is_repeat = await call.venue.change(call.asker, order, change)
@@ -92,7 +104,10 @@ async def _change(call: Call) -> Answer:
 
 
 async def _cancel(call: Call) -> Answer:
-    """Cancel all that is open of an order. Again: the same answer."""
+    """Cancel an order.
+
+    Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
+    """
     order = await _order(call, is_target=True)
     return Answer(await call.venue.cancel(call.asker, order, call.within_ms))
 
@@ -104,18 +119,25 @@ async def _order(call: Call, *, is_target: bool = False) -> c.Order:
         return await call.venue.order_by_name(call.asker, name, is_target=is_target)
     text = call.path["order_id"]
     if not text.isascii() or not text.isdigit() or len(text) > 20:
-        raise Refusal("NOT_FOUND", f"{text!r} is no order_id: that is a number")
+        raise Refusal("NOT_FOUND", f"order_id must be a number, not {text!r}")
     return await call.venue.order(call.asker, int(text), reads=not is_target)
 
 
 async def _cancel_all(call: Call) -> Answer:
-    """Cancel an account's orders, or those that fit; answered when it is done."""
+    """Cancel all open orders of an account.
+
+    Cancels the matching orders of every user and protocol, and responds when all are canceled.
+    """
     request = call.expect(c.MassCancel)
     return Answer(c.Canceled(await call.venue.cancel_all(call.asker, request, call.within_ms)))
 
 
 async def _orders(call: Call) -> Answer:
-    """An account's orders: live and lately ended ones, or those that were entered on one day."""
+    """List an account's orders.
+
+    Returns all open orders, and up to 10,000 orders that were closed on the current or previous
+    trading day. With `trading_date`, returns the orders that were entered on that day.
+    """
     wanted, venue = call.expect(OrdersWanted), call.venue
     past = _past(call, wanted)
     states = await venue.states(call.asker, wanted.account)
@@ -140,7 +162,11 @@ async def _orders(call: Call) -> Answer:
 
 
 async def _executions(call: Call) -> Answer:
-    """An account's executions since the day before began, or of one day."""
+    """List an account's executions (fills).
+
+    Returns up to 10,000 executions of the current and previous trading days. With `trading_date`,
+    returns the executions of that day.
+    """
     wanted, venue = call.expect(ExecutionsWanted), call.venue
     past = _past(call, wanted)
     if past is not None:

@@ -155,18 +155,18 @@ class PastDays:
     def _read(self, query: str, wanted: DayQuery) -> list[sqlite3.Row]:
         """Read one row more than the limit, if there is one."""
         if not self._tables.exists():
-            text = "this venue keeps no tables of past days: `oms up` starts the process that does"
+            text = "past days require the reporting database, which this gateway does not have"
             raise Refusal("NOT_OFFERED", text)
         values: dict[str, int] = wanted._replace(limit=wanted.limit + 1)._asdict()
         try:
             with closing(self._connect()) as db:
                 found = db.execute(_IS_WHOLE, values).fetchone()
                 if found is None or not found[0]:
-                    text = f"{wanted.date} is not over, or not all of it is in the tables yet"
+                    text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
                     raise Refusal("NOT_YET", text)
                 return db.execute(query, values).fetchall()
         except sqlite3.Error as error:
-            raise Refusal("UNAVAILABLE", f"the tables of past days: {error}") from error
+            raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
 
 
 def _describe_execution(row: sqlite3.Row) -> c.Execution:

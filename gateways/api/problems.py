@@ -12,7 +12,8 @@ from oms.messages import words
 from oms.messages.refusals import Refusal as Measured
 from oms.messages.refusals import refusal_of
 
-REFUSED: Final = 422  # the venue has refused the request
+REFUSED: Final = 422  # the venue has rejected the request
+SEE_LOG: Final = "an internal error occurred; see the gateway's log"
 
 
 class Code(NamedTuple):
@@ -23,21 +24,21 @@ class Code(NamedTuple):
 
 
 CODES: Final[dict[str, Code]] = {
-    "MALFORMED": Code(400, "The request cannot be read as it stands"),
-    "UNKNOWN_CREDENTIALS": Code(401, "Who asks is not known by this user, password, key or token"),
-    "CLOCK_SKEW": Code(401, "The request was signed at another time than now"),
-    "FORBIDDEN": Code(403, "The user has no right to that"),
-    "FOREIGN_HOST": Code(403, "The request names another host, or comes from a page of one"),
-    "NOT_FOUND": Code(404, "There is no such thing"),
-    "METHOD_NOT_ALLOWED": Code(405, "The path has other methods"),
-    "NOT_YET": Code(412, "This gateway does not know yet what is asked for"),
-    "CODED_BODY": Code(415, "The body is compressed, or coded in another way"),
-    "HEADERS_TOO_LARGE": Code(431, "The request's headers are longer than the venue takes"),
-    "TOO_LARGE": Code(413, "The request is longer than the venue takes"),
-    "TOO_MANY_REQUESTS": Code(429, "The user asks more often than it may"),
-    "INTERNAL": Code(500, "The gateway has failed at this request"),
-    "UNAVAILABLE": Code(503, "The venue takes nothing at the moment, and nothing was sent"),
-    "OUTCOME_UNKNOWN": Code(504, "Nobody has said yet what became of the request"),
+    "MALFORMED": Code(400, "The request is malformed"),
+    "UNKNOWN_CREDENTIALS": Code(401, "Authentication failed"),
+    "CLOCK_SKEW": Code(401, "The request's timestamp is too far from the venue's time"),
+    "FORBIDDEN": Code(403, "The user does not have the required permission"),
+    "FOREIGN_HOST": Code(403, "The request's Host or Origin is not allowed"),
+    "NOT_FOUND": Code(404, "The resource was not found"),
+    "METHOD_NOT_ALLOWED": Code(405, "The method is not allowed for this path"),
+    "NOT_YET": Code(412, "The gateway has not yet received the requested event"),
+    "CODED_BODY": Code(415, "The request's Content-Encoding is not supported"),
+    "HEADERS_TOO_LARGE": Code(431, "The request's headers are too large"),
+    "TOO_LARGE": Code(413, "The request's body is too large"),
+    "TOO_MANY_REQUESTS": Code(429, "The user has exceeded the gateway's rate limit"),
+    "INTERNAL": Code(500, "An internal error occurred in the gateway"),
+    "UNAVAILABLE": Code(503, "The venue is unavailable, and the request had no effect"),
+    "OUTCOME_UNKNOWN": Code(504, "The outcome of the request is not yet known"),
 }
 # The venue's reasons, with its texts (refusals.py). Those of administrators' commands have no text.
 _STATUSES: Final = {
@@ -76,4 +77,5 @@ class Refusal(Exception):
 
 
 def wrong_field(field: str, detail: str, code: str = "MALFORMED") -> Refusal:
-    return Refusal(code, f"{field}: {detail}", errors=(Fault(f"/{field}", detail),))
+    """The error for one field. `detail` completes a sentence that starts with the field's name."""
+    return Refusal(code, f"{field} {detail}", errors=(Fault(f"/{field}", detail),))

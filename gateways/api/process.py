@@ -35,7 +35,7 @@ class ApiProcess(process.GatewayProcess):
             return keys.api_secret(Path(self.settings.keys), number, user_id, key_id)
         except SettingsError as error:
             name = f"keys/{keys.API_KEYS}{number.decode()}"
-            text = f"this machine lacks {name}, which the operator's folder has"
+            text = f"the gateway's host lacks {name}; copy it from the operator's directory"
             raise Refusal("UNAVAILABLE", text) from error
 
     def make_service(self, directory: DirectoryIndex) -> ApiService:

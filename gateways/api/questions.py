@@ -57,6 +57,6 @@ class Questions:
         try:
             return await asyncio.wait_for(answered, NODE_ANSWERS_S)
         except TimeoutError:
-            raise Refusal("UNAVAILABLE", "no node answers", retry_after_s=1) from None
+            raise Refusal("UNAVAILABLE", "no node responded in time", retry_after_s=1) from None
         finally:
             self._link.cancel(question)

@@ -111,7 +111,7 @@ class Requests:
         """
         asking = self._asking
         if asking is None or self._link.events.leader.leader_id is None:
-            raise Refusal("UNAVAILABLE", "no node leads; nothing was sent", retry_after_s=1)
+            raise Refusal("UNAVAILABLE", "there is no leader; nothing was sent", retry_after_s=1)
         enter_before_ns = self.log_ns() + within_ms * NS_PER_MS
         named = c.Named(
             0, 0, 0, 0, request, client_order_id.encode(), int(NameOption.ANSWERS_REPEAT),
@@ -127,7 +127,7 @@ class Requests:
         try:
             asking.ask(named, take)
         except NoRoom:
-            text = "too many requests are undecided; nothing was sent"
+            text = "too many requests are pending; nothing was sent"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
         # This costs half as much as asyncio.wait_for, and returns a turn of the loop earlier.
         timer = self._loop.call_later(within_ms / 1000 + OUTCOME_GRACE_S, _end_unanswered, outcome)
@@ -137,7 +137,7 @@ class Requests:
             timer.cancel()
         if found is None:
             certain_at = write_time(enter_before_ns)
-            text = f"no majority has answered; look again later than {certain_at}"
+            text = f"the request was not acknowledged in time; query the order after {certain_at}"
             raise Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
         return found
 
@@ -160,11 +160,11 @@ class Requests:
     async def cancel_all(self, asker: Asker, request: c.MassCancel, within_ms: int) -> int:
         outcome = await self.submit(asker, request, within_ms=within_ms)
         if outcome.reason or outcome.canceled is None:
-            raise Refusal(outcome.reason, "the venue has refused the mass cancel")
+            raise Refusal(outcome.reason, "the venue rejected the mass cancel")
         try:
             return await asyncio.wait_for(outcome.canceled, MASS_CANCEL_WITHIN_S)
         except TimeoutError:
-            raise Refusal("OUTCOME_UNKNOWN", "the venue is still canceling") from None
+            raise Refusal("OUTCOME_UNKNOWN", "the mass cancel is still in progress") from None
 
     async def learn_orders(self, asker: Asker, account_id: int, learn: Learn) -> None:
         done: asyncio.Future[None] = self._loop.create_future()
@@ -176,12 +176,10 @@ class Requests:
                 text = "the account's orders could not be loaded in time; nothing was sent"
                 raise Refusal("UNAVAILABLE", text, retry_after_s=1)
             if found.reason:
-                raise Refusal(found.reason, "the venue does not say how the account's orders stand")
+                raise Refusal(found.reason, "the venue rejected the query for the account's orders")
             await asyncio.wait_for(done, MASS_CANCEL_WITHIN_S)
         except TimeoutError:
-            raise Refusal(
-                "UNAVAILABLE", "the venue is still counting the account's orders"
-            ) from None
+            raise Refusal("UNAVAILABLE", "timed out while loading the account's orders") from None
         finally:
             del self._surveys[account_id]
 

@@ -31,7 +31,7 @@ class TradesWanted(NoParameters, frozen=True, kw_only=True):
 
 
 async def _accounts(call: Call) -> Answer:
-    """The accounts of the asker, and what it may do with each."""
+    """List the user's accounts and permissions."""
     names = call.venue.names
     rights = {
         names.accounts[number]: [
@@ -43,46 +43,53 @@ async def _accounts(call: Call) -> Answer:
 
 
 async def _account(call: Call) -> Answer:
-    """Money and positions."""
+    """Get an account's cash, positions and limits."""
     account_id = call.venue.account_id(call.asker, call.path["account"])
     return Answer(await call.venue.account(account_id, call.parameters.min_seq))
 
 
 async def _instruments(call: Call) -> Answer:
-    """All instruments."""
+    """List all instruments."""
     venue = call.venue
     views = list(venue.names.instruments.values())
     return Answer(c.Instruments(await venue.describe_instruments(views)))
 
 
 async def _instrument(call: Call) -> Answer:
-    """An instrument as it stands."""
+    """Get an instrument."""
     venue = call.venue
     (found,) = await venue.describe_instruments([venue.instrument(call.path["symbol"])])
     return Answer(found)
 
 
 async def _book(call: Call) -> Answer:
-    """The best levels of both sides."""
+    """Get an instrument's order book."""
     wanted = call.expect(DepthWanted)
     return Answer(await call.venue.book(call.path["symbol"], wanted.depth, wanted.min_seq))
 
 
 async def _trades(call: Call) -> Answer:
-    """The last trades of today, the newest last."""
+    """List an instrument's latest trades of today."""
     trades = await call.venue.trades(call.path["symbol"])
     return Answer(c.Trades(trades[-call.expect(TradesWanted).limit :]))
 
 
 async def _cluster(call: Call) -> Answer:
-    """The leader, each node's state, the gateways, and the venue's id, which signatures need."""
+    """Get the status of the cluster.
+
+    Returns the leader, the state of each node, and the venue ID, which is needed to sign requests.
+    Only an authenticated user receives the list of gateways.
+    """
     found = cluster(call.venue)
     is_known = not isinstance(call.who, Refusal)
     return Answer(found if is_known else replace(found, gateways=[]))
 
 
 async def _token(call: Call) -> Answer:
-    """A bearer token for 15 minutes, for a signed request or a user and password."""
+    """Create a bearer token.
+
+    Send a user and password, or sign the request. The token is valid for 15 minutes.
+    """
     request = call.expect(c.TokenRequest)
     who = call.who
     if request.user is not None and request.password is not None:
@@ -90,13 +97,16 @@ async def _token(call: Call) -> Answer:
     elif isinstance(who, Refusal) and call.signed:
         raise who
     if isinstance(who, Refusal) or not who.verifier:  # a token is renewed by another route
-        detail = "sign the request, or say user and password"
+        detail = "send both user and password, or sign the request"
         raise Refusal("UNKNOWN_CREDENTIALS", detail)
     return Answer(call.logins.make_token(who))
 
 
 async def _renew(call: Call) -> Answer:
-    """A new token for one that is still good, up to 12 hours after the password or key."""
+    """Renew a bearer token.
+
+    Exchanges a valid token for a new token, for up to 12 hours after the original login.
+    """
     if isinstance(call.who, Refusal):
         raise call.who
     return Answer(call.logins.renew(call.who))

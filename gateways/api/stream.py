@@ -37,10 +37,10 @@ _DECODER: Final = msgspec.json.Decoder(m.Subscribe)
 class End(Enum):
     """Why a stream is over."""
 
-    GONE = "the client has gone, or the gateway stops"
-    TOO_SLOW = "the client does not read"
-    FAULT = "the gateway has failed"
-    REVOKED = "a credential that was used on it is no longer valid"
+    GONE = "the client has disconnected, or the gateway is stopping"
+    TOO_SLOW = "the client is reading too slowly"
+    FAULT = "an internal error occurred in the gateway"
+    REVOKED = "the stream's password or key has been revoked"
 
 
 class Stream:
@@ -128,13 +128,13 @@ class Stream:
         field = "account" if asked.channel in _OF_ACCOUNTS else "symbol"
         what = getattr(asked, field)
         if what is None and asked.channel != "cluster":
-            raise Refusal("MALFORMED", f"{field}: channel {asked.channel} needs one")
+            raise Refusal("MALFORMED", f"{field} is required for channel {asked.channel}")
         name = asked.channel if asked.channel == "cluster" else f"{asked.channel}:{what}"
         if asked.op == "unsubscribe":
             self._leave(name)
             self.say(_encode(m.Unsubscribed(name)))
         elif len(self._channels) + len(self._watched) >= self.most:
-            text = f"one connection has at most {self.most} channels"
+            text = f"a connection can subscribe to at most {self.most} channels"
             raise Refusal("CAPACITY", text)
         elif asked.channel in KINDS:
             self._states.watch(name, self.who.asker, self.say)
@@ -181,7 +181,7 @@ class Stream:
             rights = 0 if asker is None else asker.rights.get(names.account_id(account), 0)
             if kind in _OF_ACCOUNTS and not topics.may_read(rights):
                 self._leave(name)
-                self.refuse(Refusal("NOT_ENTITLED", f"the user may not read {name} any more"))
+                self.refuse(Refusal("NOT_ENTITLED", f"the user may no longer read {name}"))
 
     def close(self) -> None:
         for name in (*self._channels, *self._watched):

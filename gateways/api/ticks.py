@@ -37,14 +37,15 @@ def check(request: NewOrder | ReplaceOrder, view: InstrumentView, names: Names) 
 
 def steps(view: InstrumentView, names: Names) -> str:
     """The instrument's tick and lot, as a text."""
-    tick = "the tick" if view.tick_table else write_decimal(view.tick_size, view.price_scale)
+    tick = "the tick size" if view.tick_table else write_decimal(view.tick_size, view.price_scale)
     lot = write_decimal(view.lot_size, view.quantity_scale)
     symbol = names.label(view.instrument_id).symbol
-    return f"prices of {symbol} are multiples of {tick}, quantities of {lot}"
+    return f"prices of {symbol} must be multiples of {tick}, and quantities multiples of {lot}"
 
 
 def _refuse_step(field: str, sent: int, step: int, scale: int) -> Refusal:
     (name, code), below = _STEPS[field], sent // step * step
     others = " or ".join(write_decimal(one, scale) for one in (below, below + step) if one > 0)
-    detail = f"{write_decimal(sent, scale)} is off the {name}; {others} would do"
+    value, size = write_decimal(sent, scale), write_decimal(step, scale)
+    detail = f"{value} is not a multiple of the {name} size {size}; use {others}"
     return wrong_field(field, detail, code)

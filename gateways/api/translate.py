@@ -37,6 +37,7 @@ _NEEDED: Final = {  # fields, with the order types that need them
     "trail": ("TRAILING_STOP", "TRAILING_STOP_LIMIT"),
 }
 _WITHOUT_PRICE: Final = ("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP")
+_FOR_MARKET_ORDER: Final = '; for a market order, send "ord_type": "MARKET"'
 
 
 class _Units:
@@ -81,10 +82,11 @@ class _Units:
 
 def new_order(entry: OrderEntry, account_id: int, instrument: InstrumentView | None) -> NewOrder:
     if entry.ord_type in _WITHOUT_PRICE and entry.price is not None:
-        raise wrong_field("price", f"a {entry.ord_type} order has none")
+        raise wrong_field("price", f"is not allowed for a {entry.ord_type} order")
     for field, types in _NEEDED.items():
         if entry.ord_type in types and getattr(entry, field) is None:
-            raise wrong_field(field, f"a {entry.ord_type} order has one")
+            hint = _FOR_MARKET_ORDER if entry.ord_type == "LIMIT" else ""
+            raise wrong_field(field, f"is required for a {entry.ord_type} order{hint}")
     units = _Units(instrument)
     order_qty, price = units.quantity(entry.order_qty), units.price(entry.price)
     terms = units.terms(entry)
@@ -115,10 +117,10 @@ def check_changeable(order: OrderState, described: Order | None = None) -> None:
     """Whether the API can change a live order. Raises: Refusal, with the order as described."""
     if order.is_over or (order.is_named and order.has_terms):
         return
-    way, why = "OUCH", "an OUCH client has entered the order, and numbers it itself"
+    way, why = "OUCH", "the order was entered over OUCH, whose client assigns its UserRefNum"
     if order.is_named:
-        way, why = "FIX", "it came by FIX on an earlier day, and not all of its terms are known"
-    text = f"{why}: replace it by {way}, or cancel it and enter it anew"
+        way, why = "FIX", "the order is an earlier day's FIX order with unknown attributes"
+    text = f"{why}; replace it over {way}, or cancel it and enter a new order"
     raise Refusal("NOT_OFFERED", text, order=described)
 
 
@@ -194,19 +196,21 @@ def mass_cancel(request: MassCancelRequest, account_id: int, instrument_id: int)
 
 def _expiry(time_in_force: str, expire_at: str | None, after_ms: int | None) -> int:
     """In ns: the end of a GTD order in the log's time, the duration of a GTT order, else 0."""
-    if (time_in_force == "GTD") != (expire_at is not None):
-        raise wrong_field("expire_at", "a GTD order has one, and no other")
+    if time_in_force == "GTD" and expire_at is None:
+        raise wrong_field("expire_at", "is required for a GTD order")
+    if time_in_force != "GTD" and expire_at is not None:
+        raise wrong_field("expire_at", "is allowed only for a GTD order")
     if after_ms is not None and time_in_force != "GTT":
-        raise wrong_field("expire_after_ms", "only a GTT order has one")
+        raise wrong_field("expire_after_ms", "is allowed only for a GTT order")
     if time_in_force == "GTT":
         if after_ms is None:
-            raise wrong_field("expire_after_ms", "a GTT order has one")
+            raise wrong_field("expire_after_ms", "is required for a GTT order")
         return after_ms * NS_PER_MS
     if expire_at is None:
         return 0
     time_ns = read_time(expire_at)
     if time_ns is None:
-        raise wrong_field("expire_at", "there is no such time")
+        raise wrong_field("expire_at", f"must be a valid time, not {expire_at}")
     return time_ns
 
 

@@ -127,7 +127,7 @@ class Venue:
         until = loop.time() + SEQ_WITHIN_S
         while self.reader.event_seq < seq:
             if loop.time() > until:
-                text = f"this gateway has heard up to {self.reader.event_seq}, not {seq}"
+                text = f"min_seq is {seq}, but the gateway is at event {self.reader.event_seq}"
                 raise Refusal("NOT_YET", text, retry_after_s=1)
             await asyncio.sleep(_POLL_S)
 
@@ -153,7 +153,8 @@ class Venue:
             within_ms=entry.enter_within_ms,
         )
         if outcome.reason == "UNKNOWN_INSTRUMENT":
-            raise wrong_field("symbol", self.names.no_instrument(entry.symbol), code=outcome.reason)
+            detail = self.names.no_instrument(entry.symbol).removeprefix("symbol ")
+            raise wrong_field("symbol", detail, code=outcome.reason)
         if outcome.reason:
             raise await self._refused(asker, outcome, name, view)
         return self._describe_outcome(states, outcome), outcome.is_repeat
@@ -234,7 +235,7 @@ class Venue:
         for row in await self.past_days.recall([order_id]) if reads else ():
             if _has_right(asker, row.order.account_id, reads=True):
                 return describe.past_order(row, self.names)
-        raise Refusal("NOT_FOUND", f"there is no order {order_id} that the user may see")
+        raise Refusal("NOT_FOUND", f"order {order_id} does not exist, or the user may not read it")
 
     async def order_by_name(self, asker: Asker, name: str, *, is_target: bool = False) -> c.Order:
         """An order by a client order id of the user's; `is_target`: it is to be changed. The log is
@@ -246,13 +247,15 @@ class Venue:
             if outcome.order_id in states.by_id:
                 return await self._look(states, states.by_id[outcome.order_id], is_target=is_target)
         if outcome.reason and outcome.reason != "UNKNOWN_ID":
-            text = f"the request of that name was refused: {CODES[outcome.reason].title}"
+            text = (
+                f"the request with this client_order_id was rejected: {CODES[outcome.reason].title}"
+            )
             raise Refusal(outcome.reason, text)
         state = await self._named_the_day_before(asker, name, is_target=is_target)
         if state is not None:
             return describe.order(state, self.names)
         certain_at = write_time(self.requests.log_ns() + c.ENTER_WITHIN_MS * NS_PER_MS)
-        text = f"no order has that name; look again later than {certain_at}: then it is final"
+        text = f"no order has this client_order_id; query after {certain_at} for a final result"
         raise Refusal("NOT_FOUND", text, certain_at=certain_at)
 
     async def _look(self, states: OrderStates, state: OrderState, *, is_target: bool) -> c.Order:
@@ -319,13 +322,13 @@ class Venue:
             measured = refusal_at(outcome.refusal, EVENT_BYTES, scales)
             text = measured.text
         if reason == "CLIENT_ORDER_ID_USED":
-            text = f"{name} names another request of this user"
+            text = f"client_order_id {name} was already used for a different request"
             try:
                 shown = await self.order_by_name(asker, name)
             except Refusal:
                 shown = None  # the other request was refused
         elif reason == "ORDER_NOT_CANCELABLE" and shown is not None:
-            text = f"the order is {shown.ord_status}"
+            text = f"the order is already {shown.ord_status}"
         elif reason in {"BAD_PRICE", "BAD_QUANTITY"} and view is not None and measured is None:
             text += f": {ticks.steps(view, self.names)}"
         return Refusal(reason, text, order=shown, measured=measured, is_replayed=outcome.is_repeat)
@@ -357,7 +360,7 @@ class Venue:
         account_id = self.names.account_id(name)
         if not _has_right(asker, account_id, reads=reads):
             others = self.names.list_accounts(self.names.readable(asker))
-            text = f"the user has no such right for an account {name!r}; it has some for {others}"
+            text = f"the user lacks this permission on account {name!r}; its accounts: {others}"
             raise Refusal("NOT_ENTITLED", text)
         return account_id
 

@@ -42,9 +42,9 @@ def _read_parameters(asked: Asked) -> dict[str, str]:
     try:
         body = json.loads(asked.body or b"{}", parse_float=exact, parse_int=str)
     except ValueError as error:
-        raise Refusal("MALFORMED", f"the body is no JSON: {error}") from None
+        raise Refusal("MALFORMED", f"the body is not valid JSON: {error}") from None
     if not isinstance(body, dict):
-        raise Refusal("MALFORMED", "the body is no object")
+        raise Refusal("MALFORMED", "the body must be a JSON object")
     said = {name: one for name, one in body.items() if one is not None}
     texts = {k: one if isinstance(one, str) else json.dumps(one) for k, one in said.items()}
     return read_query(asked.query) | texts
@@ -94,7 +94,7 @@ def order_json(one: c.Order) -> dict[str, object]:
 async def _enter_order(ask: Ask) -> object:
     said, symbol = ask.said, ask.said["symbol"]
     if said.get("order_class", "simple") != "simple":
-        raise Refusal("NOT_OFFERED", "linked orders are not offered by this venue")
+        raise Refusal("NOT_OFFERED", "linked orders are not supported by this venue")
     is_buy = ask.word("side", {"buy": True, "sell": False})
     if "trail_percent" in said:
         ask = ask._replace(said={**said, "trail_price": await _trail_of_percent(ask)})
@@ -103,7 +103,7 @@ async def _enter_order(ask: Ask) -> object:
         body["time_in_force"] = "DAY"  # it waits for nothing here, however long it may
     if "notional" in said:
         if "qty" in said:
-            raise wrong_field("notional", "an order has this or qty")
+            raise wrong_field("notional", "cannot be combined with qty")
         body["order_qty"] = await desk.lots_for(ask, "notional", is_buy=is_buy)
     body["side"] = "BUY"
     if not is_buy:  # they have one word; a refused order would use up its client order id
@@ -167,7 +167,7 @@ def _order_number(ask: Ask) -> str:
     try:
         return str(UUID(ask.said["order_id"]).int & (1 << 64) - 1)
     except ValueError:
-        raise Refusal("NOT_FOUND", f"{ask.said['order_id']!r} is no order id") from None
+        raise Refusal("NOT_FOUND", f"{ask.said['order_id']!r} is not a valid order ID") from None
 
 
 async def _order_by_id(ask: Ask) -> object:
@@ -183,7 +183,7 @@ async def _order_by_client_id(ask: Ask) -> object:
 async def _cancel_order(ask: Ask) -> object:
     path = {"order_id": _order_number(ask)}
     if (await ask.do(c.Order, "GET /v1/orders/{order_id}", path)).ord_status in _OVER:
-        raise Refusal("ORDER_NOT_CANCELABLE", "the order is over")
+        raise Refusal("ORDER_NOT_CANCELABLE", "the order is no longer open")
     await ask.do(c.Order, "DELETE /v1/orders/{order_id}", path)
     return {}
 
@@ -321,7 +321,7 @@ def _time_ms(text: str | None, *, is_end: bool = False) -> int:
     try:
         found = datetime.fromisoformat(text or "1970-01-01")
     except ValueError:
-        raise Refusal("MALFORMED", f"{text!r} is no time, as 2026-03-02T09:30:00Z") from None
+        raise Refusal("MALFORMED", f"{text!r} is not a time like 2026-03-02T09:30:00Z") from None
     rest_ms = desk.DAY_MS - 1 if is_end and text and len(text) == len("2026-03-02") else 0
     return int((found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp() * 1_000) + rest_ms
 

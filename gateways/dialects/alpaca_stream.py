@@ -60,7 +60,7 @@ class AlpacaTalk(Talk):
         if self._place in _MARKETS:
             self._send([{"T": "success", "msg": "connected"}])
         elif self._place != _ACCOUNT:
-            raise Refusal("NOT_OFFERED", f"{self._place} is not offered by this venue")
+            raise Refusal("NOT_OFFERED", f"{self._place} is not supported by this venue")
 
     def _send(self, said: object) -> None:
         self.stream.say(encode(said))

@@ -28,13 +28,17 @@ def check(asked: Asked, said: Mapping[str, str], secret: str, now_ms: int) -> by
     )
     made = hmac.new(secret.encode(), signed, "sha256").hexdigest()
     if not hmac.compare_digest(made.encode(), said.get("signature", "").lower().encode()):
-        raise Refusal("BAD_SIGNATURE", "it is the HMAC-SHA256 of query and body, in hex")
+        raise Refusal(
+            "BAD_SIGNATURE", "signature must be the hex HMAC-SHA256 of the query and body"
+        )
     if "timestamp" not in said:
-        raise wrong_field("timestamp", "it is missing", code="MISSING")
+        raise wrong_field("timestamp", "is required", code="MISSING")
     sent_ms = number(said, "timestamp")
     window_ms = min(number(said, "recvWindow", WINDOW_MS), WINDOW_MS_MAX)
     if not now_ms - window_ms <= sent_ms <= now_ms + AHEAD_MS:
-        raise Refusal("CLOCK_SKEW", f"it is {now_ms} here")
+        raise Refusal(
+            "CLOCK_SKEW", f"timestamp is outside recvWindow; the venue's time is {now_ms}"
+        )
     return signed
 
 

@@ -64,7 +64,7 @@ def symbols_asked_for(ask: Ask) -> list[str]:
         try:
             found = _symbols.decode(ask.said["symbols"])
         except msgspec.DecodeError:
-            raise wrong_field("symbols", 'it is a list, as ["OAK","ELM"]') from None
+            raise wrong_field("symbols", 'must be a list, such as ["OAK","ELM"]') from None
     else:
         return [ask.said["symbol"]] if "symbol" in ask.said else list(names.symbols)
     for symbol in found:

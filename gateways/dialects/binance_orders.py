@@ -50,7 +50,9 @@ async def _read_order(ask: Ask) -> JsonObject:
         body["post_only"] = "CANCEL"
     if "quoteOrderQty" in said:
         if said["type"] != "MARKET" or "quantity" in said:
-            raise wrong_field("quoteOrderQty", "a MARKET order may have it, instead of a quantity")
+            raise wrong_field(
+                "quoteOrderQty", "is allowed only for a MARKET order without quantity"
+            )
         is_buy = said["side"] == "BUY"
         body["order_qty"] = await desk.lots_for(ask, "quoteOrderQty", is_buy=is_buy)
     return body
@@ -97,9 +99,9 @@ async def _order_asked_for(ask: Ask) -> c.Order:
         query = {"client_order_id": said["origClientOrderId"]}
         found = await ask.do(c.Order, f"GET {_BY_NAME}", query=query)
     else:
-        raise wrong_field("orderId", "this or origClientOrderId has to be there", code="MISSING")
+        raise wrong_field("orderId", "or origClientOrderId is required", code="MISSING")
     if found.symbol != said["symbol"]:
-        raise Refusal("NOT_FOUND", f"order {found.order_id} is of {found.symbol}")
+        raise Refusal("NOT_FOUND", f"order {found.order_id} is for symbol {found.symbol}")
     return found
 
 
@@ -115,7 +117,7 @@ async def _cancel_order(ask: Ask) -> object:
             raise Refusal("ORDER_NOT_CANCELABLE", refusal.detail) from None
         raise
     if found.ord_status not in _LIVE:
-        raise Refusal("ORDER_NOT_CANCELABLE", f"the order is {found.ord_status}")
+        raise Refusal("ORDER_NOT_CANCELABLE", f"the order is already {found.ord_status}")
     return order_json(await ask.do(c.Order, f"DELETE {_BY_ID}", {"order_id": found.order_id}))
 
 
@@ -127,7 +129,7 @@ async def _cancel_open_orders(ask: Ask) -> object:
     """Answer with each order as it was canceled; those that were filled meanwhile are left out."""
     found = await desk.open_orders(ask)
     if not found:
-        raise Refusal("ORDER_NOT_CANCELABLE", "no order is open")
+        raise Refusal("ORDER_NOT_CANCELABLE", "there are no open orders")
     body = {"account": found[0].account, "symbol": found[0].symbol}
     await ask.do(c.Canceled, "POST /v1/orders/cancel", body=body)
     done = [await ask.do(c.Order, f"GET {_BY_ID}", {"order_id": one.order_id}) for one in found]

@@ -79,7 +79,7 @@ class BinanceTalk(Talk):
             for name in params:
                 self._wanted.pop(name, None)
         else:
-            raise Refusal("NOT_OFFERED", f"{method} is not offered by this venue")
+            raise Refusal("NOT_OFFERED", f"{method} is not supported by this venue")
         return {"result": None}
 
     async def _log_in_signed(self, said: dict[str, str]) -> None:
@@ -97,10 +97,12 @@ class BinanceTalk(Talk):
             symbol, _, kind = name.partition("@")
             kind = kind.partition("@")[0]
             if kind not in _CHANNELS:
-                text = f"{name} is not offered by this venue; there are {', '.join(_CHANNELS)}"
+                text = (
+                    f"{name} is not supported by this venue; the streams are {', '.join(_CHANNELS)}"
+                )
                 raise Refusal("NOT_OFFERED", text)
             if len(self._wanted) >= STREAMS_MAX:
-                raise Refusal("CAPACITY", f"one connection has at most {STREAMS_MAX} streams")
+                raise Refusal("CAPACITY", f"a connection can have at most {STREAMS_MAX} streams")
             who, _ = self.endpoint.log_in(self.asked, {}, is_public=True)
             self.stream.depend_on(who)
             said = {"symbol": symbol.upper(), "interval": kind.partition("_")[2], "limit": "2"}

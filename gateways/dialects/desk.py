@@ -68,7 +68,7 @@ async def lots_for(ask: Ask, name: str, *, is_buy: bool) -> str:
     best = one.ask_price if is_buy else one.bid_price
     price = Decimal(best or one.last_price or one.reference_price or 0)
     if not price:
-        raise Refusal("NO_REFERENCE_PRICE", "there is no price by which money could be lots")
+        raise Refusal("NO_REFERENCE_PRICE", "no price is available to convert the amount to lots")
     lot = Decimal(one.lot_size)
     return plain((money / price / lot).to_integral_value(ROUND_DOWN) * lot)
 

@@ -73,7 +73,7 @@ class DialectEndpoint:
             if shape in self._shapes:
                 name = self._shapes[shape]
                 return name, {name.split("/")[place].strip("{}"): parts[place]}
-        raise Refusal("NOT_OFFERED", f"{asked} is not offered by this venue")
+        raise Refusal("NOT_OFFERED", f"{asked} is not supported by this venue")
 
     def ask(self, who: Login, said: Mapping[str, str], peer: str, signed: bytes = b"") -> Ask:
         """A request as the dialect's functions get it. Raises: Refusal for an unknown symbol."""
@@ -94,7 +94,7 @@ class DialectEndpoint:
         if asker is None:
             if is_public and ip_address(asked.peer).is_loopback:
                 return ANYBODY, b""
-            raise Refusal("UNKNOWN_CREDENTIALS", f"there is no API key {key_id!r}")
+            raise Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}")
         if is_public:
             return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)
@@ -111,9 +111,9 @@ def _check_parameters(does: Does, takes: str, said: dict[str, str]) -> None:
     """Refuse a request that lacks a parameter or has an unknown one. Raises: Refusal."""
     for name in does.needs.split():
         if not said.get(name):
-            raise wrong_field(name, "it is missing", code="MISSING")
+            raise wrong_field(name, "is required", code="MISSING")
     names = f"{does.needs} {does.takes}".split()
     for name in said:
         if name not in names and name not in takes.split():
-            there_are = f"there are {', '.join(names)}" if names else "it takes none"
-            raise Refusal("NOT_OFFERED", f"{name} is not offered by this venue; {there_are}")
+            hint = f"the parameters are {', '.join(names) or 'none'}"
+            raise Refusal("NOT_OFFERED", f"{name} is not supported by this venue; {hint}")

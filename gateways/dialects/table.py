@@ -59,7 +59,7 @@ class Ask(NamedTuple):
     def word(self, name: str, words: Mapping[str, _W]) -> _W:
         """The meaning of a parameter's word. Raises: Refusal, which lists all words."""
         if self.said[name] not in words:
-            raise wrong_field(name, f"{self.said[name]!r} is none of {', '.join(words)}")
+            raise wrong_field(name, f"must be one of {', '.join(words)}, not {self.said[name]!r}")
         return words[self.said[name]]
 
 
@@ -94,7 +94,7 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         if refusal.errors:
             ours = refusal.errors[0].pointer.removeprefix("/")
             name = self.fields.get(ours, ours)
-            text, detail = text.format(name), f"{name}: {refusal.errors[0].detail}"
+            text, detail = text.format(name), f"{name} {refusal.errors[0].detail}"
         own = {"code": refusal.code, "detail": detail}
         return error.status, {"code": error.number, self.says: text or detail, "quorate": own}
 
@@ -104,7 +104,7 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         ord_type, time_in_force, needs = ask.word("type", self.types)
         for name in needs.split():
             if not said.get(name):
-                raise wrong_field(name, "it is missing", code="MISSING")
+                raise wrong_field(name, "is required", code="MISSING")
         body: dict[str, object] = {k: said[v] for k, v in self.fields.items() if v in said}
         for name in {"timeInForce", "time_in_force"} & said.keys():
             time_in_force = ask.word(name, self.times)
@@ -150,5 +150,5 @@ def number(said: Mapping[str, str], name: str, default: int = 0) -> int:
     if text is None:
         return default
     if not text.isascii() or not text.isdigit() or len(text) > _DIGITS_MAX:
-        raise wrong_field(name, f"{text!r} is no whole number")
+        raise wrong_field(name, f"must be a non-negative integer, not {text!r}")
     return int(text)

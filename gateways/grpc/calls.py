@@ -29,7 +29,7 @@ _SHARE: Final = 900  # ms of a second
 _FIRST_MESSAGE_S: Final = 1.0
 FLUSH_S: Final = 2.0
 _NOTHING: Final = NoParameters()
-_HOW: Final = "metadata `authorization: Bearer ...` with a token of CreateToken, or a signature"
+_HOW: Final = "metadata `authorization: Bearer TOKEN` (see CreateToken), or a signature"
 
 Trailer = tuple[tuple[str, str | bytes], ...]
 Handle = Callable[[bytes, ServicerContext], Awaitable[bytes]]

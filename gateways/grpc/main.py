@@ -1,4 +1,4 @@
-"""The gateway for gRPC.
+"""Run the gRPC gateway.
 
 Run as `python -m oms.gateways.grpc.main --settings <gateway.toml>`.
 """
@@ -6,7 +6,7 @@ Run as `python -m oms.gateways.grpc.main --settings <gateway.toml>`.
 import os
 import sys
 
-from oms.config import SettingsError
+from oms.errors import VenueUnavailable
 from oms.gateways import process
 from oms.service.exit_codes import exit_code
 
@@ -16,10 +16,10 @@ def main() -> int:
     try:
         from oms.gateways.grpc.server import Gateway  # noqa: PLC0415 - an extra
     except Exception as found:  # noqa: BLE001 - a library of another version may raise anything
-        error = SettingsError(
-            what="the gRPC gateway does not start",
-            why=f"its library is missing, or of another version: {found}",
-            do="pip install 'quorate-venue[grpc]'",
+        error = VenueUnavailable(
+            what="the gRPC gateway cannot start",
+            why=f"a gRPC library is missing or has an incompatible version: {found}",
+            do="install the grpc extra in this environment: pip install 'quorate-venue[grpc]'",
             read="docs/protocols/grpc.md",
         )
         sys.stderr.write(f"{error}\n")

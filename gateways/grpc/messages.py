@@ -24,7 +24,7 @@ def read(kind: type[Message], body: bytes) -> JsonObject:
     try:
         message.ParseFromString(body)
     except DecodeError as error:
-        raise Refusal("MALFORMED", f"this is no {kind.DESCRIPTOR.name}: {error}") from None
+        raise Refusal("MALFORMED", f"invalid {kind.DESCRIPTOR.name} message: {error}") from None
     return _read_fields(message)
 
 
@@ -38,7 +38,9 @@ def _read_fields(message: Message) -> JsonObject:
         if field.enum_type is not None:
             label = field.enum_type.values_by_number.get(value)
             if label is None:
-                raise wrong_field(field.name, f"there is no {field.enum_type.name} {value}")
+                raise wrong_field(
+                    field.name, f"has the unknown {field.enum_type.name} value {value}"
+                )
             found[field.name] = label.name
         elif field.message_type is not None:
             found[field.name] = _read_fields(value)

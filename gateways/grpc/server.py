@@ -136,7 +136,7 @@ class GrpcServer:
     def describe(self, sheet: Sheet) -> None:
         sheet.gauge("quorate_gateway_sessions", "Clients that are logged in.", len(self._trades))
         if isinstance(self._log, GatewayLog):
-            means = "Logins with an unknown name or a wrong password."
+            means = "Logins rejected because of an unknown user or a wrong password."
             sheet.counter("quorate_gateway_logins_refused_total", means, self._log.refused_logins)
 
 

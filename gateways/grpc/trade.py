@@ -77,7 +77,7 @@ class Trade:
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> None:
         if is_new_day(data, offset):
-            self.end("a new trading day has begun: its numbers begin at 1")
+            self.end("a new trading day has begun; sequence numbers restart at 1")
         elif self._stream is not None:
             try:
                 if self._stream.deliver(data, offset, out_seq):
@@ -125,20 +125,20 @@ class Trade:
         if len(self._out) < WAITING_MAX:
             self._out.append(event_of(data, offset, self._shared.venue.names))
         else:
-            self.end("the client does not read", StatusCode.RESOURCE_EXHAUSTED)
+            self.end("the client is reading too slowly", StatusCode.RESOURCE_EXHAUSTED)
         self._has_news.set()
 
     async def log_in(self, request: JsonObject) -> pb.LoggedIn:
         """Log in, and begin the replay that the client asks for. Raises: Refusal."""
         after = str(request.get("after", ""))
         if after and not (after.isascii() and after.isdigit() and len(after) < 19):
-            raise Refusal("MALFORMED", f"after: {after!r} is no number of an event")
+            raise Refusal("MALFORMED", f"after must be a sequence number, not {after!r}")
         self._asked = int(after) + 1 if after else 0
         nonce = self._link.login(self._asker.session_id, self)
         try:
             login = await asyncio.wait_for(self._login, LOGIN_WITHIN_S)
         except TimeoutError:
-            text = "the venue did not decide the login in time"
+            text = "the login timed out"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
         finally:
             if self.is_revoked or not self._login.done() or self._login.cancelled():
@@ -147,9 +147,9 @@ class Trade:
             raise Refusal("UNKNOWN_CREDENTIALS", REVOKED)
         date = str(login.trading_date)
         if request.get("trading_date", date) != date:
-            raise Refusal("NOT_FOUND", f"today is {date}: the numbers of another day are over")
+            raise Refusal("NOT_FOUND", f"only the current trading day, {date}, can be resumed")
         if self._asked > login.out_seq + 1:
-            text = f"the session is at {login.out_seq}: {after} has not come yet"
+            text = f"after {after} is beyond the session's last seq {login.out_seq}"
             raise Refusal("NOT_FOUND", text)
         self._trading_date = login.trading_date
         self._go_on()
@@ -251,7 +251,7 @@ class Trade:
 def _login_of(request: bytes) -> JsonObject:
     fields = read(pb.TradeRequest, request)
     if "login" not in fields:
-        raise Refusal("MALFORMED", "the first request is `login`")
+        raise Refusal("MALFORMED", "the first request must be `login`")
     return part(fields, "login")
 
 
@@ -306,7 +306,7 @@ class Trades:
 
     def close(self) -> None:
         """The gateway stops: end all calls, so that clients resume at another gateway."""
-        text = "this gateway stops: go on at another one, behind your last number"
+        text = "the gateway is stopping; resume at another gateway with `after`"
         for trade in list(self._calls):
             trade.end(text, StatusCode.UNAVAILABLE)
 

@@ -63,7 +63,7 @@ class Translator:
         if "enter" in said:
             entry = convert(part(said, "enter"), c.OrderEntry)
             if entry.client_order_id is None:
-                raise wrong_field("client_order_id", "on this stream every order has one")
+                raise wrong_field("client_order_id", "is required for an order on the Trade stream")
             name, within_ms = entry.client_order_id, entry.enter_within_ms
             account_id = (
                 names.own_account(self._asker)
@@ -79,7 +79,7 @@ class Translator:
             order_name = _order_name(part(whole, "order"))
             order = self._find(order_name)
             if order is None:
-                raise Refusal("UNKNOWN_ID", f"no event has told yet of an order {order_name!r}")
+                raise Refusal("UNKNOWN_ID", f"order {order_name!r} has no event on this stream yet")
             translate.check_changeable(order)
             view = names.instruments[order.instrument_id]
             request = translate.replace_order(change, order, view)
@@ -93,10 +93,10 @@ class Translator:
             instrument_id = self._instrument_id(wanted.symbol)
             account_id = names.account_id(wanted.account)
             if not account_id:  # 0 would mean every account
-                raise Refusal("NOT_ENTITLED", f"there is no account {wanted.account!r} here")
+                raise Refusal("NOT_ENTITLED", f"unknown account {wanted.account!r}")
             request = translate.mass_cancel(wanted, account_id, instrument_id)
         else:
-            raise Refusal("MALFORMED", "say enter, change, cancel or cancel_all")
+            raise Refusal("MALFORMED", "the request must set enter, change, cancel or cancel_all")
         self._client_seq += 1
         return Named(
             self._window.session_id, self._window.conn_epoch, self._client_seq, not_after_ns,
@@ -107,5 +107,5 @@ class Translator:
 
 def _order_name(request: JsonObject) -> str:
     if "client_order_id" not in request:
-        raise wrong_field("client_order_id", "on this stream orders are meant by this")
+        raise wrong_field("client_order_id", "is required to identify an order on the Trade stream")
     return str(request["client_order_id"])

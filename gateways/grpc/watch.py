@@ -12,7 +12,7 @@ from grpc import StatusCode
 from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import Shared
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import SEE_LOG, Refusal
 from oms.gateways.api.stream import End, Stream, Streams
 from oms.gateways.grpc.calls import caller, refuse, refuse_stream, write_until
 from oms.gateways.grpc.messages import read, write_stream
@@ -42,11 +42,11 @@ async def watch(
     if stream.why is End.REVOKED:
         await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
     if is_read and stream.why is End.GONE:
-        text = "this gateway stops: go on at another one, behind your last numbers"
+        text = "the gateway is stopping; resume at another gateway with `after`"
         await context.abort(StatusCode.UNAVAILABLE, text)
     if stream.why is End.FAULT:
-        await context.abort(StatusCode.INTERNAL, "the gateway's log has more")
-    text = f"the client does not read; the last numbers are {last}"
+        await context.abort(StatusCode.INTERNAL, SEE_LOG)
+    text = f"the client is reading too slowly; the last sequence numbers are {last}"
     await context.abort(StatusCode.RESOURCE_EXHAUSTED, text)
 
 

@@ -28,7 +28,7 @@ async def answer_of_demo(
             login_of(shared, scope)
             answer = await asyncio.wait_for(_ask_demo(socket, word), ANSWERS_S)
     except (OSError, TimeoutError):
-        await respond_problem(send, Refusal("UNAVAILABLE", "the demo does not answer"))
+        await respond_problem(send, Refusal("UNAVAILABLE", "the demo is not responding"))
     except Refusal as refusal:
         await respond_problem(send, refusal)
     else:

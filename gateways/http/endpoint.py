@@ -23,7 +23,7 @@ BODY_BYTES_MAX: Final = 64 << 10
 JSON: Final = (b"content-type", b"application/json")
 NOT_KEPT: Final = (b"cache-control", b"no-store")
 PROBLEM: Final = (b"content-type", b"application/problem+json")
-HOW: Final = "`Authorization: Bearer ...` with a token of POST /v1/tokens, or a signature"
+HOW: Final = "`Authorization: Bearer TOKEN` with a token from POST /v1/tokens, or a signature"
 _EMPTY_BODIES: Final = (b"", b"{}", b"null")  # of clients that always send a body
 _encode = msgspec.json.Encoder().encode
 
@@ -89,14 +89,16 @@ class Endpoint:
     def _read_body(self, asked: Asked) -> msgspec.Struct | None:
         coding = asked.headers.get(b"content-encoding", b"identity")
         if coding.lower() != b"identity":
-            text = f"Content-Encoding is {coding.decode('latin-1')!r}: send the JSON as it is"
+            text = (
+                f"Content-Encoding {coding.decode('latin-1')!r} is not supported; send plain JSON"
+            )
             raise Refusal("CODED_BODY", text)
         if self._decode is None:
             if asked.body.strip() not in _EMPTY_BODIES:
-                raise Refusal("MALFORMED", "this request has no body")
+                raise Refusal("MALFORMED", "this request must not have a body")
             return None
         if not asked.body:
-            raise Refusal("MALFORMED", "the body is missing: this request has one, in JSON")
+            raise Refusal("MALFORMED", "a JSON body is required")
         return read_json(asked.body, self._decode)
 
 
@@ -126,7 +128,7 @@ async def read_request(scope: Scope, receive: Receive) -> Asked:
     body, is_whole = b"", False
     while not is_whole:
         if max(announced, len(body)) > BODY_BYTES_MAX:
-            raise Refusal("TOO_LARGE", f"a body has at most {BODY_BYTES_MAX:,} bytes")
+            raise Refusal("TOO_LARGE", f"the body must not exceed {BODY_BYTES_MAX:,} bytes")
         message = await receive()
         body += message.get("body", b"")
         is_whole = not message.get("more_body")

@@ -25,17 +25,17 @@ class Hosts:
         """The refusal of a request with these headers; None: it is for this gateway."""
         host, origin = headers.get(b"host"), headers.get(b"origin")
         if host is None:
-            text = "the request has no Host: it says by which name it has come"
+            text = "the Host header is required"
             return Refusal("MALFORMED", text)
         if _name_of(host) not in self._names:
-            return _foreign_host(f"the request is for {host.decode('latin-1')!r}")
+            return _foreign_host(f"Host {host.decode('latin-1')!r}")
         if origin and _name_of(origin) not in self._names:
-            return _foreign_host(f"the request comes from a page of {origin.decode('latin-1')!r}")
+            return _foreign_host(f"Origin {origin.decode('latin-1')!r}")
         return None
 
 
 def _foreign_host(what: str) -> Refusal:
-    text = f"{what}, which is no name of this gateway: gateway.toml has them (hosts)"
+    text = f"{what} is not allowed; to allow it, add the name to `hosts` in gateway.toml"
     return Refusal("FOREIGN_HOST", text)
 
 

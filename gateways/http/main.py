@@ -1,4 +1,4 @@
-"""The gateway for HTTP and WebSocket.
+"""Run the HTTP gateway, which serves the REST and WebSocket API.
 
 Run as `python -m oms.gateways.http.main --settings <gateway.toml>`.
 """

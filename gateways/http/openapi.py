@@ -1,17 +1,19 @@
 """Describes the API for programs (OpenAPI 3.1), from the table of routes.
 
-Called by the server for `/openapi.json`. The same types, bounds and words check requests.
+Called by `pages.py` for `/openapi.json`. Requests are validated against the same types. The
+descriptions of fields and parameters are in `gateways/api/descriptions.toml`.
 """
 
 import json
 import re
+from importlib import resources
 from typing import Final
 
 import msgspec
 
 from oms.gateways.api.calls import Route
 from oms.gateways.api.contract import Order, Problem
-from oms.gateways.api.problems import CODES
+from oms.gateways.api.problems import CODES, REFUSED
 from oms.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
@@ -20,18 +22,39 @@ _ALWAYS: Final = (
     "INTERNAL", "UNAVAILABLE",
 )  # fmt: skip
 _OF_LOGINS: Final = ("UNKNOWN_CREDENTIALS", "CLOCK_SKEW", "TOO_MANY_REQUESTS")
-_VENUE_REFUSES: Final = "HALTED"  # stands for all reasons of status 422
+_REJECTED: Final = "The venue rejected the request. The field `code` contains the reject reason."
+# Both are read at the start, because an upgrade can replace the files while the gateway runs.
+_DESCRIPTIONS: Final = (resources.files("oms.gateways.api") / "descriptions.toml").read_bytes()
+_VERSION: Final = installed_version()
 
 Json = dict[str, object]
 
 
+class Descriptions(msgspec.Struct, forbid_unknown_fields=True):
+    """The content of `descriptions.toml`."""
+
+    introduction: str
+    path: dict[str, str]
+    common: dict[str, str]
+    schemas: dict[str, dict[str, str]]
+
+
+def descriptions() -> Descriptions:
+    return msgspec.toml.decode(_DESCRIPTIONS, type=Descriptions)
+
+
 def describe(routes: tuple[Route, ...]) -> Json:
+    texts = descriptions()
     kinds: list[type] = [Problem]
     for route in routes:
         kinds += [route.answers, route.parameters]
         if route.takes is not None:
             kinds.append(route.takes)
     _, schemas = msgspec.json.schema_components(list(dict.fromkeys(kinds)), ref_template=_REF)
+    for name, schema in schemas.items():
+        own = texts.common | texts.schemas.get(name, {})
+        for field, of in schema["properties"].items():
+            of["description"] = own.get(field, "")
     asked = {route.takes for route in routes}
     parameters = {route.parameters.__name__ for route in routes}
     for kind in kinds:
@@ -39,10 +62,11 @@ def describe(routes: tuple[Route, ...]) -> Json:
             _describe_defaults(schemas[kind.__name__])
     paths: dict[str, Json] = {}
     for route in routes:
-        paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, schemas)
+        operation = _operation(route, schemas, texts)
+        paths.setdefault(route.path, {})[route.method.lower()] = operation
     return {
         "openapi": "3.1.0",
-        "info": {"title": "Quorate", "version": installed_version()},
+        "info": {"title": "Quorate", "version": _VERSION, "description": texts.introduction},
         "paths": paths,
         "components": {
             "schemas": {name: schema for name, schema in schemas.items() if name not in parameters},
@@ -50,11 +74,12 @@ def describe(routes: tuple[Route, ...]) -> Json:
                 "token": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "a token of POST /v1/tokens",
+                    "description": "A token from `POST /v1/tokens`.",
                 }
             },
         },
         "security": [{"token": []}],
+        "x-error-codes": {name: code._asdict() for name, code in CODES.items()},
     }
 
 
@@ -65,22 +90,20 @@ def _describe_defaults(schema: Json) -> None:
     for of in properties.values():
         default = of.pop("default", None)
         if default not in (None, []):
-            before = f"{of['description']}; " if "description" in of else ""
-            of["description"] = f"{before}{json.dumps(default)} if it is left out"
+            of["description"] += f" The default is `{json.dumps(default)}`."
 
 
-def _operation(route: Route, schemas: dict[str, Json]) -> Json:
+def _operation(route: Route, schemas: dict[str, Json], texts: Descriptions) -> Json:
     words = re.findall(r"[a-z_]+", route.path.removeprefix("/v1"))
     operation: Json = {
-        "summary": route.description,
+        "summary": route.summary,
+        "description": f"{route.description} {_access(route)}".lstrip(),
         "operationId": "_".join((route.method.lower(), *words)),
-        "parameters": [*_path_parameters(route), *_query_parameters(route, schemas)],
+        "parameters": [*_path_parameters(route, texts), *_query_parameters(route, schemas)],
         "responses": _responses(route),
     }
     if route.is_open:
         operation["security"] = [{}, {"token": []}]
-    if route.needs is not None:
-        operation["description"] = f"Needs the right {route.needs.name} for the account."
     if route.takes is not None:
         operation["requestBody"] = {
             "required": True,
@@ -89,9 +112,21 @@ def _operation(route: Route, schemas: dict[str, Json]) -> Json:
     return operation
 
 
-def _path_parameters(route: Route) -> list[Json]:
+def _access(route: Route) -> str:
+    if route.needs is not None:
+        return f"Requires the `{route.needs.name}` permission on the account."
+    return "Requires no token." if route.is_open else "Requires authentication."
+
+
+def _path_parameters(route: Route, texts: Descriptions) -> list[Json]:
     return [
-        {"name": name, "in": "path", "required": True, "schema": {"type": "string"}}
+        {
+            "name": name,
+            "in": "path",
+            "required": True,
+            "description": texts.path.get(name, ""),
+            "schema": {"type": "string"},
+        }
         for name in re.findall(r"{(\w+)}", route.path)
     ]
 
@@ -102,7 +137,13 @@ def _query_parameters(route: Route, schemas: dict[str, Json]) -> list[Json]:
     assert isinstance(properties, dict)
     assert isinstance(required, list)
     return [
-        {"name": name, "in": "query", "required": name in required, "schema": _not_null(of)}
+        {
+            "name": name,
+            "in": "query",
+            "required": name in required,
+            "description": of["description"],
+            "schema": _not_null(of),
+        }
         for name, of in properties.items()
     ]
 
@@ -123,15 +164,13 @@ def _responses(route: Route) -> Json:
     codes = [*_ALWAYS, *route.problems, *_OF_LOGINS]
     if route.needs is not None:
         codes.append("NOT_ENTITLED")
-    if route.counts_as in {"orders", "cancels"}:
-        codes.append(_VENUE_REFUSES)
     if "{" in route.path:
         codes.append("NOT_FOUND")
     by_status: dict[int, list[str]] = {}
     for code in dict.fromkeys(codes):
         by_status.setdefault(CODES[code].status, []).append(code)
     success: Json = {
-        "description": route.description,
+        "description": route.answers.__doc__,
         "content": {"application/json": {"schema": _ref_to(route.answers)}},
     }
     if route.answers is Order:  # what may be done with it next
@@ -143,9 +182,15 @@ def _responses(route: Route) -> Json:
             for method in ("get", "patch", "delete")
         }
     responses: Json = {str(status): success for status in route.statuses}
-    for status, names in sorted(by_status.items()):
+    errors = {
+        status: " ".join(f"`{name}`: {CODES[name].title}." for name in names)
+        for status, names in by_status.items()
+    }
+    if route.counts_as in {"orders", "cancels"}:
+        errors[REFUSED] = _REJECTED
+    for status, text in sorted(errors.items()):
         responses[str(status)] = {
-            "description": "; ".join(f"{name}: {CODES[name].title}" for name in names),
+            "description": text,
             "content": {"application/problem+json": {"schema": _ref_to(Problem)}},
         }
     return responses

@@ -1,11 +1,17 @@
-"""The console's files, with the headers that browsers get.
+"""The console's files and the API reference, with the headers that browsers get.
 
 Called by the server, which has a route for each. The files are served as they are; nothing builds
 them. The headers forbid pages to load anything from other hosts, and to run inline scripts.
 """
 
+from functools import cache
 from pathlib import Path
 from typing import Final
+
+import msgspec
+
+from oms.gateways.api.routes import ROUTES
+from oms.gateways.http import openapi, reference, reference_page
 
 _FOLDER: Final = Path(__file__).with_name("web")
 _TYPES: Final = {
@@ -24,6 +30,7 @@ _SAFE: Final = [
     (b"referrer-policy", b"no-referrer"),
     (b"x-content-type-options", b"nosniff"),
 ]
+HTML_HEADERS: Final = [(b"content-type", _TYPES[".html"]), *_SAFE]
 
 # By path: the content and its headers.
 PAGES: Final = {
@@ -34,3 +41,15 @@ PAGES: Final = {
     for file in sorted(_FOLDER.iterdir())
     if file.suffix in _TYPES
 }
+
+
+@cache
+def openapi_json() -> bytes:
+    """The body of `/openapi.json`."""
+    return msgspec.json.encode(openapi.describe(ROUTES))
+
+
+@cache
+def reference_html() -> bytes:
+    """The body of `/docs`."""
+    return reference_page.render(reference.outline(openapi_json())).encode()

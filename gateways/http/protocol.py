@@ -158,9 +158,9 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     def send_400_response(self, msg: str) -> None:
         """The request cannot be read; `msg` is the library's."""
         del msg
-        refusal = Refusal("MALFORMED", "this is no request of HTTP/1.1")
+        refusal = Refusal("MALFORMED", "the request is not valid HTTP/1.1")
         if self._head_bytes > HEADER_BYTES_MAX:
-            text = f"headers have at most {HEADER_BYTES_MAX:,} bytes, the request's line included"
+            text = f"the request line and headers must not exceed {HEADER_BYTES_MAX:,} bytes"
             refusal = Refusal("HEADERS_TOO_LARGE", text)
         self._write(reply_problem(refusal), keep_alive=False)
         self.transport.close()

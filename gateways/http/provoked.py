@@ -24,11 +24,11 @@ def with_faults(route: Route, provoked: Provoked) -> Route:
     async def handle(call: Call) -> Answer:
         wish = provoked.take_order(call.asker.user.name)
         if wish is not None and wish.fault == "refuse":
-            raise Refusal(wish.reason, "a fault on demand: nothing was sent")
+            raise Refusal(wish.reason, "injected fault; nothing was sent")
         answer = await route.handle(call)
         if wish is not None:
             certain_at = write_time(call.venue.requests.log_ns())
-            text = f"a fault on demand; look again later than {certain_at}"
+            text = f"injected fault; query the order after {certain_at}"
             raise Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
         return answer
 

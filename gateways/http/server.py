@@ -34,11 +34,10 @@ from oms.gateways.dialects.alpaca_stream import AlpacaTalk
 from oms.gateways.dialects.binance import BINANCE
 from oms.gateways.dialects.binance_stream import BinanceTalk
 from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
-from oms.gateways.http import openapi
 from oms.gateways.http.demo import answer_of_demo
 from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
-from oms.gateways.http.pages import PAGES
+from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
 from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
 from oms.gateways.http.provoked import user_of, with_faults
 from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
@@ -94,11 +93,11 @@ class HttpServer:
             for method, endpoint in methods.does.items()
             if "{" not in path and isinstance(endpoint, Endpoint)
         }
-        description = _encode(openapi.describe(ROUTES))
         asked_of_demo = partial(answer_of_demo, shared, demo)
         paths |= {
             **{path: _Methods(GET=partial(_serve_page, *page)) for path, page in PAGES.items()},
-            "/openapi.json": _Methods(GET=partial(_serve_page, description, [JSON])),
+            "/openapi.json": _Methods(GET=partial(_serve_generated, openapi_json, [JSON])),
+            "/docs": _Methods(GET=partial(_serve_generated, reference_html, HTML_HEADERS)),
             "/problems/{code}": _Methods(GET=_explain_code),
             "/readyz": _Methods(GET=self._serve_readiness),
             "/v1/demo": _Methods(GET=partial(asked_of_demo, b"look\n")),
@@ -186,7 +185,7 @@ class HttpServer:
         handshakes = 0 if self._acceptor is None else self._acceptor.handshake_count
         sheet.gauge("quorate_gateway_connections", means, len(self._state.connections) + handshakes)
         answers = {str(status): count for status, count in sorted(self._answers.items())}
-        means = "Answers by HTTP's status; 401: an unknown name, or a wrong password, key or token."
+        means = "HTTP responses by status code. Status 401 counts failed authentications."
         sheet.counters("quorate_gateway_http_responses_total", means, "status", answers)
 
     async def _check(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -194,7 +193,7 @@ class HttpServer:
         send = self._counted(scope, send)
         refusal = self._hosts.refusal(dict(scope["headers"]))
         if [name for name, _ in scope["headers"]].count(b"host") > 1:
-            refusal = Refusal("MALFORMED", "the request has two Hosts: which one is meant?")
+            refusal = Refusal("MALFORMED", "the request must have only one Host header")
         if refusal is not None:
             await respond_problem(send, refusal)
             return
@@ -229,7 +228,7 @@ class HttpServer:
     async def _serve_readiness(self, scope: Scope, receive: Receive, send: Send) -> None:
         del scope, receive
         leader = self._service.venue.leader.leader_id
-        text = f"{leader} leads" if leader else "no node leads"
+        text = f"the leader is {leader}" if leader else "there is no leader"
         await respond(send, 200 if leader else 503, text.encode(), [TEXT])
 
 
@@ -252,7 +251,7 @@ class _Methods:
             await endpoint(scope, receive, send)
             return
         allowed = ", ".join(self.does)
-        refusal = Refusal("METHOD_NOT_ALLOWED", f"{scope['path']} takes {allowed}")
+        refusal = Refusal("METHOD_NOT_ALLOWED", f"{scope['path']} supports only {allowed}")
         await respond_problem(send, refusal, [(b"allow", allowed.encode())])
 
 
@@ -283,6 +282,13 @@ async def _serve_page(
     await respond(send, 200, body, headers)
 
 
+async def _serve_generated(
+    generate: Callable[[], bytes], headers: list[Header], scope: Scope, receive: Receive, send: Send
+) -> None:
+    """Serve a page that is generated on first use, in a thread so that orders do not wait."""
+    await _serve_page(await asyncio.to_thread(generate), headers, scope, receive, send)
+
+
 async def _explain_code(scope: Scope, receive: Receive, send: Send) -> None:
     del receive
     name = scope["path_params"]["code"]
@@ -290,7 +296,7 @@ async def _explain_code(scope: Scope, receive: Receive, send: Send) -> None:
         text = f"{name} ({CODES[name].status}): {CODES[name].title}.\n"
         await respond(send, 200, text.encode(), [TEXT])
     else:
-        await respond_problem(send, Refusal("NOT_FOUND", "there is no such code"))
+        await respond_problem(send, Refusal("NOT_FOUND", f"unknown error code {name!r}"))
 
 
 async def _not_found(scope: Scope, receive: Receive, send: Send) -> None:
@@ -298,5 +304,5 @@ async def _not_found(scope: Scope, receive: Receive, send: Send) -> None:
     path = scope["path"]
     words = reversed(path.lower().replace("_", "").split("/"))
     likely = next((_LIKELY[word] for word in words if word in _LIKELY), "")
-    hint = f"did you mean {likely}?" if likely else "/openapi.json has all there are"
-    await respond_problem(send, Refusal("NOT_FOUND", f"there is no path {path!r}; {hint}"))
+    hint = f"did you mean {likely}?" if likely else "see /docs or /openapi.json for all paths"
+    await respond_problem(send, Refusal("NOT_FOUND", f"unknown path {path!r}; {hint}"))

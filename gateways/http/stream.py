@@ -22,7 +22,7 @@ SUBPROTOCOL: Final = "quorate"  # of browsers, which cannot set headers: the tok
 SECRETS_PERIOD_S: Final = 1.0  # how often the secrets of a stream's API keys are checked
 _UNKNOWN: Final = 4001
 _CODES: Final = {End.GONE: 1001, End.TOO_SLOW: 4008, End.FAULT: 1011, End.REVOKED: _UNKNOWN}
-_HOW: Final = "`Authorization: Bearer TOKEN`, a signature, or a page's subprotocols quorate, TOKEN"
+_HOW: Final = "`Authorization: Bearer TOKEN`, a signature, or the subprotocols `quorate, TOKEN`"
 _encode = msgspec.json.Encoder().encode
 
 

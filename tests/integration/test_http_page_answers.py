@@ -75,9 +75,9 @@ def test_nothing_is_guessed_and_nothing_is_sent_twice(venue, venue_client, tmp_p
 
 def refusal_has_its_figures(visit):
     visit.send("90.00", "900000")
-    visit.wait_said("Refused.")
-    assert "needed 81,000,000" in visit.page.text("#said")
-    assert "had 1,000,000" in visit.page.text("#said")
+    visit.wait_said("Rejected.")
+    assert "required 81,000,000" in visit.page.text("#said")
+    assert "available 1,000,000" in visit.page.text("#said")
     visit.send("90.00", "0")  # and the list of orders can show it
     visit.wait_said("BAD_QUANTITY")
 
@@ -85,7 +85,7 @@ def refusal_has_its_figures(visit):
 def a_missing_answer_is_found(visit):
     visit.venue.provoke(GUEST, "unknown")
     visit.send("90.00", "7")
-    visit.wait_said("found by its name")
+    visit.wait_said("found by its client order ID")
     assert newest(visit)[:1] == ["7"]
 
 
@@ -114,13 +114,13 @@ def a_gateway_dies_with_an_order_on_its_way(visit, others):
     visit.venue.kill("h1", signal.SIGSTOP)
     visit.send("90.00", "13")
     visit.wait_said("Sent")
-    visit.wait_said("No answer yet")
+    visit.wait_said("No response yet")
     visit.venue.kill("h1")
     visit.venue.wait_gone("h1", 10)
     trade(others, "108.02")
-    visit.page.wait(lambda: "no news since" in visit.page.text("#age"))
+    visit.page.wait(lambda: "no data since" in visit.page.text("#age"))
     visit.venue.start_node("h1")
-    visit.wait_said("It never reached the market")
+    visit.wait_said("The request had no effect")
     visit.send("90.00", "5")
     visit.wait_said("Buy order is in the book")
     assert newest(visit)[:3] == ["5", "1", "7"]

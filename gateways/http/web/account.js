@@ -5,7 +5,7 @@ import {cents, decimal, grouped, money, profit, units} from "./numbers.js";
 import {$, fillTable, make, show} from "./rows.js";
 import {bars, seen} from "./venue.js";
 
-const limitNames = {OPEN_ORDERS: "Open orders", EXPOSURE: "Value of open orders", LONG: "Bought", SHORT: "Sold short"};
+const limitNames = {OPEN_ORDERS: "Open orders", EXPOSURE: "Value of open orders", LONG: "Long position", SHORT: "Short position"};
 const AGAIN_MS = 30000;
 const worth = (one) => decimal(units(one.cost) + units(one.unrealised));
 const signedQty = (one) => units(one.last_qty) * (one.side === "BUY" ? 1n : -1n);
@@ -18,15 +18,15 @@ let curve = [], curveOf = "", curveAt = 0;
 const positionColumns = {
   Instrument: (one) => one.symbol,
   Shares: (one) => grouped(one.qty),
-  Paid: (one) => cents(one.cost),
-  Worth: (one) => cents(worth(one)),
-  "Closed profit": (one) => profit(one.realised),
-  "Open profit": (one) => profit(one.unrealised),
+  Cost: (one) => cents(one.cost),
+  Value: (one) => cents(worth(one)),
+  "Realized P&L": (one) => profit(one.realised),
+  "Unrealized P&L": (one) => profit(one.unrealised),
 };
 const limitColumns = {
   Limit: (one) => `${limitNames[one.name]} ${one.symbol ?? ""}`,
   Used: (one) => grouped(one.used),
-  Most: (one) => grouped(one.most),
+  Maximum: (one) => grouped(one.most),
   " ": ({name, used, most}) => (td) => {
     if (!td.firstChild) td.append(make("progress", "", {ariaLabel: limitNames[name]}));
     td.firstChild.value = used / most;
@@ -38,7 +38,7 @@ function paintAccount() {
   show("currency", instrument().currency && `, ${instrument().currency}`);
   show("equity", cents(total([cash, ...same.map(worth)])));
   show("cash", money(cash));
-  show("hold", `${money(hold)} kept for orders`);
+  show("hold", `${money(hold)} reserved for open orders`);
   for (const name of ["realised", "unrealised"]) show(name, ...profit(total(same.map((one) => one[name]))));
   fillTable($("positions"), positionColumns, positions, (one) => one.symbol);
   fillTable($("limits"), limitColumns, limits, (one) => one.name + one.symbol);

@@ -5,7 +5,7 @@ import {GONE_MS, seen} from "./venue.js";
 
 const changeColumns = {
   Time: (one) => clock(one.time),
-  What: (one) => [`${one.leader} leads`, "left"],
+  Leader: (one) => [one.leader, "left"],
   " ": (one) => [`term ${one.term}`, "soft"],
 };
 const gatewayColumns = {
@@ -16,7 +16,7 @@ function paintNode(card, one, newest) {
   const [name, role] = card.querySelectorAll("h2 > *"), isGone = one.silent_ms > GONE_MS;
   const isLeader = one.name === seen.cluster.leader, isOut = isGone || one.role === "fenced";
   put(name, one.name);
-  const does = isGone ? "down" : isLeader ? "leads" : one.role.replace("follower", "follows");
+  const does = isGone ? "down" : isLeader ? "leader" : one.role;
   put(role, does, isOut ? "down" : isLeader ? "leads" : "");
   const isSame = isGone ? "unknown" : isOut ? "no" : "yes";
   const heard = isGone ? clock(Date.now() - one.silent_ms) : "now";
@@ -31,6 +31,6 @@ function paintCluster() {
   members.forEach((one, i) => paintNode(cards.children[i], one, newest));
   fillTable($("history"), changeColumns, [...changes].reverse(), (one) => one.term);
   fillTable($("gateways"), gatewayColumns, gateways, (one) => gateways.indexOf(one));
-  put($("term"), leader ? `${leader} leads in term ${term}` : "nobody leads: orders wait, and nothing is lost");
+  put($("term"), leader ? `${leader} is the leader in term ${term}` : "no leader: orders are not being processed");
 }
 export const parts = [[paintCluster, 250]];

@@ -18,10 +18,10 @@ function paintStrip() {
   while (nodes.children.length < members.length) nodes.append(document.createElement("span"));
   members.forEach(({name, silent_ms: silent}, i) => {
     const isLeader = name === leader, kind = isLeader ? "leads" : silent > GONE_MS ? "down" : "";
-    put(nodes.children[i], isLeader && innerWidth > 760 ? `${name} leads` : name, kind);
+    put(nodes.children[i], isLeader && innerWidth > 760 ? `${name} leader` : name, kind);
   });
-  const wait = members.length && !leader ? "nobody leads: orders wait" : "";
-  put($("age"), since ? `no news since ${clock(since)}` : wait);
+  const wait = members.length && !leader ? "no leader: trading is paused" : "";
+  put($("age"), since ? `no data since ${clock(since)}` : wait);
   document.body.classList.toggle("is-old", since > 0);
   drawPulse($("pulse"), demo.beats, demo.kill);
   for (const canvas of document.querySelectorAll(".sail")) // if it is seen
@@ -58,7 +58,7 @@ async function showKill({said, time_ms: time}) {
   const own = mine.find(([sent, took]) => sent < gap && sent + took >= gap * 0.9);
   Object.assign(demo, {said, kill: {killed, at, gap, answers, own}});
   for (const one of document.querySelectorAll(".sentence")) put(one, said);
-  put($("drawn"), "Each line is an order, from sent to answered.");
+  put($("drawn"), "Each line is one order, from request to acknowledgment.");
   $("kill").ariaDisabled = null;
   if (pageName() === "cluster") return;
   $("lens").showPopover();

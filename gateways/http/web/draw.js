@@ -174,7 +174,7 @@ export function drawSail(canvas, kill) {
   write("new orders", x(gap) + 8, 12, ink("ink"));
   write(`${Math.round(gap)} ms`, x(gap / 2), 12, ink("warn"), "center");
   const waited = answers.filter(waits).length;
-  ["waited,", "answered"].forEach((word, i) => write(`${waited} ${word}`, x(gap) + 8, 30 + 16 * i, ink("warn")));
+  ["delayed,", "acknowledged"].forEach((word, i) => write(`${waited} ${word}`, x(gap) + 8, 30 + 16 * i, ink("warn")));
   if (own) {
     order(own, ink("mark"), 3, 5);
     const label = `yours: ${Math.round(own[1])} ms`, long = pen.measureText(label).width;

@@ -21,7 +21,7 @@ function tickAt(value) {
 export const nextTick = (value, isUp) => (isUp ? value + tickAt(value) : value - tickAt(value - 1n));
 export const onTick = (value) => value - (value % tickAt(value));
 
-const words = {NEW: "open", REJECTED: "refused", IOC_REMAINDER: "nobody left to trade with", USER: "by its owner"};
+const words = {NEW: "open", IOC_REMAINDER: "no more liquidity", USER: "requested by the user"};
 export const inWords = (word) => words[word] ?? (word ?? "").toLowerCase().replaceAll("_", " ");
 export const isBuy = (one) => one.side === "BUY";
 export const verb = (one) => inWords(one.side).replace(/^./, (first) => first.toUpperCase());
@@ -32,9 +32,9 @@ const color = (one) => (isBuy(one) ? "buy" : "sell");
 function priceOf(one) {
   const {ord_type: type} = one, at = one.price && price(one.price, one.symbol);
   if (type.startsWith("TRAILING")) return `trails by ${one.trail}`;
-  if (type.startsWith("PEG")) return at ? `peg, to ${at}` : "peg";
+  if (type.startsWith("PEG")) return at ? `peg, limit ${at}` : "peg";
   if (!type.startsWith("STOP")) return at ?? "market";
-  return `stop ${price(one.stop_price, one.symbol)}${at ? `, then ${at}` : ""}`;
+  return `stop ${price(one.stop_price, one.symbol)}${at ? `, limit ${at}` : ""}`;
 }
 function fillProgress(one, td) {
   if (!td.firstChild) td.append(make("progress", "", {ariaLabel: "filled"}), "");
@@ -52,7 +52,7 @@ export const orderColumns = {
   Price: priceOf,
   Filled: (one) => (td) => fillProgress(one, td),
   Average: (one) => (one.avg_price ? price(one.avg_price, one.symbol) : ""),
-  State: (one) => [isLive(one) && isWaiting(one) ? "waiting" : inWords(one.ord_status), isLive(one) ? "" : "soft"],
+  Status: (one) => [isLive(one) && isWaiting(one) ? "untriggered" : inWords(one.ord_status), isLive(one) ? "" : "soft"],
   " ": (one) => (td) => fillButtons(one, td),
 };
 export const fillColumns = {

@@ -52,7 +52,7 @@ function changeChart(change) {
   Object.assign(seen, change, {bars: []});
   view.back = 0;
   const turn = ++chartCount, tell = (words) => turn === chartCount && !seen.bars.length && put($("legend"), words);
-  loadBars().then(() => tell("Nothing was traded"), (error) => tell(error.message));
+  loadBars().then(() => tell("No trades"), (error) => tell(error.message));
 }
 
 // ---- the book is a ladder of fixed prices: it moves only while the pointer is elsewhere
@@ -103,7 +103,7 @@ function paintLadder() {
       bar.style.transform = `scaleX(${Number(qty) / most})`;
     }
   });
-  show("spread", bid && ask ? `spread ${asText(ask - bid)}` : bid || ask ? "nobody on one side" : "nobody yet");
+  show("spread", bid && ask ? `spread ${asText(ask - bid)}` : bid || ask ? "one-sided" : "empty");
 }
 
 // ---- tables

@@ -5,10 +5,10 @@ import {$, choose, fillTable, make} from "./rows.js";
 import {cancelAll, onOrders} from "./ticket.js";
 import {call, may, seen} from "./venue.js";
 
-const wanted = {All: () => true, Open: isLive, Ended: (one) => !isLive(one)};
+const wanted = {All: () => true, Open: isLive, Closed: (one) => !isLive(one)};
 const {" ": buttons, ...others} = orderColumns;
 const times = Object.fromEntries([...$("ticket").elements.time_in_force.options].map((one) => [one.value, one.text]));
-const columns = {...others, "Good for": (one) => times[one.time_in_force] ?? times.GTD, " ": buttons};
+const columns = {...others, "Time in force": (one) => times[one.time_in_force] ?? times.GTD, " ": buttons};
 let which = "All", chosen = null, shown = ""; // `shown`: the order and its last event that the story has
 
 function paintOrders() {
@@ -20,18 +20,18 @@ function paintOrders() {
   fillTable($("all"), columns, items, (one) => one.order_id, (id) => seen.orders.get(id));
   for (const tr of $("all").tBodies[0].rows) tr.classList.toggle("is-chosen", tr.dataset.key === chosen);
   const order = seen.orders.get(chosen);
-  if (!order) $("story").replaceChildren(make("p", "No order yet", {className: "soft"}));
+  if (!order) $("story").replaceChildren(make("p", "No orders yet", {className: "soft"}));
   else if (shown !== `${chosen}:${order.seq}`) tellStory(order);
 }
 
 const atPrice = (order, text = order.price) => (text ? ` at ${price(text, order.symbol)}` : "");
 /** What each event says in a line. */
 const steps = {
-  ACCEPTED: ({order}) => `Entered: ${grouped(order.order_qty)}${atPrice(order)}`,
+  ACCEPTED: ({order}) => `Accepted: ${grouped(order.order_qty)}${atPrice(order)}`,
   REPLACED: ({order}) => `Changed to ${grouped(order.order_qty)}${atPrice(order)}`,
-  EXECUTED: ({order, ...done}) => `Traded ${grouped(done.last_qty)}${atPrice(order, done.last_price)}`,
+  EXECUTED: ({order, ...done}) => `Filled ${grouped(done.last_qty)}${atPrice(order, done.last_price)}`,
   CANCELED: ({order}) => `Canceled: ${inWords(order.reason)}`,
-  REJECTED: ({reason}) => `Refused: ${inWords(reason)}`,
+  REJECTED: ({reason}) => `Rejected: ${inWords(reason)}`,
 };
 async function tellStory(order) {
   const {order_id: id, seq, client_order_id: name} = order;
@@ -46,8 +46,8 @@ async function tellStory(order) {
     list.append(item);
   }
   const title = make("h2", `Order ${id}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`);
-  const called = make("p", name ? `Called ${name}` : "Without a name", {className: "soft"});
-  $("story").replaceChildren(title, called, list, make("b", "The same by program"), make("pre", curl(order)));
+  const called = make("p", name ? `Client order ID ${name}` : "No client order ID", {className: "soft"});
+  $("story").replaceChildren(title, called, list, make("b", "Equivalent REST request"), make("pre", curl(order)));
 }
 const TERMS = `account symbol side order_qty ord_type time_in_force price stop_price trail peg_offset display_qty
   min_qty post_only self_trade trigger expire_at is_hidden`.split(/\s+/);

@@ -26,22 +26,22 @@ function meet(levels, limit) {
 const CALLS = {AT_THE_OPEN: ["PRE_OPEN", "OPENING_AUCTION"], AT_THE_CLOSE: ["CLOSING_AUCTION"]};
 function forecast() {
   const type = field.ord_type.value, time = field.time_in_force.value, post = field.post_only.value;
-  if (silentSince()) return "unknown: the book is silent";
+  if (silentSince()) return "unknown: no market data";
   const at = field.price.value, all = inQty(field.order_qty.value), {phase} = instrument();
-  if (!all || all % inQty(instrument().lot_size)) return "refused: no such quantity";
-  if (hasPrice() && asText(onTick(inUnits(at))) !== price(at)) return "refused: no such price";
-  if (/HALTED|ONLY|CLOSED/.test(phase) || !(CALLS[time] ?? [phase]).includes(phase)) return "refused in this phase";
+  if (!all || all % inQty(instrument().lot_size)) return "rejected: invalid quantity";
+  if (hasPrice() && asText(onTick(inUnits(at))) !== price(at)) return "rejected: invalid price";
+  if (/HALTED|ONLY|CLOSED/.test(phase) || !(CALLS[time] ?? [phase]).includes(phase)) return "rejected in this phase";
   if (type.startsWith("PEG")) return "follows the best price";
-  if (type.includes("STOP")) return "waits for that price";
+  if (type.includes("STOP")) return "waits for the stop price";
   if (phase && phase !== "CONTINUOUS") return `waits: ${inWords(phase)}`;
   const [own, others] = buys() ? [seen.bids, seen.asks] : [seen.asks, seen.bids];
   const limit = type === "LIMIT" ? inUnits(field.price.value) : null, {open, near} = meet(others, limit);
-  if (time === "FOK" && open) return "canceled: not all of it is there";
-  if (near && post) return post === "CANCEL" ? "canceled: it would trade" : "slides behind the other side";
-  if (near && !open) return `trades at once near ${near}`;
+  if (time === "FOK" && open) return "canceled: cannot fill in full";
+  if (near && post) return post === "CANCEL" ? "canceled: would cross" : "repriced to avoid crossing";
+  if (near && !open) return `fills at once near ${near}`;
   const isOver = type === "MARKET" || time === "IOC", done = grouped(decimal(inQty(field.order_qty.value) - open, 8));
-  if (near) return `${done} near ${near}, the rest ${isOver ? "is canceled" : "waits"}`;
-  if (isOver || limit === null) return "canceled: nobody to trade with";
+  if (near) return `${done} near ${near}, the rest ${isOver ? "is canceled" : "stays open"}`;
+  if (isOver || limit === null) return "canceled: no liquidity";
   const ahead = own.find(([at]) => inUnits(at) === limit), deepest = own.length > 19 && inUnits(own.at(-1)[0]);
   if (ahead) return `rests behind ${grouped(ahead[1])}`;
   const isDeep = deepest && (buys() ? limit < deepest : limit > deepest);
@@ -54,13 +54,13 @@ export function paintTicket() {
   ticket.isTouched ||= Boolean(best);
   const qty = field.order_qty.value, at = hasPrice() ? field.price.value : others[0]?.[0];
   const what = ticket.changes ? "Change to" : verb(ticket), symbol = ticket.changes ? "" : `${seen.symbol} `;
-  const type = field.ord_type.value, word = type.startsWith("PEG") ? "pegged, to" : "at";
-  const where = hasPrice() ? `${word} ${at.trim()}` : type.includes("STOP") ? "by a stop" : "at the market";
+  const type = field.ord_type.value, word = type.startsWith("PEG") ? "pegged, limit" : "at";
+  const where = hasPrice() ? `${word} ${at.trim()}` : type.includes("STOP") ? "on stop" : "at market";
   const isSaid = isAmount(qty) && (!hasPrice() || isAmount(at));
   put($("send"), `${what} ${grouped(qty)} ${symbol}${where}`, ticket.side.toLowerCase());
-  put($("costs"), buys() ? "Costs" : "Brings");
+  put($("costs"), buys() ? "Cost" : "Proceeds");
   put($("cost"), isSaid && at ? `${hasPrice() ? "" : "about "}${money(worth(at, qty))}` : "");
-  put($("forecast"), isSaid ? forecast() : "wants plain digits, as 108.05");
+  put($("forecast"), isSaid ? forecast() : "enter a number like 108.05");
   const order = ticket.told && seen.orders.get(ticket.told.id);
   if (order) tellOutcome(order);
 }
@@ -73,7 +73,7 @@ function tell(text, more = "", kind = "") {
 }
 function tellOutcome(order) {
   const {cum_qty: done, order_qty: all, avg_price: at} = order, why = order.reason ? `: ${inWords(order.reason)}` : "";
-  const stands = isWaiting(order) ? "waits for its price" : "is in the book";
+  const stands = isWaiting(order) ? "waits for its stop price" : "is in the book";
   const rest = isLive(order) ? stands : inWords(order.ord_status) + why;
   const traded = `${order.side === "BUY" ? "Bought" : "Sold"} ${grouped(done)}`;
   const mean = at && price(at, order.symbol), color = order.side === "BUY" ? "buy" : "sell";
@@ -84,27 +84,28 @@ function tellOutcome(order) {
 /** Why not, with what the venue has measured. */
 function tellRefusal({message, code, reason, ...measured}) {
   const figures = ["needed", "had", "limit"].filter((name) => measured[name]);
-  const said = figures.map((name) => `${name} ${grouped(measured[name])}`);
+  const labels = {needed: "required", had: "available", limit: "limit"};
+  const said = figures.map((name) => `${labels[name]} ${grouped(measured[name])}`);
   const sentence = message.replace(/^[a-z](?=\w* )/, (first) => first.toUpperCase());
-  tell(`Refused. ${sentence}`, [reason ?? code, ...said].filter(Boolean).join(", "), "warn");
+  tell(`Rejected. ${sentence}`, [reason ?? code, ...said].filter(Boolean).join(", "), "warn");
 }
 /** Send, once. What has no answer is looked up by its name until that is certain; without a name the order
     that it is about is shown as it stands. */
 async function send(method, path, {body, about}) {
   const name = body?.client_order_id, tellOf = (order, how) => (ticket.told = {id: order.order_id, how});
   ticket.told = null;
-  tell("Sent", "Waiting until most nodes have it on disk");
+  tell("Sent", "Waiting for the acknowledgment");
   try {
     const {order, took} = await request(method, path, body);
-    tellOf(order, `, answered after ${took.toFixed(1)} ms`);
+    tellOf(order, `, acknowledged in ${took.toFixed(1)} ms`);
   } catch (error) {
     if (!isUnknown(error)) return tellRefusal(error);
-    if (!name) return tellOf(about, ", no answer yet: this is how it stands");
-    tell("No answer yet. It may be in the market", `Looking for ${name}, which is not sent again`, "warn");
+    if (!name) return tellOf(about, ", no response yet; this is its last known state");
+    tell("No response yet. The order may be open", `Looking up ${name} without resending it`, "warn");
     const order = await findOrder(name, error.certain_at).catch(tellRefusal);
-    if (order === null) tell("It never reached the market", `${name}: that is certain`, "warn");
+    if (order === null) tell("The request had no effect", `The venue has no record of ${name}`, "warn");
     if (!order) return null;
-    tellOf(order, ", found by its name");
+    tellOf(order, ", found by its client order ID");
   }
   paintTicket();
   return ticket.told;
@@ -165,7 +166,7 @@ function beginChange(order) {
   lock(true);
   location.hash = "market";
   field.order_qty.select();
-  tell(`Changing order ${order.order_id}`, "Escape leaves it as it is");
+  tell(`Changing order ${order.order_id}`, "Press Escape to discard the change");
 }
 /** Change and Cancel in a table of orders. */
 export function onOrders(table) {
@@ -181,7 +182,7 @@ export function cancelAll(symbol) {
   call("POST", "/v1/orders/cancel", {account: seen.account, symbol}).then(done, tellRefusal);
 }
 export function escape() {
-  if (ticket.changes) tell("Left as it was");
+  if (ticket.changes) tell("Change discarded");
   endChange();
 }
 export function beginOrder(side) {
@@ -202,7 +203,7 @@ for (const one of [$("ladder"), field.price])
   });
 $("near").onclick = ({target}) => {
   const [bid, ask] = [seen.bids, seen.asks].map(([best]) => best && inUnits(best[0]));
-  const found = {Bid: bid, Middle: bid && ask && onTick((bid + ask) / 2n), Ask: ask}[target.textContent];
+  const found = {Bid: bid, Mid: bid && ask && onTick((bid + ask) / 2n), Ask: ask}[target.textContent];
   if (found) setPrice(asText(found));
 };
 for (const one of sides) one.onclick = () => setSide(one.textContent.toUpperCase());

@@ -86,7 +86,7 @@ def test_a_stream_that_is_not_offered_is_refused_by_name() -> None:
             await stream.send(b'{"method": "SUBSCRIBE", "params": ["oak@forceOrder"], "id": 2}')
             said = await until(stream, id=2)
             assert said["error"]["code"] == -1104
-            assert "oak@forceOrder is not offered" in said["error"]["msg"]
+            assert "oak@forceOrder is not supported" in said["error"]["msg"]
             await stream.send(b'{"method": "SUBSCRIBE", "params": ["ack@kline_1m"], "id": 3}')
             assert (await until(stream, id=3))["error"]["code"] == -1121
             await stream.send(b"nonsense")

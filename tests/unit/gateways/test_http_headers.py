@@ -41,11 +41,11 @@ def test_a_host_is_the_same_however_it_is_written() -> None:
 @pytest.mark.parametrize(
     ("lines", "status", "word"),
     [
-        ("", 400, "no Host"),
-        ("Host: evil\r\nHost: 127.0.0.1\r\n", 400, "two Hosts"),
+        ("", 400, "the Host header is required"),
+        ("Host: evil\r\nHost: 127.0.0.1\r\n", 400, "only one Host header"),
         ("Host: localhost\r\nAuthorization: x\r\nauthorization: y\r\n", 200, "venue_id"),
         ("Host: localhost\r\nx: " + "a" * 16_384 + "\r\n", 431, "16,384 bytes"),
-        ("Host: localhost\r\nno colon\r\n", 400, "no request of HTTP/1.1"),
+        ("Host: localhost\r\nno colon\r\n", 400, "not valid HTTP/1.1"),
         ("Host: localhost\r\nx: " + "a" * 16_000 + "\r\n", 200, "venue_id"),
     ],
 )

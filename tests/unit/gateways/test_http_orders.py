@@ -227,7 +227,7 @@ def test_the_next_prices_are_named_and_the_name_stays_free() -> None:
         await api.log_in()
         off = await api.call("POST", "/v1/orders", order("x-1", price="98.999"))
         assert (off.status, off.body["code"]) == (422, "BAD_PRICE")
-        assert "98.99 or 99 would do" in off.body["errors"][0]["detail"]
+        assert "tick size 0.01; use 98.99 or 99" in off.body["errors"][0]["detail"]
         made = await api.call("POST", "/v1/orders", order("x-1"))
         assert made.status == 201
         off = await api.call("PATCH", f"/v1/orders/{made.body['order_id']}", {"price": "98.999"})

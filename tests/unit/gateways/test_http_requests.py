@@ -111,29 +111,53 @@ def test_a_wrong_request_is_explained() -> None:
 
 # What people bring along from other venues, and the word that sets them right.
 FOREIGN = [
-    ("POST", "/v1/orders", None, "the body is missing"),
+    ("POST", "/v1/orders", None, "a JSON body is required"),
     ("POST", "/v1/orders", {"qty": "10"}, "did you mean order_qty?"),
     ("POST", "/v1/orders", {"timeInForce": "GTC"}, "did you mean time_in_force?"),
     ("POST", "/v1/orders", {"newClientOrderId": "x"}, "did you mean client_order_id?"),
-    ("POST", "/v1/orders", {"notional": "10"}, "there are symbol, side, order_qty,"),
-    ("POST", "/v1/orders", {"side": "buy"}, "'buy' is none of BUY, SELL,"),
-    ("POST", "/v1/orders", {"order_qty": 10}, "write it in quotes"),
-    ("POST", "/v1/orders", {"price": 99.5}, "write it in quotes"),
+    ("POST", "/v1/orders", {"notional": "10"}, "the fields are symbol, side, order_qty,"),
+    (
+        "POST",
+        "/v1/orders",
+        {"side": "buy"},
+        "must be one of BUY, SELL, SELL_SHORT, SELL_SHORT_EXEMPT, not 'buy'",
+    ),
+    ("POST", "/v1/orders", {"order_qty": 10}, "must be a string in quotes"),
+    ("POST", "/v1/orders", {"price": 99.5}, "must be a string in quotes"),
     ("POST", "/v1/orders", {"is_hidden": "yes"}, "true or false"),
     ("POST", "/v1/orders", {"symbol": "oak"}, "did you mean OAK?"),
-    ("POST", "/v1/orders", {"symbol": "BTC-USD"}, "there are OAK, ELM"),
-    ("POST", "/v1/orders", {"order_qty": "0.5"}, "multiples of 0.01, quantities of 1"),
-    ("POST", "/v1/orders", {"price": "99.00001"}, "multiples of 0.01, quantities of 1"),
-    ("POST", "/v1/orders", {"ord_type": "STOP_LIMIT"}, "stop_price: a STOP_LIMIT order has one"),
-    ("POST", "/v1/orders", {"account": None}, "the user may enter for A1, A2"),
-    ("POST", "/v1/orders", {"account": "U1"}, "it has some for A1, A2"),
+    ("POST", "/v1/orders", {"symbol": "BTC-USD"}, "symbols include OAK, ELM"),
+    (
+        "POST",
+        "/v1/orders",
+        {"order_qty": "0.5"},
+        "multiples of 0.01, and quantities multiples of 1",
+    ),
+    (
+        "POST",
+        "/v1/orders",
+        {"price": "99.00001"},
+        "multiples of 0.01, and quantities multiples of 1",
+    ),
+    (
+        "POST",
+        "/v1/orders",
+        {"ord_type": "STOP_LIMIT"},
+        "stop_price is required for a STOP_LIMIT order",
+    ),
+    ("POST", "/v1/orders", {"price": None}, "price is required for a LIMIT order; for a market"),
+    ("POST", "/v1/orders", {"ord_type": "MARKET"}, "price is not allowed for a MARKET order"),
+    ("POST", "/v1/orders", {"time_in_force": "GTD"}, "expire_at is required for a GTD order"),
+    ("POST", "/v1/orders", {"time_in_force": "GTT"}, "expire_after_ms is required for a GTT order"),
+    ("POST", "/v1/orders", {"account": None}, "the user may enter orders for: A1, A2"),
+    ("POST", "/v1/orders", {"account": "U1"}, "its accounts: A1, A2"),
     ("GET", "/v1/orders?status=open", None, "did you mean open?"),
     ("GET", "/v1/instruments/OAKK", None, "did you mean OAK?"),
     ("GET", "/v2/orders", None, "did you mean /v1/orders?"),
     ("GET", "/api/v3/exchangeInfo", None, "did you mean /v1/instruments?"),
     ("GET", "/v1/positions", None, "did you mean /v1/accounts/ACCOUNT?"),
     ("GET", "/v1/stream", None, "a WebSocket"),
-    ("GET", "/unheard-of", None, "/openapi.json has all"),
+    ("GET", "/unheard-of", None, "see /docs or /openapi.json"),
 ]
 
 
@@ -277,7 +301,7 @@ def test_the_description_names_what_there_is() -> None:
         asked = document["components"]["schemas"]["OrderEntry"]
         assert asked["required"] == ["symbol", "side", "order_qty"]
         assert not any("default" in of for of in asked["properties"].values())
-        assert asked["properties"]["ord_type"]["description"] == '"LIMIT" if it is left out'
+        assert asked["properties"]["ord_type"]["description"].endswith('The default is `"LIMIT"`.')
         text = json.dumps(document)
         assert "#/components/schemas/OrderEntry" in text
         assert (await api.call("GET", "/problems/BAD_PRICE")).body["text"].startswith("BAD_PRICE")

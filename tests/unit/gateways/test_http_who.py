@@ -98,7 +98,7 @@ def test_a_token_ends_with_its_time_and_with_its_password() -> None:
         assert (await api.call("GET", "/v1/accounts")).status == 200
         api.pass_time(901 * 1_000_000_000)
         said = await api.call("GET", "/v1/accounts")
-        assert "another one" in said.body["detail"]
+        assert "has expired" in said.body["detail"]
 
     play(scenario)
 

@@ -202,7 +202,7 @@ def test_who_cannot_change_an_order_is_told_what_to_do(days: int, *, is_forgotte
                 assert (said.status, said.body["price"]) == (200, "97")
                 continue
             assert (said.status, said.body["code"]) == (422, "NOT_OFFERED")
-            assert f"replace it by {protocol}, or cancel it and enter" in said.body["detail"]
+            assert f"replace it over {protocol}, or cancel it and enter" in said.body["detail"]
             assert said.body["order"] == before
             gone = await api.call("DELETE", path)
             assert (gone.status, gone.body["ord_status"]) == (200, "CANCELED")

@@ -114,14 +114,14 @@ def test_minutes_are_kept_of_the_days_last_asked_for_once_they_are_over(tmp_path
 
     async def ask() -> None:
         for _ in range(2):
-            with pytest.raises(Refusal, match="is not over"):
+            with pytest.raises(Refusal, match="has not ended"):
                 await days.minutes(DATE + 1, 1)
         for instrument_id in (*range(1, DAYS_KEPT_MAX + 1), 1, DAYS_KEPT_MAX + 1):
             await days.minutes(DATE, instrument_id)
         (tmp_path / "tables").unlink()
         for kept in (1, 3, DAYS_KEPT_MAX + 1):
             assert await days.minutes(DATE, kept) == []
-        with pytest.raises(Refusal, match="keeps no tables"):
+        with pytest.raises(Refusal, match="require the reporting database"):
             await days.minutes(DATE, 2)
 
     asyncio.run(ask())
