@@ -44,13 +44,13 @@ def run(command: Sequence[str], gateways: Sequence[Address], key: tuple[str, str
                 what="the bot was not started",
                 why=f"cannot run {command[0]!r}: {why.decode()}",
                 do="check the command that follows `--`",
-                read="docs/bots.md, Nobody else hears of it",
+                read="docs/bots.md, Network isolation",
             )
         raise InvalidConfiguration(
             what="the bot was not started",
             why=why.decode() or "the process exited before its network was set up",
             do="enable unprivileged user and network namespaces; `unshare -rn true` must succeed",
-            read="docs/bots.md, Nobody else hears of it",
+            read="docs/bots.md, Network isolation",
         )
     signal.signal(signal.SIGINT, lambda *_: None)  # the terminal sends it to the bot, too
     signal.signal(signal.SIGTERM, lambda *_: bot.terminate())

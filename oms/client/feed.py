@@ -176,7 +176,7 @@ class FeedReader:
             The message, such as a `BookTop`, `Trade` or `OrderEvent`, or None after a timeout.
 
         Raises:
-            FeedLost: Missed messages are no longer available. The next call continues after the
+            FeedLost: The missed messages cannot be retrieved. The next call continues after the
                 gap.
             FeedForbidden: The key does not permit reading a topic, or was revoked.
             ProtocolError: A message could not be decoded.
@@ -200,7 +200,7 @@ class FeedReader:
             The message, or None after a timeout.
 
         Raises:
-            FeedLost: Missed messages are no longer available. The next call continues after the
+            FeedLost: The missed messages cannot be retrieved. The next call continues after the
                 gap.
             FeedForbidden: The key does not permit reading a topic, or was revoked.
             ProtocolError: A message could not be decoded.

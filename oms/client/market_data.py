@@ -222,7 +222,7 @@ class MarketData:
             The book, or None after a timeout.
 
         Raises:
-            FeedLost: Missed messages are no longer available. The next call continues after the
+            FeedLost: The missed messages cannot be retrieved. The next call continues after the
                 gap.
             FeedForbidden: The key does not permit reading a topic, or was revoked.
             ProtocolError: A message could not be decoded.
@@ -244,7 +244,7 @@ class MarketData:
             The book, or None after a timeout.
 
         Raises:
-            FeedLost: Missed messages are no longer available. The next call continues after the
+            FeedLost: The missed messages cannot be retrieved. The next call continues after the
                 gap.
             FeedForbidden: The key does not permit reading a topic, or was revoked.
             ProtocolError: A message could not be decoded.

@@ -165,7 +165,7 @@ class Order:
 
         Raises:
             OrderRejected: The venue rejected or ignored the order.
-            OrderStatusUnknown: This client can no longer receive a response.
+            OrderStatusUnknown: This client cannot receive the response any more.
         """
         match self.answer:
             case Accepted() | Replaced():
@@ -329,7 +329,7 @@ class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
 
     Attributes:
         urn: The UserRefNum of the order.
-        order: The order, or None if it is no longer open.
+        order: The order, or None if it is already done.
         match_id: The ID of the trade, as in the `Executed` event.
         reason: The OUCH reason code of the bust, as one character.
     """

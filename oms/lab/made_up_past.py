@@ -39,7 +39,7 @@ STEP_S: Final = 20  # between two trades of an instrument: a minute's candle has
 HOURS_MAX: Final = 1_000  # of all instruments together: 180,000 trades
 _RICH: Final = "10000000000"
 _NS: Final = 1_000_000_000
-_READ: Final = "docs/bots.md, A venue with a past"
+_READ: Final = "docs/bots.md, Generate price history"
 
 
 def format_with_past(

@@ -540,7 +540,7 @@ class LocalVenue(VenueLayout):
                     what="nothing was changed or restarted",
                     why="another `oms cluster restart` or `oms cluster keys` is running",
                     do="wait until that command has finished",
-                    read="docs/operating.md, Restart or upgrade",
+                    read="docs/upgrades.md",
                 )
             yield
 

@@ -38,8 +38,8 @@ class RestatedReason(IntEnum):
 class RejectReason(IntEnum):
     """Why an order or an administrator's command is refused.
 
-    The first check that fails wins; docs/trading.md, Reject reasons, has their order (numbers are only
-    appended). `OUCH_REJECT_CODE` has OUCH's code.
+    The first check that fails wins; docs/trading.md, Reject reasons, has their order (numbers are
+    only appended). `OUCH_REJECT_CODE` has OUCH's code.
     """
 
     NONE = 0

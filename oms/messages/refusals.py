@@ -105,7 +105,7 @@ MEANINGS: Final[dict[int, Meaning]] = {
         "insufficient cash", "{needed} required, {had} available", Unit.MONEY
     ),
     _R.CAPACITY: Meaning("a capacity limit of the venue has been reached", "maximum {limit}"),
-    _R.ORDER_NOT_CANCELABLE: Meaning("the order is no longer open, or does not exist"),
+    _R.ORDER_NOT_CANCELABLE: Meaning("the order is already done, or does not exist"),
     _R.STORAGE_FULL: Meaning("the venue's disks are full, so only cancels are accepted"),
     _R.BAD_MIN_QTY: Meaning(
         "the minimum quantity exceeds the order quantity",

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 MESSAGES = {
     "folders": "no folder of the import table (scripts/tidy.toml) has this module: give it a row",
-    "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it may import"
-    " {ours}; move the code to the folder it belongs to, or hand the value in",
+    "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it"
+    " may import {ours}; move the code to the folder it belongs to, or hand the value in",
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"
     " bytes, messages and now_ns as arguments",
     "libraries": "{folder} may not import {name} (scripts/tidy.toml): it has {libraries}",

@@ -31,11 +31,14 @@ NONSTANDARD = re.compile(
     r"\b(?![/.]\w)",
     re.IGNORECASE,
 )
+STYLE_GUIDE = "CONTRIBUTING.md"  # It discusses grammar, and therefore verbs.
 RELEASED_TEXTS = "gateways/fix/texts_before_rules_9.py"  # A resent message must be identical.
 
 
 def check_page_terms(path: str, text: str) -> Iterator[Finding]:
     """Find the nonstandard words in a Markdown page."""
+    if path == STYLE_GUIDE:
+        return
     for number, line in enumerate(text.splitlines(), 1):
         for found in NONSTANDARD.finditer(line):
             yield finding(path, number, "terms", name=found[0])

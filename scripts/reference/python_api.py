@@ -5,7 +5,8 @@ import functools
 import importlib
 import inspect
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
+from types import FunctionType
 from typing import Final
 
 from oms.client.orders import AnyEvent
@@ -28,6 +29,7 @@ _FIXTURES: Final = (
     "venue_logins",
 )  # fmt: skip
 _FIXTURE_TYPES: Final = ("AdminFailed", "Administrator", "ClientMaker", "FixLoginMaker")
+_UNPACKED: Final = re.compile(r"^(?:\*<class '|(?:typing\.)?Unpack\[|\*)([\w.]+)(?:'>|\])?$")
 _TYPE_VARIABLE: Final = re.compile(r"~_?(\w+)")
 _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
 
@@ -71,13 +73,13 @@ def _is_public(kind: type) -> bool:
     return any(kind.__name__ in module.__all__ for module in modules)
 
 
-def _function(member: object) -> Callable[..., object] | None:
+def _function(member: object) -> FunctionType | None:
     if isinstance(member, property):
-        return member.fget
+        return _function(member.fget)
     if isinstance(member, functools.cached_property):
-        return member.func
+        return _function(member.func)
     if isinstance(member, classmethod | staticmethod):
-        return member.__func__
+        return _function(member.__func__)
     return member if inspect.isfunction(member) else None
 
 
@@ -112,7 +114,7 @@ def _describe_class(name: str, kind: type) -> Iterator[str]:
             yield from parse(function.__doc__).markdown()
 
 
-def _has_arguments(function: Callable[..., object]) -> bool:
+def _has_arguments(function: FunctionType) -> bool:
     return "Args" in parse(function.__doc__).sections
 
 
@@ -120,7 +122,7 @@ def _decorator(member: object) -> str:
     return "" if inspect.isfunction(member) else f"@{type(member).__name__}\n"
 
 
-def _signature(name: str, function: Callable[..., object]) -> str:
+def _signature(name: str, function: FunctionType) -> str:
     signature = inspect.signature(function)
     parameters: list[str] = []
     for parameter in signature.parameters.values():
@@ -149,6 +151,7 @@ def _parameter(parameter: inspect.Parameter) -> str:
 
 def _annotation(annotation: object) -> str:
     text = annotation if isinstance(annotation, str) else inspect.formatannotation(annotation)
+    text = _UNPACKED.sub(r"Unpack[\1]", text)
     text = text.replace(inspect.formatannotation(AnyEvent), "Event")
     return _MODULE_PATH.sub("", _TYPE_VARIABLE.sub(r"\1", text))
 

@@ -38,16 +38,17 @@ def example(language):
     return found[1]
 
 
-def test_the_first_order_in_python(venue, address):
+def test_the_first_order_in_python(venue, address, capsys):
     """As the manual has it; another process knows the order."""
     names: dict = {"address": address, "password": PASSWORD}
     exec(example("python"), names)
+    assert capsys.readouterr().out == example("text")
     assert names["order"].ord_status == pb.NEW
     assert names["found"] == names["order"]
-    assert names["gone"].ord_status == pb.CANCELED
+    assert names["canceled"].ord_status == pb.CANCELED
     venue.restart("r1")
     exec(example("python"), names)
-    assert names["order"].order_id == names["gone"].order_id
+    assert names["order"].order_id == names["canceled"].order_id
 
 
 @pytest.fixture(scope="module")

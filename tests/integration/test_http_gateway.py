@@ -5,6 +5,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -12,6 +13,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from email.message import Message
 from pathlib import Path
+from textwrap import dedent
 from typing import NamedTuple
 
 import pytest
@@ -30,6 +32,7 @@ from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/protocols/http.md").read_text(encoding="utf-8")
 RESTING_PRICE = f"{float(PRICES['ALDER']) * 0.9:.2f}"
+VARYING = re.compile(r'("(?:order_id|created_at|updated_at|seq)": )"[0-9TZ:.-]+"')
 OPEN_ORDERS = "/v1/orders?account=GST&open=true"
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
@@ -116,15 +119,18 @@ def running(venue, tmp_path_factory):
 
 
 def test_the_first_order_by_curl(running):
-    """As the manual has it, and the answer has the fields that it shows."""
-    script = re.search(r"```sh\n(.*?)```", PAGE, re.DOTALL)
-    shown = re.search(r"```json\n(.*?)```", PAGE, re.DOTALL)
-    assert script is not None
-    assert shown is not None
+    """The manual's commands print what it shows, except for IDs, times and sequence numbers."""
+    blocks = re.findall(r"```console\n(.*?) *```", PAGE, re.DOTALL)
+    assert len(blocks) == 4
+    script, shown = "", ""
+    for block in map(dedent, blocks):
+        command = re.match(r"\$ ((?:.*\\\n)*.*\n)", block)
+        assert command is not None
+        script += command[1].replace("python3", sys.executable)
+        shown += block[command.end() :]
     env = os.environ | {"API": running.urls[0], "PASSWORD": running.password}
-    done = subprocess.run(["bash", "-c", script[1]], env=env, capture_output=True, check=True)
-    assert json.loads(done.stdout).keys() == json.loads(shown[1]).keys()
-    assert json.loads(done.stdout)["ord_status"] == "NEW"
+    printed = subprocess.check_output(["bash", "-ec", script], env=env, text=True)
+    assert VARYING.sub(r"\1", printed) == VARYING.sub(r"\1", shown)
 
 
 def test_a_signed_request_by_the_manual(running):

@@ -4,18 +4,24 @@ Each is installed into an environment of its own, and its program sees nobody bu
 """
 
 import json
+import re
 import subprocess
 import sys
 import urllib.request
+from pathlib import Path
+from textwrap import dedent
 
 import pytest
 
+from oms.client import Client
 from oms.local.samples import GUEST
 from tests.support.leaders import leader_of
-from tests.support.shared_venue import PASSWORD
+from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]
 
+PAGE = (Path(__file__).resolve().parents[2] / "docs/bots.md").read_text(encoding="utf-8")
+KEY_CREATED = re.compile(r"applied \(event \d+\): .*API key.*")  # only in a user's first run
 COUNT, UNTIL_DEATH = 30, 5
 # A request without an answer is sent again: the same name is the same order.
 PROGRAM = """
@@ -81,12 +87,32 @@ def ask(venue, method: str, path: str, body: object = None, token: str = "") -> 
         return json.load(answer)
 
 
+def python_with(package: str, directory: Path) -> Path:
+    """The interpreter of a new environment in which the package is installed."""
+    python = directory / "env/bin/python"
+    install = [python, "-m", "pip", "install", "--quiet", "--prefer-binary", package]
+    for words in ([sys.executable, "-m", "venv", directory / "env"], install):
+        subprocess.run(words, check=True)
+    return python
+
+
+def test_the_first_bot_of_the_manual_prints_what_the_page_shows(venue, tmp_path) -> None:
+    program = re.search(r"```python\n(.*?)```", PAGE, re.DOTALL)
+    shown = re.search(r"\$ oms run-bot .*? bot\.py\n(.*?)```", PAGE, re.DOTALL)
+    assert program is not None
+    assert shown is not None
+    python = python_with("ccxt", tmp_path)
+    run = [sys.executable, "-m", "oms.cli.main", "run-bot", "--data", str(venue.folder.path)]
+    bot = [*run, "--as", GUEST, "--", python, "-c", dedent(program[1])]
+    with Client.connect(venue.gateway_addresses, "SVEN", PASSWORDS["SVEN"]) as seller:
+        seller.enter("OAK", "SELL", 1, PRICES["OAK"]).outcome(timeout=60)  # in place of the robots
+        printed = subprocess.check_output(bot, text=True)
+    assert KEY_CREATED.sub("", printed).strip() == KEY_CREATED.sub("", shown[1]).strip()
+
+
 @pytest.mark.parametrize("package", SDKS)
 def test_no_order_is_lost_or_doubled_when_the_leader_dies(venue, tmp_path, package) -> None:
-    python = tmp_path / "env/bin/python"
-    install = [python, "-m", "pip", "install", "--quiet", "--prefer-binary", package]
-    for words in ([sys.executable, "-m", "venv", tmp_path / "env"], install):
-        subprocess.run(words, check=True)
+    python = python_with(package, tmp_path)
     token = ask(venue, "POST", "/v1/tokens", {"user": GUEST, "password": PASSWORD})["token"]
     listed = ask(venue, "GET", "/v1/instruments/OAK", token=token)
     price = f"{float(listed['reference_price']) * 0.9:.2f}"

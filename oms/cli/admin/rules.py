@@ -116,5 +116,5 @@ def _rejected(why: str) -> SettingsError:
         why=why,
         do="install a release that supports the version on every host, start the stopped"
         " processes, and restart the others with `oms cluster restart`",
-        read="docs/operating.md, Restart or upgrade",
+        read="docs/upgrades.md",
     )

@@ -299,7 +299,8 @@ def api_key(data: Path, name: str, *, is_new: bool = True) -> tuple[str, str]:
         sealed = _API_KEY, number, made.encode()
         command = ac.SetCredential(*UNSIGNED, user.user_id, _free_credential_place(user), *sealed)
         event = session.execute(command)
-    applied(event, f"created an API key for {name.upper()}; its secret is shown only once")
+    shown = "; its secret is shown only once" if is_new else ""
+    applied(event, f"created an API key for {name.upper()}{shown}")
     return made, key_files.api_secret(folder, number, user.user_id, made)
 
 

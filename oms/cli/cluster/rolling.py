@@ -28,7 +28,7 @@ SURVIVAL_S: Final = 5.0  # A companion without a metrics address has started if 
 QUIET_S: Final = 3.0  # A shorter wait is not reported.
 REPEAT_S: Final = 10.0
 POLL_S: Final = 0.1
-READ: Final = "docs/operating.md, Restart or upgrade"
+READ: Final = "docs/upgrades.md"
 _ADVICE: Final = "follow the advice of `oms cluster health`, and repeat the command"
 
 

@@ -30,7 +30,7 @@ OLD = [
 NEW = [
     b"BAD_PRICE: the price is not a multiple of the tick size: price 99.501, tick size 0.01",
     b"IOC_REMAINDER: the remaining quantity could not be filled immediately",
-    b"ORDER_NOT_CANCELABLE: the order is no longer open, or does not exist",
+    b"ORDER_NOT_CANCELABLE: the order is already done, or does not exist",
 ]
 _OF_A_SENDING = (b"9", b"10", b"43", b"52", b"122")
 
