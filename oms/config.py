@@ -66,7 +66,7 @@ class InstrumentConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         lot_size: The step between valid quantities. Write a fraction as a string, such as "0.01".
         price_collar_bps: The maximum distance of a limit price from the last price, in basis
             points. 0 means no collar.
-        price_collar_ticks: The same distance in ticks, as an alternative to `price_collar_bps`.
+        price_collar_ticks: The price collar in ticks, as an alternative to `price_collar_bps`.
         market_collar_bps: The maximum distance from the last price at which a market order trades,
             in basis points. It is 500 unless this key or `market_collar_ticks` is set.
         market_collar_ticks: The market collar in ticks, as an alternative to `market_collar_bps`.
@@ -479,7 +479,7 @@ def load(path: Path, kind: type[_T]) -> _T:
         do = "correct the file and run the command again"
     elif isinstance(cause, PermissionError):
         do = as_its_owner(path)
-    elif "unknown field" in why:
+    elif "unknown key" in why:
         do = "remove the unknown key; if a newer release wrote the file, run that release instead"
     else:
         do = "correct the file, or restore it from a backup"
@@ -569,6 +569,8 @@ def _converted(data: object, kind: type[_T]) -> _T:
             text += f': write it in quotes, "{value}"'
         text = re.sub(r"^Expected `str` of length <= (\d+)", r"the limit is \1 characters", text)
         text = re.sub(r"^Expected `str` of length >= 1$", "the value must not be empty", text)
+        text = text.replace("Object contains unknown field", "unknown key")
+        text = text.replace("Object missing required field", "missing required key")
         raise ValueError(f"{place}: {text}" if place else text) from None
 
 

@@ -255,7 +255,10 @@ class Venue:
         if state is not None:
             return describe.order(state, self.names)
         certain_at = write_time(self.requests.log_ns() + c.ENTER_WITHIN_MS * NS_PER_MS)
-        text = f"no order has this client_order_id; query after {certain_at} for a final result"
+        text = (
+            f"no accepted order has this client_order_id; query after {certain_at} for a final"
+            " result. Rejected orders are not returned"
+        )
         raise Refusal("NOT_FOUND", text, certain_at=certain_at)
 
     async def _look(self, states: OrderStates, state: OrderState, *, is_target: bool) -> c.Order:

@@ -49,8 +49,8 @@ include "play.pxi"
 
 def _unknown_rules(rule_version):
     return (
-        f"the venue has rule version {rule_version}, this program has {RULES_OLDEST} to"
-        f" {RULES_KNOWN}: go on with the program that the venue was made with"
+        f"the venue has rule version {rule_version}, but this release supports {RULES_OLDEST} to"
+        f" {RULES_KNOWN}: run a release that supports it"
     )
 
 
@@ -209,7 +209,7 @@ cdef class Engine:
                     f" {SNAPSHOT_VERSION_OLDEST} to {SNAPSHOT_VERSION}; use the program that wrote"
                     " it"
                 )
-            raise ValueError("not a snapshot, or its bytes were changed")
+            raise ValueError("the data is not a snapshot, or is damaged")
         state_close(&self.state)
         memcpy(&self.state, &fresh, sizeof(State))
 

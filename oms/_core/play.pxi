@@ -96,7 +96,7 @@ cdef const BatchHeader* next_entry(Tape tape) except? NULL:
     if left == 0 or tape.at >= tape.end:
         return NULL
     if left < BATCH_HEADER_BYTES or header.marker != BATCH_MARKER or left < size_of(header):
-        raise ValueError(f"there is no whole entry at byte {tape.at:,}")
+        raise ValueError(f"the entry at byte {tape.at:,} is incomplete")
     return header
 
 

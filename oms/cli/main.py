@@ -94,7 +94,7 @@ add_later(
     "oms.cli",
     (
         ("admin", "admin.verbs", "Manage accounts, users, instruments, limits and trading days."),
-        ("at", "past", "Show the venue's state at an earlier time of its last day."),
+        ("at", "past", "Show the venue's state at a time on its latest trading day."),
         ("backup", "backup", "Back up a venue, verify a backup, or keep one up to date."),
         ("book", "book", "Show an instrument's live order book and latest trades."),
         (

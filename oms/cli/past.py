@@ -22,7 +22,7 @@ def at(
     ],
     data: Data = None, file: File = None,
 ) -> None:  # fmt: skip
-    """Show the venue's state at an earlier time of its last day.
+    """Show the venue's state at a time on its latest trading day.
 
     Replays the log in memory up to that time, and runs an `oms admin` command on the result. The
     venue and the log are not changed.

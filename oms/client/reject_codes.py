@@ -91,12 +91,14 @@ _WHERE: Final = {
         "a price must be a multiple of the tick size, which `oms admin show directory` shows; "
         "a stop price must not have been reached already"
     ),
+    RejectCode.BAD_QUANTITY: "a quantity must be positive and a multiple of the lot size",
     RejectCode.INSUFFICIENT_CASH: (
         "the order exceeds the account's available cash or its exposure limit, counting open "
         "orders; `oms admin show account` shows both"
     ),
     RejectCode.POSITION_LIMIT: (
         "the order would exceed the account's long or short position limit, counting open orders; "
+        "with a short limit of 0, it cannot sell more than it holds; "
         "`oms admin show account` shows the positions and limits"
     ),
     RejectCode.PRICE_COLLAR: (

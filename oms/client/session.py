@@ -168,6 +168,7 @@ class Session(Generic[OrderT]):
         terms: Terms = NO_TERMS,
     ) -> OrderT:  # fmt: skip
         self._check_ready()
+        _require_order(order)
         replacement = self._new_order(self._next_urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
@@ -192,6 +193,7 @@ class Session(Generic[OrderT]):
     def cancel(self, order: Order, qty: int = 0) -> None:
         """Cancel the order, or reduce it to the total `qty`. A done order stays as it is."""
         self._check_ready()
+        _require_order(order)
         if order.is_open:
             packet = requests.cancel_packet(order.urn, qty)
             order.is_leaving = qty == 0 and not order.cancel_numbers
@@ -379,3 +381,8 @@ class Session(Generic[OrderT]):
         self.connection.begin_day()
         self.state = SessionState.DOWN
         self.midnight.end_day(events)
+
+
+def _require_order(order: object) -> None:
+    if not isinstance(order, Order):
+        raise TypeError(f"order must be an Order that enter() has returned, not {order!r}")

@@ -31,15 +31,17 @@ from oms.lab.tape import (
     different_share,
     fills_of,
     play_alone,
+    rejections_of,
     tape_of,
     trades_of,
 )
 from oms.lab.trader import Trader
 from oms.lab.venue import GATEWAY_ID, START_NS, Venue, open_venue
-from oms.local.decimals import to_text
+from oms.local.decimals import SCALE, to_text
 from oms.local.samples import GUEST, GUEST_FIRM, replay_config
 from oms.messages.commands import Login
 from oms.messages.enums import Side
+from oms.messages.refusals import refusal_at
 from oms.replay import recording, synthetic
 from oms.replay.own_venue import with_us_equity_ticks
 
@@ -74,6 +76,8 @@ class Report:
         trades: The number of trades in the recording so far.
         different: The fraction of the time, from 0 to 1, in which the best bid or ask differed from
             the recording. Your own orders are left out of the comparison.
+        rejected: The number of your orders that were rejected.
+        first_reject_reason: The reason of the first rejection, or an empty string.
     """
 
     symbol: str
@@ -86,17 +90,22 @@ class Report:
     not_traded: int
     trades: int
     different: float
+    rejected: int = 0
+    first_reject_reason: str = ""
 
     def __str__(self) -> str:
         fills = "1 fill" if self.fills == 1 else f"{self.fills:,} fills"
         lines = [
             f"{fills}: {self.bought:,} {self.symbol} bought, {self.sold:,} sold",
             f"position {self.position:+,}, profit {to_text(self.profit)} at the last price",
-            f"{self.gave_way:,} recorded shares were canceled because you took their counterparty",
+            f"{self.gave_way:,} shares of recorded orders were canceled because you took their fills",
             f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
             f"the best prices differed from the recording {self.different:.1%} of the time",
             "Note: the recorded orders do not react to your orders.",
         ]
+        if self.rejected:
+            count = "1 order was" if self.rejected == 1 else f"{self.rejected:,} orders were"
+            lines.append(f"Warning: {count} rejected, the first with {self.first_reject_reason}.")
         if self.different > DIFFERENT_SHARE_MAX:
             lines.append("Warning: your orders changed the market, so the result is unreliable.")
         return "\n".join(lines)
@@ -224,7 +233,9 @@ class RecordedDay(Market):
             The report up to the current simulated time, for all users that you have logged in.
         """
         alone, now_ns = self._without_strategy, self._venue.now_ns
-        tape, fills = self._tape, fills_of(self._venue.events.open())
+        tape, events = self._tape, self._venue.events.open()
+        fills, rejections = fills_of(events), rejections_of(events, tape.is_taken_over)
+        first = refusal_at(bytes(events), rejections[0], (SCALE, 0)).reason if rejections else ""
         recorded = alone.trades[alone.times_ns <= now_ns]
         not_traded = ~np.isin(recorded, trades_of(fills)[0])
         own = [one for one in np.unique(fills["session_id"]).tolist() if tape.is_taken_over(one)]
@@ -241,6 +252,7 @@ class RecordedDay(Market):
             profit=earned + position * instrument.last_price, gave_way=tape.gave_way,
             not_traded=int(not_traded.sum()), trades=len(recorded),
             different=different_share(best_of(tape), alone.best, now_ns),
+            rejected=len(rejections), first_reject_reason=first,
         )  # fmt: skip
 
     @cached_property

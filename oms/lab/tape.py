@@ -1,6 +1,6 @@
 """Converts a recording to what the compiled loop plays (`Engine.play`). Pure."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -139,6 +139,15 @@ def fills_of(events: bytes | bytearray) -> Rows:
     records = np.frombuffer(bytes(events), _EVENT)
     fills: Rows = records[records["kind"] == EventKind.ORDER_EXECUTED]
     return fills
+
+
+def rejections_of(events: bytes | bytearray, is_own: Callable[[int], bool]) -> list[int]:
+    """The offsets of the rejected orders of the sessions for which `is_own` is true."""
+    records = np.frombuffer(bytes(events), _EVENT)
+    rows = np.flatnonzero(records["kind"] == EventKind.ORDER_REJECTED)
+    sessions = records["session_id"][rows]
+    own = [one for one in np.unique(sessions).tolist() if is_own(one)]
+    return [row * EVENT_BYTES for row in rows[np.isin(sessions, own)].tolist()]
 
 
 def trades_of(fills: Rows) -> tuple[Rows, Integers]:

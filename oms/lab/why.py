@@ -26,7 +26,7 @@ from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState, happened
 from oms.messages.queue_places import quantity_ahead, stands_at
-from oms.messages.reasons import CancelReason
+from oms.messages.reasons import CancelReason, RejectReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 
@@ -81,7 +81,7 @@ def _find_latest(entries: Entries, name: str, user: str) -> tuple[int, OrderStat
         if not any(one in events for one in written):  # most entries are about other orders
             continue
         for offset in range(0, len(events), EVENT_BYTES):
-            if events[offset] in _ENTERED:
+            if events[offset] in _ENTERED and not _repeats_an_id(events, offset):
                 order = happened(events, offset).order
                 called = order.client_order_id, "" if order.is_named else str(order.user_ref_num)
                 if name in ((str(order.order_id),) if number and not user else called):
@@ -101,6 +101,13 @@ def _find_latest(entries: Entries, name: str, user: str) -> tuple[int, OrderStat
             read="docs/lab.md, Find out why an order was not filled",
         )
     return max(mine, key=lambda one: one[0])
+
+
+def _repeats_an_id(events: bytes, offset: int) -> bool:
+    """Such a rejection must not hide the order that has the ID."""
+    if events[offset] != _REJECTED:
+        return False
+    return refusal_at(events, offset, (SCALE, 0)).reason == RejectReason.CLIENT_ORDER_ID_USED.name
 
 
 def _refusal(engine: Engine, events: bytes, offset: int) -> str:

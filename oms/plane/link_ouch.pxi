@@ -52,7 +52,7 @@ cdef class OuchSessionBase:
         while len(data) - start >= 2:
             length = <uint8_t> data[start] << 8 | <uint8_t> data[start + 1]
             if not 0 < length <= client_frame_bytes_max:
-                reason = f"packet of {length} bytes, allowed are 1 to {CLIENT_FRAME_BYTES_MAX}"
+                reason = f"packet of {length} bytes; must be 1 to {CLIENT_FRAME_BYTES_MAX}"
                 raise ProtocolError(self.position + start, reason)
             end = start + 2 + length
             if end > len(data):

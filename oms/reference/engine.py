@@ -337,8 +337,8 @@ def _check_rules(rule_version: int) -> None:
     """Raises: ValueError when this program does not have that rule version."""
     if not records.RULES_OLDEST <= rule_version <= records.RULES_KNOWN:
         raise ValueError(
-            f"the venue has rule version {rule_version}, this program has {records.RULES_OLDEST}"
-            f" to {records.RULES_KNOWN}: go on with the program that the venue was made with"
+            f"the venue has rule version {rule_version}, but this release supports"
+            f" {records.RULES_OLDEST} to {records.RULES_KNOWN}: run a release that supports it"
         )
 
 

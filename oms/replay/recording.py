@@ -104,6 +104,8 @@ def read(
     except UNPACK_ERRORS as error:
         why = str(error) or type(error).__name__
         do = "check that the file is complete and readable; if it is compressed, extract it first"
+        if isinstance(error, FileNotFoundError):
+            do = "check the path"
         raise refusal(str(path), why, do) from error
     if not (messages["kind"] == Kind.NEW).any():
         raise refusal(str(path), "the file has no new orders, only messages about earlier orders")

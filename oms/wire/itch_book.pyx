@@ -135,7 +135,7 @@ cdef class ItchBook:
 
     cdef int add_order(self, uint64_t number, bint is_ask, int64_t qty, int64_t price) except -1:
         if number in self.orders:
-            raise ValueError(f"order {number} comes a second time")
+            raise ValueError(f"order {number} is added twice")
         cdef Order order = Order()
         cdef int64_t place = price << 1 | is_ask
         cdef Level level = self.levels.get(place)
@@ -152,7 +152,7 @@ cdef class ItchBook:
     cdef int reduce(self, uint64_t number, Order order, int64_t qty) except -1:
         cdef Level level = order.level
         if qty > order.qty:
-            raise ValueError("more is taken from an order than it has")
+            raise ValueError("a reduction exceeds the order's quantity")
         order.qty -= qty
         level.qty -= qty
         level.changed = self.number
@@ -268,7 +268,7 @@ cdef class ItchBooks:
             message = data + at + 3
             end = at + 2 + <Py_ssize_t>number_at(data + at, 2) if size - at > 3 else size + 1
             if end > size or data[at + 2] != c"S" or end - at - 3 < LEAST[message[0]]:
-                raise ValueError(f"byte {at} of {size} begins no message of ITCH")
+                raise ValueError(f"byte {at} of {size} does not begin an ITCH message")
             if message[0] == c"S":
                 self.apply_day_event(message[HEAD_BYTES])
             elif message[0] == c"R":
@@ -285,7 +285,7 @@ cdef class ItchBooks:
                 try:
                     book.apply(message[0], number_at(message + 5, 6), message + HEAD_BYTES)
                 except KeyError:
-                    raise ValueError(f"byte {at} of {size}: the order is not there") from None
+                    raise ValueError(f"byte {at} of {size}: the order does not exist") from None
             self.next_number += 1
             at = end
         return changed

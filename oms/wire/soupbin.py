@@ -97,7 +97,7 @@ class FrameSplitter:
         while size - start >= 2:
             length = (data[start] << 8) | data[start + 1]
             if not 0 < length <= frame_bytes_max:
-                reason = f"packet of {length} bytes, allowed are 1 to {frame_bytes_max}"
+                reason = f"packet of {length} bytes; must be 1 to {frame_bytes_max}"
                 raise ProtocolError(self._position + start, reason)
             end = start + 2 + length
             if end > size:

@@ -23,7 +23,7 @@ every `oms` command.
 |---|---|
 | 0 | The command succeeded. |
 | 1 | The command was rejected, or it failed. |
-| 2 | The command line is invalid. |
+| 2 | The command line has a syntax error, such as an unknown option. |
 | 3 | The outcome is unknown, or the venue is not accepting orders. For `oms chaos`, the run was \
 inconclusive. |
 | 4 | The venue is accepting orders, but is degraded (`oms cluster health` only). |
@@ -31,8 +31,9 @@ inconclusive. |
 After exit code 3, an administrative command might still have taken effect. Check the venue's \
 state before you repeat it.
 
-An error is printed to standard error in four parts: `error:` is what failed, `detail:` is the \
-cause, `hint:` is a remedy, and `see:` is a page of this manual."""
+Errors are printed to standard error. A syntax error prints the command's usage. Any other error \
+has four parts: `error:` is what failed, `detail:` is the cause, `hint:` is a remedy, and `see:` \
+is a page of this manual."""
 
 
 def page() -> str:

@@ -18,7 +18,7 @@ This page is generated from the source by `make reference`. It lists every key o
 that you can edit. An unknown key is an error. Write prices and amounts of money as strings, in \
 quotes. [Configuration](../configuration.md) explains how to use the files."""
 _FILES: Final[tuple[tuple[str, str, type], ...]] = (
-    ("Venue", "Pass this file to `oms up --config` or `oms cluster init --config`.", VenueConfig),
+    ("Venue", "Pass this file to `oms up --config` or to `oms cluster init`.", VenueConfig),
     ("Node", "The file is `node.toml`. Restart the node to apply a change.", NodeSettings),
     (
         "Gateway",

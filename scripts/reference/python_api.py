@@ -22,7 +22,10 @@ _INTRODUCTION: Final = """\
 
 This page is generated from the source by `make reference`. The public API consists of the names \
 below. Import each name from the module under which it is listed. For introductions, see \
-[Python client](../client.md), [Backtesting](../lab.md) and [Testing](../testing.md)."""
+[Python client](../client.md), [Backtesting](../lab.md) and [Testing](../testing.md).
+
+`Client.enter` returns a `BlockingOrder`, and `AsyncClient.enter` an `AsyncOrder`. Both are \
+subclasses of `Order` that add the methods `outcome` and `wait`."""
 _OF_FIXTURES: Final = "Installing Quorate makes these fixtures available in every pytest run."
 _FIXTURES: Final = (
     "market", "moving_market", "venue", "venue_admin", "venue_client", "venue_config", "venue_fix",

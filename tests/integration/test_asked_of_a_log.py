@@ -49,6 +49,7 @@ def test_a_venue_that_runs_one_that_is_stopped_and_its_log(venue, tmp_path):
     data, log = venue.folder.path, tmp_path / "day.log"
     enter(venue, "MAKE1", "m1", "60")
     number = enter(venue, "GUEST", "=g1", "100")["order_id"]
+    assert enter(venue, "GUEST", "=g1", "5")["code"] == "CLIENT_ORDER_ID_USED"  # It hides nothing.
     refusal = enter(venue, "GUEST", "g2", "100000")["detail"]
     with Client.connect(venue.gateway_addresses, "TAKE1", PASSWORDS["TAKE1"]) as taker:
         taker.enter("ALDER", "SELL", 80, "108.00").wait(timeout=60)

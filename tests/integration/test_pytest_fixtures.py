@@ -144,7 +144,7 @@ def test_a_venue_from_a_file_answers_by_name(tmp_path):
     ("conftest", "words"),
     [
         (WRONG_SCOPE, 'decorate it with @pytest.fixture(scope="session")'),
-        (WRONG_WORD, "instrument OWN: Object contains unknown field `price`"),
+        (WRONG_WORD, "instrument OWN: unknown key `price`"),
     ],
     ids=["scope", "key"],
 )

@@ -157,7 +157,7 @@ def test_options_that_do_not_fit_are_refused_in_four_lines(tmp_path):
         done = oms_here("replay", *arguments, environment={})
         assert done.returncode == 1
         assert [line.split(":")[0] for line in done.stderr.splitlines()[-4:]] == [
-            "what", "why", "do", "read",
+            "error", "detail", "hint", "see",
         ]  # fmt: skip
 
 

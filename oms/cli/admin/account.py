@@ -47,7 +47,7 @@ def account_add(
     name: Annotated[
         str,
         typer.Option(
-            help="A second name of up to 32 characters, for FIX and `oms admin` (default: none)."
+            help="A name of up to 32 characters, for FIX and `oms admin` (default: none)."
         ),
     ] = "",
 ) -> None:

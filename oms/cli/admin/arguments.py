@@ -9,7 +9,7 @@ from typer.core import TyperCommand
 if TYPE_CHECKING:  # as in later.py
     from typer._click.core import Context
 
-Account = Annotated[str, typer.Argument(help="The account's name, or its second name.")]
+Account = Annotated[str, typer.Argument(help="The account's code or name.")]
 Symbol = Annotated[str, typer.Argument(help="The instrument's symbol.")]
 Currency = Annotated[
     str | None, typer.Option(help="The currency code (default: the venue's first currency).")

@@ -125,7 +125,7 @@ def restriction_names(bits: int) -> list[str]:
 
 @app.command("self-trade")
 def self_trade(
-    account: Annotated[str, typer.Argument(help="The account's name, or its second name.")],
+    account: Annotated[str, typer.Argument(help="The account's code or name.")],
     mode: Annotated[
         str,
         typer.Argument(

@@ -66,6 +66,6 @@ def test_rules_that_no_release_had_are_refused(name, version):
     """Applying other rules silently would lead to a different state than the log's."""
     genesis = c.Genesis(1, version, 0, 10, 1, 1, 1, 1, 1, 1)
     with pytest.raises(
-        ValueError, match=f"has rule version {version}, this program has 4 to 9: go"
+        ValueError, match=f"has rule version {version}, but this release supports 4 to 9: run"
     ):
         make_engine(name).apply(1, pack_batch(1, [genesis]))

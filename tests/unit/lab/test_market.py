@@ -207,3 +207,10 @@ def test_an_order_prints_in_the_decimals_of_its_instrument():
     market = Market()
     market.admin("instrument", "add", "GOLD", "--decimals", 2)
     assert "BUY 1.25 GOLD @ 12.05" in repr(market.client().enter("GOLD", "BUY", 125, 1205))
+
+
+def test_an_order_id_in_place_of_an_order_is_named_as_the_mistake():
+    client = Market().client()
+    for request in (lambda: client.cancel(4), lambda: client.replace(4, 10, "90.00")):
+        with pytest.raises(TypeError, match="must be an Order"):
+            request()

@@ -273,3 +273,15 @@ def test_prices_below_a_dollar_have_four_decimals(tmp_path):
     assert day.best == (5012, 5034)
     order = client.enter("AAPL", "BUY", 10, "0.5034")
     assert order.wait(timeout=1).name == "FILLED"
+
+
+def test_the_report_warns_of_rejected_orders():
+    def misspelled(client):
+        for _ in range(3):
+            client.sleep(1)
+            client.enter("APPL", "BUY", 10, None)
+        client.settle()
+
+    report = Market.day().play(misspelled)
+    assert (report.rejected, report.first_reject_reason) == (3, "UNKNOWN_INSTRUMENT")
+    assert "3 orders were rejected" in str(report)

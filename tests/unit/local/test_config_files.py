@@ -90,9 +90,9 @@ def test_file_in_another_encoding_is_refused_by_place(tmp_path: Path) -> None:
         (
             'tick_table = "WIDE"',
             'tick_tabel = "WIDE"',
-            "instrument BIRCH: Object contains unknown field `tick_tabel`",
+            "instrument BIRCH: unknown key `tick_tabel`",
         ),
-        ('symbol = "BIRCH"\n', "", "instrument 2: Object missing required field `symbol`"),
+        ('symbol = "BIRCH"\n', "", "instrument 2: missing required key `symbol`"),
         ("orders_max = 131072", "orders_max = 0", "capacity, orders_max: Expected `int` >= 1"),
         ('firm = "STH"', 'firm = "SOUTHERN"', "account SOUTHERN, firm: the limit is 4 characters"),
     ],
