@@ -98,7 +98,7 @@ class Report:
         lines = [
             f"{fills}: {self.bought:,} {self.symbol} bought, {self.sold:,} sold",
             f"position {self.position:+,}, profit {to_text(self.profit)} at the last price",
-            f"{self.gave_way:,} shares of recorded orders were canceled because you took their fills",
+            f"{self.gave_way:,} recorded shares were canceled because you took their fills",
             f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
             f"the best prices differed from the recording {self.different:.1%} of the time",
             "Note: the recorded orders do not react to your orders.",

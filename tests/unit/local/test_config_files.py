@@ -23,7 +23,7 @@ def refusal(path: Path, data: bytes) -> list[str]:
     with pytest.raises(SettingsError) as refused:
         load(path, VenueConfig)
     lines = str(refused.value).splitlines()
-    assert [line.partition(":")[0] for line in lines] == ["what", "why", "do", "read"]
+    assert [line.partition(":")[0] for line in lines] == ["error", "detail", "hint", "see"]
     assert str(path) in lines[0]
     assert lines[2] == "hint:   correct the file and run the command again"
     assert lines[3] == "see:    docs/configuration.md"
