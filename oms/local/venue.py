@@ -498,7 +498,8 @@ class LocalVenue(VenueLayout):
         nodes = {node.node_id for node in self.nodes}
         # The history may start later, and gateways with unusable settings are left out.
         late = {HISTORY, *(self.folder.unusable.keys() - nodes)}
-        dead = [name for name, pid in self.pids().items() if pid is None and name not in late]
+        pids = {} if self.folder.is_operators else self.pids()  # Remote processes have no pid.
+        dead = [name for name, pid in pids.items() if pid is None and name not in late]
         if len(dead) > spared or not nodes.issuperset(dead):
             complaint = f"{dead[0]} exited"
         elif time.monotonic() < deadline:

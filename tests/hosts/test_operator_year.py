@@ -71,7 +71,7 @@ def test_another_address_and_a_boot_stop_nobody(
     healthy(venue)
     tables = venue.last.root / SITE / "history/history.sqlite"
     venue.until(tables.exists, "tables beside the operator's folder")
-    assert "yes  all accounts" in venue.last.type(f"oms report check {OPERATOR}")
+    assert "yes  the accounts hold exactly" in venue.last.type(f"oms report check {OPERATOR}")
     venue.last.lose_power()
     venue.last.has_power()
     healthy(venue)

@@ -44,7 +44,7 @@ def test_an_operators_clock_may_be_anything(venue):
     assert typed(venue, "admin", "day", "end", clock="+400d").returncode == 0
     said = typed(venue, "admin", "day", "start", clock="+400d")
     tomorrow = date_of(today) + timedelta(days=1)
-    assert f"the day {tomorrow:%Y%m%d} is open" in said.stdout
+    assert f"started the trading day {tomorrow:%Y%m%d}" in said.stdout
 
 
 @pytest.mark.before_merge

@@ -43,7 +43,7 @@ def see_it_die(folder, link):
     """Kill the leader on the page, and send an order; the page's sentence about the kill."""
     with browser(folder) as page:
         page.open(link)
-        page.wait(lambda: re.search(r"\b0 lost\s+0 twice", page.text("#audit")))
+        page.wait(lambda: re.search(r"\b0 lost\s+0 duplicated", page.text("#audit")))
         page.wait(lambda: page.run("return document.querySelectorAll('#tape tr').length") > 3)
         page.wait(lambda: page.run("return document.querySelector('#nodes .leads')?.innerText"))
         leader = page.text("#nodes .leads")

@@ -14,7 +14,6 @@ import pytest
 
 from oms.cli import snapshot, up_metrics
 from oms.cli import status as status_verb
-from oms.cli import up as verb
 from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, OrderRejected
 from oms.client.feed import FeedReader
@@ -24,6 +23,7 @@ from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient
+from tests.support.oms_command import oms_here
 from tests.support.prometheus import complaints, get, program, values
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
@@ -55,7 +55,8 @@ def venue(tmp_path_factory):
         settings.write_text("".join(line for line in lines if not line.startswith("metrics")))
     (data / "timetable.toml").write_text(ALWAYS)
     try:
-        verb.up(data)
+        started = oms_here("up", "--data", str(data), environment={})
+        assert started.returncode == 0, started.stderr
         snapshot.create(data, node="n1", timeout=20)
         yield made
     finally:

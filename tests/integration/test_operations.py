@@ -99,7 +99,7 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
         engine.apply(log_index, batch)
     assert f"{engine.digest():016x}" == made["digest"], "the exported log makes the same state"
     refused = oms("log", "export", "--out", str(tmp_path / "raw"), expect=1).stderr
-    assert "File exists" in refused
+    assert "the file already exists" in refused
     text = oms("log", "export", "--from", "3", "--to", "4", "--out", "-").stdout
     assert [json.loads(line)["log_index"] for line in text.splitlines()] == [3, 4]
     assert "key_hash=(hidden)" in oms("log", "inspect", "--index", "3").stdout

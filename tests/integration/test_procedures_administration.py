@@ -22,8 +22,7 @@ pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.tim
 PAGES = ("logs", "reports", "administration", "configuration")
 TOML_BLOCK = re.compile(r"^ *```toml\n(.+?)^ *```", re.MULTILINE | re.DOTALL)
 NAME_ONLY = re.compile(r"oms( [a-z][a-z-]*)+")
-NOT_RUN = {  # These would stop or reset the venue, or are named without the options they need.
-    "oms down",
+NOT_RUN = {  # These would reset the venue, or are named without the options they need.
     "oms admin reset",
     "oms admin set-risk",
     "oms replay",

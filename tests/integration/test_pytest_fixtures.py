@@ -85,7 +85,7 @@ def test_a_fix_engine_logs_on_as_its_settings_say(venue_fix, version):
         assert client.next()[b"35"] == b"5"
 
 def test_a_version_that_is_not_spoken(venue_fix):
-    with pytest.raises(LookupError, match="'FIX.5.0'; it speaks FIX.4.4 and FIX.4.2"):
+    with pytest.raises(LookupError, match="'FIX.5.0' is not supported.* FIX.4.4 and FIX.4.2"):
         venue_fix("bot", "FIX.5.0")
 
 def test_an_unknown_instrument(venue_admin):

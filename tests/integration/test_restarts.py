@@ -178,7 +178,7 @@ def test_a_damaged_journal_is_refused_and_the_others_go_on(venue, config, seed):
         refusal = last_words(venue, node_id)
         assert refusal["event"] == "cannot_start"
         assert str(refusal["reason"]).startswith("error:  journal damaged at log index ")
-        assert "hint:   delete nothing" in str(refusal["reason"])
+        assert "hint:   do not delete anything" in str(refusal["reason"])
         await load.acknowledged(50)
         flip(path, at, bit)
         venue.start_node(node_id)

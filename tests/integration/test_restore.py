@@ -187,7 +187,7 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
     assert verified.day_began_ns > first_day_ns
     too_early = clock(max(0, first_day_ns - verified.engine.directory().midnight_ns))
     words = "up", "--from", str(backup), "--at", too_early, "--data", str(tmp_path / "early")
-    assert oms_here(*words).returncode == 1
+    assert oms_here(*words, environment={}).returncode == 1
     assert not (tmp_path / "early").exists()
     with opened(backup, tmp_path / "restored") as restored:
         data = str(restored.folder.path)

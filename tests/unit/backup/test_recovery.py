@@ -153,7 +153,7 @@ def test_names_in_old_membership_changes_are_retired(stopped, out, tmp_path):
 
 @pytest.mark.parametrize(
     ("more", "message"),
-    [(["--gateway=h2=127.0.0.1:9"], "has no gateway h2"), (["--at=25:00"], "there is no '25:00'")],
+    [(["--gateway=h2=127.0.0.1:9"], "has no gateway h2"), (["--at=25:00"], "at the time '25:00'")],
 )
 def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message):
     stopped.back_up(out)

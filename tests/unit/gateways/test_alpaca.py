@@ -51,7 +51,7 @@ def test_what_is_not_offered_is_refused_whole_and_in_alpacas_form() -> None:
             ({"time_in_force": "gtx"}, 40010001, "time_in_force"),
             ({"qty": "a"}, 40010001, "qty"),
             ({"symbol": "ACK"}, 42210000, "OAK"),
-            ({"qty": "9000000"}, 42210000, "limit is 1,000,000"),
+            ({"qty": "9000000"}, 42210000, "limit 1,000,000"),
         ):
             said = await ask(served, "POST", "/orders", **(limit | wrong))
             assert said.body["code"] == code, said

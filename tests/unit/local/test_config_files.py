@@ -152,5 +152,5 @@ def test_folder_with_an_accent_opens_in_any_case(tmp_path: Path) -> None:
     (made.path / "venue.toml").write_text(to_toml(made.venue), "utf-16")
     with pytest.raises(SettingsError, match="is in UTF-16") as refused:
         open_folder(made.path)
-    assert "When something does not start" in str(refused.value)
+    assert "Startup errors" in str(refused.value)
     assert isinstance(made.venue, VenueFile)

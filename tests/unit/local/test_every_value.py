@@ -145,8 +145,9 @@ def test_values_that_took_everything_behind_them_along_are_named() -> None:
             ("instruments", 1, "reference_price"),
             "650000.00",
             (
-                "instrument BIRCH, reference_price: 650000.00 is above 200,000.00, the highest"
-                " price; with quantity_scale = 1 it is 2,000,000.00, and prices have 3 decimals"
+                "instrument BIRCH, reference_price: 650000.00 is above the maximum price of"
+                " 200,000.00; with quantity_scale = 1 the maximum is 2,000,000.00, and prices have"
+                " 3 decimal places"
             ),
         ),
         (("instruments", 0, "tick_size"), "0", "instrument ALDER, tick_size: 0 must be above 0"),
@@ -178,7 +179,7 @@ def test_capacity_that_is_just_enough_is_taken() -> None:
         "they bring their room"
     )
     for key, value in exact.items():
-        with pytest.raises(SettingsError, match=f"capacity, {key}: it is {value - 1}"):
+        with pytest.raises(SettingsError, match=f"capacity, {key}: {value - 1} is too small"):
             refusals(venue_config(changed(whole, ("capacity", key), value - 1)))
 
 

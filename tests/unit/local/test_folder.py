@@ -280,7 +280,7 @@ def test_what_the_engine_refuses_leaves_nothing_behind(
         ]
 
     monkeypatch.setattr("oms.local.new_venue.genesis_commands", commands)
-    with pytest.raises(SettingsError, match="refuses ADD_INSTRUMENT: BAD_VALUE"):
+    with pytest.raises(SettingsError, match="rejected ADD_INSTRUMENT: BAD_VALUE"):
         format_folder(tmp_path / "venue", CONFIG, node_count=1, gateway_count=1)
     assert not (tmp_path / "venue").exists()
 
