@@ -26,7 +26,7 @@ from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState, happened
 from oms.messages.queue_places import quantity_ahead, stands_at
-from oms.messages.reasons import CancelReason, RejectReason
+from oms.messages.reasons import CancelReason, NameReject
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 
@@ -107,7 +107,7 @@ def _repeats_an_id(events: bytes, offset: int) -> bool:
     """Such a rejection must not hide the order that has the ID."""
     if events[offset] != _REJECTED:
         return False
-    return refusal_at(events, offset, (SCALE, 0)).reason == RejectReason.CLIENT_ORDER_ID_USED.name
+    return refusal_at(events, offset, (SCALE, 0)).reason == NameReject.CLIENT_ORDER_ID_USED.name
 
 
 def _refusal(engine: Engine, events: bytes, offset: int) -> str:
