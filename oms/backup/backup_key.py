@@ -12,6 +12,7 @@ import msgspec
 from oms.backup.kept import READ_FOLLOW, Backup
 from oms.config import NodeAddress, SettingsError, load
 from oms.errors import InvalidConfiguration
+from oms.local import listening
 from oms.local.folder import to_toml, write_whole
 from oms.local.requests import NodeRequests
 from oms.transport import keys
@@ -42,6 +43,11 @@ def connect(key: Path, kept: Backup) -> NodeRequests:
     if nodes.cluster_id != kept.cluster_id:
         why = f"it belongs to cluster {nodes.cluster_id}, and the backup to {kept.cluster_id}"
         raise _unusable(key, why)
+    for node in nodes.nodes:
+        try:
+            listening.split(node.router)
+        except ValueError as error:
+            raise _unusable(key, f"{NODES_FILE}, {node.node_id}, router: {error}") from error
     identity = os.urandom(_IDENTITY_BYTES).hex().encode()
     return NodeRequests(nodes.nodes, key, keys.Role.LOGIN, identity=identity)
 

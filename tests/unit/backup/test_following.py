@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from oms.backup import backup_key
 from oms.backup.checking import verify
 from oms.backup.destination import held_for_following, mark_as_followed
 from oms.backup.followed import Appender, time_of_batch
@@ -14,8 +15,9 @@ from oms.backup.following import Follower
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
-from oms.config import SettingsError
+from oms.config import NodeAddress, SettingsError
 from oms.lab import Market
+from oms.local.folder import to_toml
 from oms.local.requests import NoAnswer
 from oms.messages import link
 from oms.node.engine import make_engine
@@ -170,6 +172,15 @@ def test_a_followed_backup_has_only_one_writer(stopped, out, nodes):
             follow(out, nodes)
         with pytest.raises(SettingsError, match="stop `oms backup --follow`"):
             stopped.back_up(out)
+
+
+def test_an_invalid_address_in_a_key_directory_is_named(stopped, out, tmp_path):
+    kept = stopped.back_up(out)
+    node = NodeAddress("n1", *["127.0.0.1:1"] * 4, router="")
+    key_nodes = backup_key.Nodes(kept.cluster_id, [node])
+    (tmp_path / backup_key.NODES_FILE).write_text(to_toml(key_nodes))
+    with pytest.raises(SettingsError, match="n1, router: '' has no port"):
+        backup_key.connect(tmp_path, kept)
 
 
 def test_format_1_is_not_followed(out, nodes, base):
