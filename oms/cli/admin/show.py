@@ -249,7 +249,7 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
         which = f" {codes[money.currency_id]}".rstrip()
         rows += [
             (f"cash{which}", money.cash_issued, money.cash_total),
-            (f"cash{which} reserved for open orders", money.hold_total, money.hold_of_orders),
+            (f"reserved{which} for open orders", money.hold_total, money.hold_of_orders),
         ]
     numbers = sorted(found.shares_issued.keys() | found.shares_total.keys())
     shares = [

@@ -33,9 +33,9 @@ def run(*words, code=0):
     return done.stderr if code else done.stdout
 
 
-def init_from(out, site, *more, code=0):
-    ports = free_ports(3, in_a_row=5)
-    nodes = [f"--node=m{at}=127.0.0.1:{port}" for at, port in enumerate(ports, 1)]
+def init_from(out, site, *more, names=("m1", "m2", "m3"), code=0):
+    ports = free_ports(len(names), in_a_row=5)
+    nodes = [f"--node={name}=127.0.0.1:{port}" for name, port in zip(names, ports, strict=True)]
     return run("cluster", "init", "--from", out, *nodes, "--out", site, *more, code=code)
 
 
@@ -82,8 +82,8 @@ def test_each_host_receives_the_log_the_archive_and_its_settings(stopped, out, t
     settings = stopped.folder.node_settings("n2")
     settings.write_text(settings.read_text().replace("archive_days = 0", "archive_days = 7"))
     stopped.back_up(out)
-    site, (port,) = tmp_path / "site", free_ports(1, in_a_row=5)
-    printed = init_from(out, site, f"--node=n2=127.0.0.1:{port}")
+    site = tmp_path / "site"
+    printed = init_from(out, site, names=("m1", "m2", "m3", "n2"))
     assert "the market is halted" in printed
     assert "no --gateway names g1" in printed
     for name in ("m1", "m3", "n2"):

@@ -80,7 +80,7 @@ def test_who_listens_where_it_is_reached_moves_along(
         (lambda text: text.replace(b'"UTC"', b'"UTC."'), "'UTC.' is not a known time zone"),
         (lambda text: text.replace(b'"n1"', b'"n1'), "line 6"),
         (lambda text: text[:-60], "gateway 2"),
-        (lambda _text: b"", "missing required field"),
+        (lambda _text: b"", "missing required key"),
     ],
 )
 def test_a_cluster_file_that_was_edited_is_read_or_refused(
