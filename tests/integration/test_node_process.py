@@ -88,6 +88,7 @@ def test_an_order_goes_from_push_to_every_reader(venue, member):
         for start in range(0, 1_000, 100):
             rig.push(leader, *entered[start : start + 100])
         rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 1_000, "every acceptance")
+        rig.wait(lambda: rig.feed.keys() >= {market, own}, "the first frame of each feed")
         replayed = replays_are_equal(venue)
         assert b"".join(rig.engine[number] for number in sorted(rig.engine)) in replayed
         for node in venue.nodes:
