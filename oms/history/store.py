@@ -286,17 +286,17 @@ def drop_unfinished(path: Path) -> None:
         _with_suffix(path, _ANEW + suffix).unlink(missing_ok=True)
 
 
-def put_in_place(anew: Store, path: Path) -> Path | None:
+def put_in_place(rebuilt: Store, path: Path) -> Path | None:
     """Close complete new tables and replace those at the path with them.
 
     A file that is too damaged to be recognized is renamed instead. Returns its new path, if any.
     """
     aside = _set_aside(path) if _is_unrecognizable(path) else None
-    anew.keep_from(path)
-    anew.close()  # SQLite then deletes the journal
+    rebuilt.keep_from(path)
+    rebuilt.close()  # SQLite then deletes the journal
     for suffix in _JOURNALS:
         _with_suffix(path, suffix).unlink(missing_ok=True)
-    anew.path.rename(_with_suffix(path, ""))
+    rebuilt.path.rename(_with_suffix(path, ""))
     return aside
 
 
