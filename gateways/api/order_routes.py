@@ -43,7 +43,7 @@ class ExecutionsWanted(NoParameters, frozen=True, kw_only=True):
 class OrdersWanted(ExecutionsWanted, frozen=True, kw_only=True):
     """Which orders."""
 
-    open: bool = False
+    open: bool | None = None
 
 
 class NamedOrder(NoParameters, frozen=True, kw_only=True):
@@ -154,7 +154,7 @@ async def _orders(call: Call) -> Answer:
         if instrument_id in {0, state.instrument_id}
         and state.first_seq >= since_seq
         and state.created_ns >= from_ns
-        and not (wanted.open and state.is_over)
+        and wanted.open in {None, not state.is_over}
     )
     page, is_last = _page(found, wanted.limit)
     rows = await venue.describe_orders(states, page)
@@ -212,7 +212,8 @@ def _past(call: Call, wanted: ExecutionsWanted) -> DayQuery | None:
         date=int(date), account_id=venue.account_id(call.asker, wanted.account),
         instrument_id=venue.instrument_id(wanted.symbol), cursor=wanted.cursor, limit=wanted.limit,
         is_newest_first=wanted.newest_first,
-        is_open=isinstance(wanted, OrdersWanted) and wanted.open, since_ns=since_ns(wanted.since),
+        is_open=wanted.open if isinstance(wanted, OrdersWanted) else None,
+        since_ns=since_ns(wanted.since),
     )  # fmt: skip
 
 

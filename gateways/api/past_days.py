@@ -6,6 +6,7 @@ complete. Reads off the loop, in short transactions, so that SQLite can shorten 
 
 import asyncio
 import sqlite3
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -26,6 +27,8 @@ DAYS_KEPT_MAX: Final = 128  # of all instruments together, whose minutes stay in
 _SIDE_CODES: Final = words.SIDES.codes()
 _E4: Final = 4  # digits of every amount in the tables
 _BUSY_S: Final = 1.0
+_CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
+_POLL_S: Final = 0.05
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
@@ -54,7 +57,7 @@ WHERE e.time_ns >= :since_ns AND {_WHICH.format("e", "e.event_seq", ":cursor")}
 _ORDERS: Final = f"""
 SELECT {COLUMNS}
 FROM orders AS w JOIN order_rows AS o USING (first_seq) JOIN kinds AS k USING (kind)
-WHERE w.order_id > 0 AND (NOT :is_open OR w.open_e4 > 0)
+WHERE w.order_id > 0 AND (:is_open IS NULL OR :is_open = (w.open_e4 > 0))
   AND (NOT :since_ns OR w.entered_ns >= :since_ns)
   AND {_WHICH.format("w", "w.first_seq", _BEHIND_ORDER)}
 """  # noqa: S608 - no value is in it
@@ -92,15 +95,18 @@ class DayQuery(NamedTuple):
     cursor: int
     limit: int
     is_newest_first: bool = False
-    is_open: bool = False  # live orders only
+    is_open: bool | None = None  # only open or only closed orders; None: both
     since_ns: int = 0
 
 
 class PastDays:
-    """The tables in one file."""
+    """The tables in one file. `event_seq` returns the last event that the gateway has read."""
 
-    def __init__(self, tables: Path) -> None:
+    def __init__(self, tables: Path, event_seq: Callable[[], int] = lambda: 0) -> None:
+        # It starts the tables' writer and returns True, if the venue runs it only on demand.
+        self.start_writer: Callable[[], bool] = lambda: False
         self._tables = tables
+        self._event_seq = event_seq
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
 
     async def executions(self, wanted: DayQuery) -> c.Executions:
@@ -149,15 +155,36 @@ class PastDays:
 
     async def page(self, query: str, wanted: DayQuery) -> tuple[list[sqlite3.Row], bool]:
         """At most `limit` rows, and whether they are the last. Raises: Refusal."""
+        if await asyncio.to_thread(self.start_writer):
+            await self._wait_for_writer(self._event_seq())
         rows = await asyncio.to_thread(self._read, query, wanted)
         return rows[: wanted.limit], len(rows) <= wanted.limit
+
+    async def _wait_for_writer(self, event_seq: int) -> None:
+        """Wait until the tables contain this event. Raises: Refusal."""
+        loop = asyncio.get_running_loop()
+        until = loop.time() + _CATCH_UP_S
+        while await asyncio.to_thread(self._written_seq) < event_seq:
+            if loop.time() > until:
+                text = "the reporting database is still being built"
+                raise Refusal("NOT_YET", text, retry_after_s=1)
+            await asyncio.sleep(_POLL_S)
+
+    def _written_seq(self) -> int:
+        """The last event in the tables, or 0 while they are being created."""
+        try:
+            with closing(self._connect()) as db:
+                found = db.execute("SELECT event_seq FROM progress").fetchone()
+        except sqlite3.Error:
+            return 0
+        return 0 if found is None else int(found[0])
 
     def _read(self, query: str, wanted: DayQuery) -> list[sqlite3.Row]:
         """Read one row more than the limit, if there is one."""
         if not self._tables.exists():
             text = "past days require the reporting database, which this gateway does not have"
             raise Refusal("NOT_OFFERED", text)
-        values: dict[str, int] = wanted._replace(limit=wanted.limit + 1)._asdict()
+        values: dict[str, int | None] = wanted._replace(limit=wanted.limit + 1)._asdict()
         try:
             with closing(self._connect()) as db:
                 found = db.execute(_IS_WHOLE, values).fetchone()

@@ -11,6 +11,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
 from oms.link.directory import DirectoryIndex
+from oms.local import history_on_demand
 from oms.local.folder import VENUE_FILE, read_venue
 from oms.local.processes import TIMETABLE
 from oms.process_log import Log
@@ -56,6 +57,7 @@ class ApiProcess(process.GatewayProcess):
             tables=tables_of(self.data),
         )
         service.venue.timetable = self._timetable
+        service.venue.past_days.start_writer = lambda: history_on_demand.start_if_allowed(self.data)
         return service
 
     def _timetable(self) -> Timetable | None:

@@ -21,8 +21,13 @@ def tick_at(view: InstrumentView, names: Names, price: int) -> int:
     return view.tick_size if table is None else table.tick_at(price)
 
 
-def check(request: NewOrder | ReplaceOrder, view: InstrumentView, names: Names) -> Refusal | None:
-    """The refusal of a request whose price or quantity the log would refuse."""
+def check(
+    request: NewOrder | ReplaceOrder, view: InstrumentView, names: Names, *, may_be_odd: bool
+) -> Refusal | None:
+    """The refusal of a request whose price or quantity the log would refuse.
+
+    `may_be_odd`: the log may accept a quantity off the lot, because it closes an odd position.
+    """
     has_limit = isinstance(request, ReplaceOrder) or request.ord_type in _LIMITS
     if request.refuse_reason:
         return None  # the log refuses it, for that reason
@@ -30,7 +35,7 @@ def check(request: NewOrder | ReplaceOrder, view: InstrumentView, names: Names) 
         tick = tick_at(view, names, request.price)
         if request.price % tick:
             return _refuse_step("price", request.price, tick, view.price_scale)
-    if request.order_qty % view.lot_size:
+    if request.order_qty % view.lot_size and not may_be_odd:
         return _refuse_step("order_qty", request.order_qty, view.lot_size, view.quantity_scale)
     return None
 

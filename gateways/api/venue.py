@@ -35,7 +35,7 @@ from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.leader_view import LeaderView
 from oms.messages import kept_terms
-from oms.messages.commands import OrderStatusQuery
+from oms.messages.commands import NewOrder, OrderStatusQuery, ReplaceOrder
 from oms.messages.enums import EventKind, OrdStatus, Phase
 from oms.messages.event_records import pick
 from oms.messages.link import GetAccount, GetBook
@@ -67,7 +67,7 @@ class Venue:
         self, link: VenueLink, directory: DirectoryIndex, clock: Clock, log: Log, gateway: str,
         tables: Path,
     ) -> None:  # fmt: skip
-        self.past_days = PastDays(tables)
+        self.past_days = PastDays(tables, lambda: self.seq)
         self.timetable: Callable[[], Timetable | None] = lambda: None  # reads the venue's
         self.reader = EventReader()
         self.requests = Requests(link, self.reader, clock, log)
@@ -142,7 +142,7 @@ class Venue:
         known = self._repeats.entered(states, self.names.sharing(asker), name, request)
         if known is not None and not await self._is_known(asker, name):
             return describe.order(known, self.names), True
-        problem = None if view is None else ticks.check(request, view, self.names)
+        problem = None if view is None else await self.check_steps(request, account_id, view)
         if problem is not None and not await self._is_known(asker, name):
             raise problem
         outcome = await self.requests.submit(
@@ -171,7 +171,7 @@ class Venue:
         if not change.client_order_id and await self._changes_nothing(asker, state, change, view):
             return describe.order(state, self.names), False
         request = translate.replace_order(change, state, view)
-        problem = ticks.check(request, view, self.names)
+        problem = await self.check_steps(request, state.account_id, view, state)
         if problem is not None:
             problem.order = order
             raise problem
@@ -186,6 +186,24 @@ class Venue:
                 return describe.order(state, self.names), True
             raise await self._refused(asker, outcome, name, view, state)
         return self._describe_outcome(states, outcome), outcome.is_repeat
+
+    async def check_steps(
+        self, request: NewOrder | ReplaceOrder, account_id: int, view: InstrumentView,
+        changed: OrderState | None = None,
+    ) -> Refusal | None:  # fmt: skip
+        """The refusal of a price off the tick or a quantity off the lot. If the order may be
+        closing the odd part of a position, the engine decides about its quantity.
+        """
+        lot = view.lot_size
+        may_be_odd = changed is not None and bool(changed.order_qty % lot or changed.traded % lot)
+        if request.order_qty % lot and not may_be_odd:
+            account, _ = await self._questions.ask(GetAccount(account_id), AccountView, self.seq)
+            may_be_odd = any(
+                one.qty % lot
+                for one in account.positions
+                if one.instrument_id == view.instrument_id
+            )
+        return ticks.check(request, view, self.names, may_be_odd=may_be_odd)
 
     async def _changes_nothing(
         self, asker: Asker, order: OrderState, change: c.OrderChange, view: InstrumentView

@@ -150,12 +150,12 @@ async def _list_orders(ask: Ask) -> object:
     status = said.get("status", "open")
     symbols = set(filter(None, said.get("symbols", "").split(",")))
     first, last = _time_ms(said.get("after")), _time_ms(said.get("until")) or desk.now_ms(ask)
+    only = {"open": status == "open"} if status in {"open", "closed"} else {}
     rows = [
         order_json(one)
-        async for page in desk.pages(ask, c.Orders, open=status == "open")
+        async for page in desk.pages(ask, c.Orders, **only)
         for one in page.orders
         if (not symbols or one.symbol in symbols) and first <= desk.ms(one.created_at) <= last
-        and (status != "closed" or one.ord_status in _OVER)
     ]  # fmt: skip
     if said.get("direction", "desc") == "desc":
         rows.reverse()

@@ -82,7 +82,7 @@ async def _test_order(ask: Ask) -> object:
     request = translate.new_order(entry, account_id, view)
     if request.refuse_reason:
         raise Refusal(REFUSALS[request.refuse_reason], ticks.steps(view, venue.names))
-    if problem := ticks.check(request, view, venue.names):
+    if problem := await venue.check_steps(request, account_id, view):
         raise problem
     return {}
 

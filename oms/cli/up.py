@@ -17,7 +17,7 @@ from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
-from oms.local import listening, releases
+from oms.local import history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, load_gateway
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.limits_and_fees import lowest_limit
@@ -204,6 +204,7 @@ def _wait_for_tables(data: Path) -> None:
 
 def _keep_history(venue: LocalVenue, *, is_wanted: bool) -> None:
     """Make or remove the settings of the process that keeps the tables of reports."""
+    history_on_demand.forbid(venue.folder.path)
     settings = venue.settings_of(HISTORY)
     if is_wanted:
         settings.touch()

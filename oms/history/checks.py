@@ -1,9 +1,13 @@
 """Checks whether a venue's tables agree with the engine and with each other, by queries."""
 # ruff: noqa: S608 - no value is in a query
 
+import json
 import sqlite3
 from typing import Final
 
+import msgspec
+
+from oms.history.splits import totals_of_split_orders
 from oms.history.store import sum_of_row
 
 _NAMED: Final = """
@@ -14,6 +18,13 @@ _WHAT: Final = "CASE instrument_id WHEN 0 THEN trim('cash ' || coalesce(code, ''
 _WHOSE: Final = f"""
 account || ', ' || {_WHAT} || ', '
 || CASE trading_date WHEN 0 THEN 'the last day' ELSE 'trading date ' || trading_date END
+"""
+# An order's events keep their units, but a split converts its totals.
+_SPLIT_TOTALS: Final = """
+WITH split AS MATERIALIZED (
+  SELECT CAST(key AS INTEGER) AS first_seq, json_extract(value, '$[0]') AS filled,
+    json_extract(value, '$[1]') AS canceled FROM json_each(:split_totals)
+)
 """
 
 AS_WRITTEN: Final = "every table is intact"
@@ -66,24 +77,28 @@ CHECKS: Final = {
       UNION SELECT 'match ' || match_id FROM executions LEFT JOIN trades USING (match_id)
       GROUP BY match_id HAVING count(*) <> 2 OR count(trades.event_seq) <> 2
     """,
-    "each order's fills add up to its filled quantity, value and fees": """
+    "each order's fills add up to its filled quantity, value and fees": f"""
+      {_SPLIT_TOTALS}
       SELECT 'order ' || o.order_id FROM orders AS o
       LEFT JOIN (
         SELECT first_seq, sum(quantity_e4) AS filled, sum(value_e4) AS value, sum(fee_e4) AS fee
         FROM executions GROUP BY first_seq
-      ) AS e USING (first_seq)
+      ) AS e USING (first_seq) LEFT JOIN split AS s USING (first_seq)
       WHERE (o.filled_e4, o.value_e4, o.fee_e4)
-        <> (coalesce(e.filled, 0), coalesce(e.value, 0), coalesce(e.fee, 0))
+        <> (coalesce(s.filled, e.filled, 0), coalesce(e.value, 0), coalesce(e.fee, 0))
     """,
-    "each order's history has its entry, fills and cancels exactly once": """
+    "each order's history has its entry, fills and cancels exactly once": f"""
+      {_SPLIT_TOTALS}
       SELECT 'order ' || o.order_id FROM orders AS o
       LEFT JOIN (
         SELECT first_seq, sum(what IN ('ACCEPTED', 'REJECTED')) AS entries,
           sum(iif(what = 'EXECUTED', quantity_e4, 0)) AS filled,
           sum(iif(what IN ('CANCELED', 'REJECTED'), quantity_e4, 0)) AS canceled
         FROM order_events GROUP BY first_seq
-      ) AS v USING (first_seq)
-      WHERE (v.entries, v.filled, v.canceled) IS NOT (1, o.filled_e4, o.canceled_e4)
+      ) AS v USING (first_seq) LEFT JOIN split AS s USING (first_seq)
+      WHERE (v.entries, coalesce(s.filled, v.filled)) IS NOT (1, o.filled_e4)
+        OR o.canceled_e4 <> coalesce(s.canceled, v.canceled)
+          AND o.canceled_e4 <> v.canceled  -- Releases up to 0.28.0 stored it without conversion.
     """,
 }
 
@@ -105,7 +120,9 @@ def damaged(db: sqlite3.Connection) -> list[str]:
 
 def faults(db: sqlite3.Connection, check: str, most: int) -> list[str]:
     """The places where a check fails, at most `most` of them."""
+    query = f"{CHECKS[check]} LIMIT {most}"
     try:
-        return [str(place) for (place,) in db.execute(f"{CHECKS[check]} LIMIT {most}")]
-    except sqlite3.DatabaseError as error:
+        totals = totals_of_split_orders(db) if _SPLIT_TOTALS in query else {}
+        return [str(place) for (place,) in db.execute(query, {"split_totals": json.dumps(totals)})]
+    except (sqlite3.DatabaseError, msgspec.DecodeError) as error:
         return [f"cannot be read: {error}"]

@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from oms.history.splits import Quantities, Ratio
 from oms.history.standings import COLUMNS, factors_of, rest_of, standing_of
 from oms.history.store import Row, Rows, into, once_into
 from oms.messages import words
@@ -19,7 +20,6 @@ from oms.messages.order import (
     EXECUTED,
     REFUSALS,
     RESTATED,
-    SPLIT,
     Orders,
     OrderState,
     StoredOrder,
@@ -93,6 +93,11 @@ class OrderRow(msgspec.Struct, gc=False):
             self.entered_seq, order.event_seq, self.last_place, self.fee_account_id,
             0 if self.queued_as == order.order_id else self.queued_as,
         )  # fmt: skip
+
+    def split(self, ratio: Ratio) -> None:
+        """Convert the quantities that are no longer open to the new shares of a split."""
+        before = Quantities(self.filled, self.canceled, self.busted)
+        self.filled, self.canceled, self.busted = before.after(ratio, self.factors[1])
 
     def derived_entry(self, price: int, ordered: int) -> EventRow:
         """The acceptance that the view `order_events` derives from the columns."""
@@ -213,8 +218,6 @@ class OrderRows:
             row.canceled += event.qty * row.factors[1]
         elif kind == RESTATED:
             row.queued_as = event.public_id or event.order_id
-            if event.reason == SPLIT:  # its traded quantity is now in new shares
-                row.filled = row.busted + event.done * row.factors[1]
         if has_ended:
             del self._rows[order.first_seq], self._orders.by_id[order.order_id]
         return event, row

@@ -7,6 +7,7 @@ work and names the place.
 """
 
 from collections import defaultdict
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -29,6 +30,7 @@ from oms.history.order_rows import (
     e4,
     load,
 )
+from oms.history.splits import Ratio
 from oms.history.store import Progress, Row, Rows, Store, hash_of, into, once_into
 from oms.messages import words
 from oms.messages.enums import EventFlag, EventKind, LaterKind, Side
@@ -315,9 +317,18 @@ class Projector:
             self._holdings.post(command.text)
         elif command.text.kind == _SPLIT:
             self._is_split = True
+            self._split_orders(command.text.fields)
         elif command.text.kind == SET_FEES:
             self._fee_accounts.change(command.text)
         self._write_command(command, result)
+
+    def _split_orders(self, fields: Mapping[str, object]) -> None:
+        """Convert the rows of the orders that a split has left open."""
+        ratio = msgspec.convert([fields["new_shares"], fields["old_shares"]], Ratio)
+        for row in self._orders:
+            if row.order.instrument_id == fields["instrument_id"]:
+                row.split(ratio)
+                self._changed[row.order.first_seq] = row
 
     def _write_command(self, command: Command, result: str) -> None:
         fields = msgspec.json.encode(command.text.fields).decode()

@@ -16,7 +16,7 @@ from typing import Final, Self, Unpack
 
 from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
-from oms.local import listening
+from oms.local import history_on_demand, listening
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
@@ -76,6 +76,9 @@ class LocalVenue(VenueLayout):
     def format(cls, data_dir: Path | str, config: VenueConfig, **wanted: Unpack[Options]) -> Self:
         """Create a venue without starting it.
 
+        The process that keeps the reporting database starts at the first REST or gRPC query for a
+        past trading day.
+
         Args:
             data_dir: The data directory, which must be new or empty.
             config: The instruments, accounts and users, for example from `venue_config` or
@@ -90,7 +93,9 @@ class LocalVenue(VenueLayout):
         """
         from oms.local.new_venue import format_folder  # noqa: PLC0415 - loads the engine
 
-        return cls(format_folder(Path(data_dir), config, **wanted))
+        folder = format_folder(Path(data_dir), config, **wanted)
+        history_on_demand.allow(folder.path)
+        return cls(folder)
 
     @classmethod
     def open(cls, data_dir: Path | str) -> Self:
@@ -201,8 +206,8 @@ class LocalVenue(VenueLayout):
             VenueError: A name is unknown. Nothing was stopped.
         """
         self._check_names(names)
-        wanted = [name for name in self.names if not names or name in names]
         with self.locked():
+            wanted = [name for name in self.names if not names or name in names]
             pids = self.pids()
             ran = [name for name in wanted if pids[name] is not None]
             if is_killed:

@@ -204,10 +204,13 @@ cdef class ItchBook:
         cdef const int64_t* record
         cdef Py_ssize_t at = len(self.trades)
         prices = [price for price, qty in self.traded.items() if qty > 0]
+        busted = set()  # match IDs
         while at and prices:
             at -= TRADE_WORDS * sizeof(int64_t)
             record = <const int64_t*>(PyByteArray_AS_STRING(self.trades) + at)
-            if record[4] > 0 and record[3] in prices:
+            if record[4] < 0:
+                busted.add(record[2])
+            elif record[4] > 0 and record[2] not in busted:
                 return record[3], min(prices), max(prices)
         return 0, 0, 0
 

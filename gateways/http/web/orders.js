@@ -31,6 +31,7 @@ const steps = {
   REPLACED: ({order}) => `Changed to ${grouped(order.order_qty)}${atPrice(order)}`,
   EXECUTED: ({order, ...done}) => `Filled ${grouped(done.last_qty)}${atPrice(order, done.last_price)}`,
   CANCELED: ({order}) => `Canceled: ${inWords(order.reason)}`,
+  RESTATED: ({order}) => `Restated: ${grouped(order.leaves_qty)} open${atPrice(order)}`,
   REJECTED: ({reason}) => `Rejected: ${inWords(reason)}`,
 };
 async function tellStory(order) {

@@ -28,7 +28,9 @@ function forecast() {
   const type = field.ord_type.value, time = field.time_in_force.value, post = field.post_only.value;
   if (silentSince()) return "unknown: no market data";
   const at = field.price.value, all = inQty(field.order_qty.value), {phase} = instrument();
-  if (!all || all % inQty(instrument().lot_size)) return "rejected: invalid quantity";
+  const lot = inQty(instrument().lot_size), held = seen.have?.positions.find((one) => one.symbol === seen.symbol);
+  const mayCloseOddPart = held && inQty(held.qty.replace("-", "")) % lot && held.qty.startsWith("-") === buys();
+  if (!all || (all % lot && !mayCloseOddPart)) return "rejected: invalid quantity";
   if (hasPrice() && asText(onTick(inUnits(at))) !== price(at)) return "rejected: invalid price";
   if (/HALTED|ONLY|CLOSED/.test(phase) || !(CALLS[time] ?? [phase]).includes(phase)) return "rejected in this phase";
   if (type.startsWith("PEG")) return "follows the best price";

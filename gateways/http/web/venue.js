@@ -2,7 +2,7 @@
 // is their turn; nothing that arrives touches them, and no request is sent twice.
 import {sum} from "./numbers.js";
 
-const ANSWER_MS = 8000, RENEW_MS = 300000, RETRY_MS = 5000, SILENT_MS = 3000;
+const ANSWER_MS = 8000, RENEW_MS = 300000, RETRY_MS = 5000, SILENT_MS = 3000, LAST_PRICE_MS = 5000;
 const TRADES_MAX = 500, ROWS_MAX = 1000;
 export const GONE_MS = 2000; // of a node that says nothing
 
@@ -73,7 +73,15 @@ export async function begin(ask) {
   lookAt({account: Object.keys(seen.accounts)[0] ?? "", symbol: [...seen.instruments.keys()][0]});
   if (socket) return null;
   setInterval(() => call("POST", "/v1/tokens/renew").then(keepToken).catch(() => {}), RENEW_MS);
+  setInterval(() => refreshLastPrice().catch(() => {}), LAST_PRICE_MS);
   return connect();
+}
+/** No event reports a last price that the operator has set, or that a split has converted. */
+async function refreshLastPrice() {
+  const {symbol} = seen, instrument = seen.instruments.get(symbol);
+  const before = seen.trades[0];
+  const {last_price: lastPrice} = await call("GET", `/v1/instruments/${encodeURIComponent(symbol)}`);
+  if (seen.trades[0] === before) instrument.last_price = lastPrice; // Otherwise a trade has overtaken it.
 }
 async function learnInstruments() {
   for (const one of (await call("GET", "/v1/instruments")).instruments) {
@@ -149,7 +157,10 @@ function takeMessage(said) {
     if (seen.trades.length > TRADES_MAX) seen.trades.length = TRADES_MAX;
     if (!seen.day && barsSeq !== null) addToBars(said);
   }
-  if (said.event === "TRADE_BUSTED") untilDone(loadBars);
+  if (said.event === "TRADE_BUSTED") {
+    if (said.last_price) instrument.last_price = said.last_price === "0" ? null : said.last_price;
+    untilDone(loadBars);
+  }
 }
 /** An order as it stands, if that is newer. What ended first goes first. */
 function keepOrder(order) {

@@ -184,8 +184,7 @@ def say_last_price(
 ) -> None:
     """Set an instrument's last trade price.
 
-    Collars and price bands are measured from this price. The instrument must have no open
-    orders.
+    Collars and price bands are measured from this price. It can be set while orders are open.
 
     Example: oms admin instrument price ALDER 28.60
     """

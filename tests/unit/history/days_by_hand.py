@@ -115,9 +115,9 @@ class DaysByHand:
         )  # fmt: skip
         return self._ref
 
-    def cancel(self, firm: str, ref: int) -> None:
-        """Cancel an order."""
-        self.say(c.CancelOrder(*self._sign(MEMBERS.index(firm) + 2), OUCH_POLICY, ref, 0))
+    def cancel(self, firm: str, ref: int, qty: int = 0) -> None:
+        """Cancel an order, or reduce it to the total `qty`."""
+        self.say(c.CancelOrder(*self._sign(MEMBERS.index(firm) + 2), OUCH_POLICY, ref, qty))
 
     def end_day(self) -> None:
         """End the day; DAY orders expire."""
