@@ -54,6 +54,7 @@ class MarketEvent(
     ask_qty: str | None = None
     phase: str | None = None
     imbalance: str | None = None
+    last_price: str | None = None  # The last price that a bust has restored, or "0" for none.
 
 
 class Depth(msgspec.Struct, frozen=True, tag_field="type", tag="depth"):

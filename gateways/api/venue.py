@@ -198,11 +198,8 @@ class Venue:
         may_be_odd = changed is not None and bool(changed.order_qty % lot or changed.traded % lot)
         if request.order_qty % lot and not may_be_odd:
             account, _ = await self._questions.ask(GetAccount(account_id), AccountView, self.seq)
-            may_be_odd = any(
-                one.qty % lot
-                for one in account.positions
-                if one.instrument_id == view.instrument_id
-            )
+            held = {one.instrument_id: one.qty for one in account.positions}
+            may_be_odd = held.get(view.instrument_id, 0) % lot != 0
         return ticks.check(request, view, self.names, may_be_odd=may_be_odd)
 
     async def _changes_nothing(

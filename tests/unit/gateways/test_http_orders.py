@@ -323,3 +323,17 @@ def test_a_late_query_of_the_gateway_is_not_reported_as_the_orders_outcome(monke
         assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
 
     play(scenario)
+
+
+def test_the_filter_open_selects_open_or_closed_orders() -> None:
+    async def scenario(served: ServedApi) -> None:
+        await served.log_in()
+        await served.call("POST", "/v1/orders", order("rests"))
+        await served.call("POST", "/v1/orders", order("ends", time_in_force="IOC"))
+        for query, expected in (
+            ("", ["rests", "ends"]), ("&open=true", ["rests"]), ("&open=false", ["ends"]),
+        ):  # fmt: skip
+            listed = (await served.call("GET", f"/v1/orders?account=A1{query}")).body["orders"]
+            assert [one["client_order_id"] for one in listed] == expected
+
+    play(scenario)

@@ -138,3 +138,12 @@ def test_an_order_of_long_ago_is_recalled_where_it_stands_so(tmp_path: Path) -> 
     assert [one.first_seq for one in states.by_id.values()] == [100, 0, 0]
     assert states.by_id[1].session_id == 1
     assert asyncio.run(PastDays(tmp_path / "none").recall([1])) == []
+
+
+def test_orders_of_a_past_day_are_filtered_by_whether_they_are_open(tmp_path: Path) -> None:
+    days = make(tmp_path / "tables", range(1, 4))
+    with closing(sqlite3.connect(tmp_path / "tables")) as tables, tables:
+        tables.execute("UPDATE order_rows SET open_e4 = 10000 WHERE order_id = 2")
+    for is_open, expected in ((None, [1, 2, 3]), (True, [2]), (False, [1, 3])):
+        page, _ = asyncio.run(days.orders(DayQuery(DATE, 1, 0, 0, 9, is_open=is_open)))
+        assert [one.order.order_id for one in page] == expected

@@ -83,8 +83,7 @@ def test_partly_filled_orders_of_rule_version_8_pass_the_checks_after_several_sp
         first = "first_seq = (SELECT min(first_seq) FROM order_rows)"
         for fault in (
             f"UPDATE order_rows SET filled_e4 = filled_e4 + 10000 WHERE {first}",
-            f"UPDATE fill_rows SET quantity_e4 = quantity_e4 + 10000 WHERE {first} AND match_id = 1",
-            "UPDATE admin SET fields = json_set(fields, '$.new_shares', 5)"
-            " WHERE command = 'SPLIT_SHARES'",
+            f"UPDATE fill_rows SET quantity_e4 = 310000 WHERE {first} AND match_id = 1",
+            "UPDATE admin SET fields = json_set(fields, '$.new_shares', 5)",
         ):
             assert {FILLED, TICKET} <= set(planted(store, fault)), fault

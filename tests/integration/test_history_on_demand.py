@@ -1,0 +1,47 @@
+"""A `LocalVenue` answers queries by date, and runs no reporting process until the first of them."""
+
+import json
+from urllib.request import Request, urlopen
+
+import pytest
+from typer.testing import CliRunner
+
+from oms.cli.main import app
+from oms.local import LocalVenue, demo_config
+from oms.local.processes import HISTORY
+from oms.local.samples import GUEST
+
+pytestmark = [pytest.mark.integration, pytest.mark.before_merge]
+
+
+def test_the_first_query_by_date_starts_the_reporting_process() -> None:
+    config = demo_config(1)
+    password = next(user.password for user in config.users if user.name == GUEST)
+    with LocalVenue.temporary(config, node_count=1, others=["http"]) as venue:
+        host, port = venue.addresses_of("http")[0]
+        headers = {"content-type": "application/json"}
+
+        def call(path, body=None):
+            data = body and json.dumps(body).encode()
+            with urlopen(Request(f"http://{host}:{port}/v1/{path}", data, headers)) as answer:
+                return json.load(answer)
+
+        token = call("tokens", {"user": GUEST, "password": password})["token"]
+        headers["authorization"] = f"Bearer {token}"
+        date = call("cluster")["trading_date"]
+        price = call("instruments/ALDER")["reference_price"]
+        entered = call(
+            "orders", {"symbol": "ALDER", "side": "BUY", "order_qty": "1", "price": price}
+        )
+        for words in (["end"], ["start", "--date", "20991231"]):
+            done = CliRunner().invoke(
+                app, ["admin", "day", *words, "--data", str(venue.folder.path)]
+            )
+            assert done.exit_code == 0, done.output
+        assert HISTORY not in venue.names
+
+        (found,) = call(f"orders?trading_date={date}")["orders"]
+        assert (found["order_id"], found["ord_status"]) == (entered["order_id"], "EXPIRED")
+        assert venue.pids()[HISTORY] is not None
+        assert HISTORY in venue.stop()
+        assert not venue.is_running
