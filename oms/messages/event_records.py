@@ -36,6 +36,8 @@ PLACES: Final[Places] = {
     # ORDER_CANCELED, ORDER_EXECUTED, ORDER_RESTATED, ORDER_TERMS: the order's number in public
     # data, where that is not its order_id
     "public_id": (112, "Q"),
+    # TRADE_BUST with the reason LAST_PRICE_RESTORED: the instrument's last price now; 0: none
+    "last_price": (104, "q"),
     "done": (104, "I"),  # ORDER_RESTATED for SPLIT: what has traded, in the new shares
     # ORDER_RESTATED for PRICE: its public_id at the price that it has just left, or 0
     "stood_as": (96, "Q"),
@@ -77,6 +79,7 @@ PLACES: Final[Places] = {
     # SESSION_LOGGED_IN of a session that numbers logins
     "login_out_seq": (96, "Q"), "began_ns": (104, "q"),
 }  # fmt: skip
+LAST_PRICE_RESTORED: Final = 1  # The reason of a TRADE_BUST that has changed the last price.
 
 
 def place_of(name: str) -> int:
@@ -175,6 +178,11 @@ class Event(NamedTuple):
     def done(self) -> int:
         """The quantity traded so far, in the new shares; of an ORDER_RESTATED for a split."""
         return self.fee
+
+    @property
+    def last_price(self) -> int | None:
+        """The last price that a TRADE_BUST has restored, or None if it is unchanged."""
+        return self.fee if self.reason == LAST_PRICE_RESTORED else None
 
     @property
     def public_id(self) -> int:

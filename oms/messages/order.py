@@ -62,8 +62,10 @@ _WITHOUT_LIMIT: Final = frozenset(
     (int(OrdType.MARKET), int(OrdType.STOP), int(OrdType.TRAILING_STOP))
 )
 _ELECTED: Final = int(RestatedReason.ELECTED)
+_PROTECTED: Final = int(RestatedReason.PROTECTED)
 SPLIT: Final = int(RestatedReason.SPLIT)
 _BY_VENUE: Final = CancelReason.SUPERVISORY.name
+_LIMIT: Final = int(OrdType.LIMIT)
 _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
 _HAS_TERMS: Final = int(EventFlag.HAS_TERMS)  # arithmetic on flag enums costs more than the rest
@@ -319,6 +321,9 @@ def change(
     elif event.reason == SPLIT:
         order.leaves, order.traded, order.price = event.leaves_qty, event.done, event.price
         order.order_qty = order.traded + order.leaves
+    elif event.reason == _PROTECTED:
+        order.leaves, order.price, order.ord_type = event.leaves_qty, event.price, _LIMIT
+        order.order_qty = max(order.order_qty, order.traded + event.leaves_qty)
     else:  # restated
         order.leaves = event.leaves_qty
         order.order_qty = max(order.order_qty, order.traded + event.leaves_qty)

@@ -19,6 +19,7 @@ from oms.reference import (
     fees,
     identity,
     kill,
+    last_price,
     mass_cancel,
     phase_change,
     phases,
@@ -53,7 +54,6 @@ _LIMITS = records.pick(
 )  # fmt: skip
 _SELF_TRADE = records.pick(CommandKind.SET_SELF_TRADE, "account_id", "group", "mode")
 _RULES = records.pick(CommandKind.SET_RULES, "rule_version")
-_LAST_PRICE = records.pick(LaterKind.SET_LAST_PRICE, "instrument_id", "last_price")
 _ABOVE_DATES = 1 << 30
 _SELF_TRADE_MODES = frozenset(int(mode) for mode in SelfTrade)
 _BPS_MAX = 10_000
@@ -213,19 +213,6 @@ def _set_rules(venue: Venue, record: bytes) -> Answer:
     return RejectReason.NONE, rule_version
 
 
-def _set_last_price(venue: Venue, record: bytes) -> Answer:
-    instrument_id, last_price = _LAST_PRICE.unpack(record)
-    instrument = venue.instrument(instrument_id)
-    if instrument is None:
-        return RejectReason.UNKNOWN_ID, instrument_id
-    is_out = not 0 <= last_price <= PRICE_MAX
-    is_in_use = instrument.call.stage or venue.has_orders(instrument_id)
-    if venue.refuses(last_price=is_out or is_in_use):
-        return RejectReason.BAD_VALUE, instrument_id
-    instrument.last_price, instrument.call.band_reference = last_price, 0
-    return RejectReason.NONE, instrument_id
-
-
 def _forget_names(venue: Venue, _record: bytes) -> Answer:
     numbers = venue.numbers
     numbers.names_forgotten += 1
@@ -259,7 +246,6 @@ _HANDLERS: dict[int, Callable[[Venue, bytes], Answer]] = {
     _K.SET_SCALES: scale_admin.set_scales,
     _K.SET_RULES: _set_rules,
     _K.ADD_CURRENCY: currencies.add_currency,
-    LaterKind.SET_LAST_PRICE: _set_last_price,
     LaterKind.FORGET_NAMES: _forget_names,
 }
 _WITH_SESSION: dict[int, Callable[[Venue, Session | None, bytes], Answer]] = {
@@ -269,6 +255,7 @@ _WITH_SESSION: dict[int, Callable[[Venue, Session | None, bytes], Answer]] = {
 }
 _WITH_EVENTS: dict[int, Callable[[Venue, Events, bytes], Answer]] = {
     _K.BUST_TRADE: bust.bust_trade,
+    LaterKind.SET_LAST_PRICE: last_price.set_last_price,
     LaterKind.SPLIT_SHARES: split.split,
 }
 _DAY_HANDLERS: dict[int, Callable[[Venue, Events, Budget, bytes], Answer]] = {

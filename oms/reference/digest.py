@@ -131,6 +131,8 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
         if t is None:
             continue
         yield from (t.match_id, t.price, t.qty, t.instrument_id, t.is_busted)
+        if t.price_before is not None:
+            yield from (t.price_before, t.is_from_call)
         for s in (t.buy, t.sell):
             yield from (
                 s.order_id, s.fee, s.fee_account_id, s.account_id, s.user_ref_num, s.session_id,

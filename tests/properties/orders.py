@@ -28,6 +28,7 @@ POLICIES = (OUCH_POLICY, OUCH_POLICY, Policy.KEEPS_PRIORITY_ON_REDUCE, Policy(0)
 PRICES = (0, -1, 1, I64_MIN, I64_MAX, PRICE_MAX, PRICE_MAX + 1, 12_345)
 AT_ONCE = (TimeInForce.IOC, TimeInForce.FOK)
 LASTING_AND_AT_ONCE = tuple(TimeInForce)[:6]
+ODD_SHARE = 0.1  # of new orders try to close the part of a position that is off the lot
 CROWD_ORDERS = 500  # in one entry
 SAID_BY_ALL = (
     "session_id", "conn_epoch", "client_seq", "not_after_ns", "policy", "user_ref_num",
@@ -56,16 +57,18 @@ def new_order(dice: Dice, venue: Venue) -> c.Command:
     side = rng.choice((1, 1, 1, 2, 2, 2, 5, 6))
     weights = [1, 9, 1, 1, 1, 3] if dice.is_lasting else [6, 3, 1, 1, 1, 1]
     tif = rng.choices(tifs, weights[: len(tifs)])[0]
+    account_id = rng.choice(allowed or [1])
+    odd_part = abs(venue.position(account_id, instrument.instrument_id).qty) % instrument.lot_size
     order = c.NewOrder(
         *sign,
         policy=rng.choice(POLICIES),
         user_ref_num=dice.next_ref(venue, sign[0]),
-        account_id=rng.choice(allowed or [1]),
+        account_id=account_id,
         instrument_id=instrument.instrument_id,
         side=side,
         ord_type=ord_type,
         time_in_force=_call_tif(dice, instrument, tif),
-        order_qty=dice.qty(instrument),
+        order_qty=dice.qty(instrument) + (odd_part if rng.random() < ODD_SHARE else 0),
         price=rng.choice(PRICES) if is_market else dice.price(venue, instrument, side),
         cl_ord_id=rng.randbytes(rng.choice((0, 14, 24))),
         firm=rng.randbytes(rng.choice((0, 4))),

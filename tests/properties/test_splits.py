@@ -62,5 +62,6 @@ def test_live_orders_are_split(monkeypatch):
             f"splits.{seed}.{number}", COMMANDS, engine_factory(), make_generator=Splitting
         )
     assert mix["ORDER_RESTATED SPLIT"] > VENUES
+    assert mix["ORDER_CANCELED SPLIT"] > 0
     assert mix["ORDER_REJECTED QUANTITY_ABOVE_MAX"] > VENUES
     assert mix["ORDER_REJECTED POSITION_LIMIT"] > VENUES

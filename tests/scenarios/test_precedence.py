@@ -94,10 +94,10 @@ RULES_BROKEN: dict[str, Breaks] = {
     "DUPLICATE_ORDER": Breaks({}, (risk(RiskField.DUPLICATES, duplicate_window_ns=10**9),)),
     "RATE_LIMIT": Breaks({}, (risk(RiskField.ORDER_RATE, order_rate=1, rate_window_ns=10**12),)),
     "OPEN_ORDERS_LIMIT": Breaks({}, (risk(RiskField.OPEN_ORDERS, max_open_orders=1),)),
+    "INSUFFICIENT_SHARES": Breaks({"side": Side.SELL}),
     "POSITION_LIMIT": Breaks({}, (limits(long_limit=0, short_limit=0),)),
     "EXPOSURE_LIMIT": Breaks({}, (risk(RiskField.EXPOSURE, max_exposure=1),)),
     "SHORT_NOT_ALLOWED": Breaks(SHORT, (risk(RiskField.SHORT_SALE, short_sale=1),)),
-    "INSUFFICIENT_SHARES": Breaks({"side": Side.SELL}),
     "INSUFFICIENT_CASH": Breaks({}, (ac.DepositCash(*FREE, 1, -9_990_000_000),)),
     "CAPACITY": Breaks({}),
 }
@@ -124,7 +124,7 @@ BY_OTHERS = {"ENTRY_DISABLED", "STOP_REACHED"}  # an order alone does not bring 
 # second field is not looked at.
 APART = {
     ("NO_REFERENCE_PRICE", "PRICE_OFF_TICK"), ("MARKET_CLOSED", "HALTED"),
-    ("SHORT_NOT_ALLOWED", "INSUFFICIENT_SHARES"), ("INSUFFICIENT_SHARES", "INSUFFICIENT_CASH"),
+    ("INSUFFICIENT_SHARES", "SHORT_NOT_ALLOWED"),
     ("SHORT_NOT_ALLOWED", "INSUFFICIENT_CASH"), ("PRICE_OFF_TICK", "PRICE_COLLAR"),
     ("NO_REFERENCE_PRICE", "PRICE_COLLAR"), ("BAD_PEG_OFFSET", "NO_REFERENCE_PRICE"),
     ("MIN_QTY_OFF_LOT", "BAD_STOP"), ("BAD_STOP", "BAD_PEG_OFFSET"),
@@ -151,7 +151,8 @@ def answer(make_engine: Callable[[], Engine], *rules: str) -> str:
     entries = world.opening_entries(setup)
     order = msgspec.structs.replace(GOOD, client_seq=1, user_ref_num=1)
     resting = [msgspec.structs.replace(order, **_fields(rules))]  # what it is compared with, and
-    if "CAPACITY" in rules or "INSUFFICIENT_CASH" in rules:  # what takes the only place there is
+    lacks_shares = set(rules) == {"OPEN_ORDERS_LIMIT", "INSUFFICIENT_SHARES"}
+    if lacks_shares or {"CAPACITY", "INSUFFICIENT_CASH"} & set(rules):  # what takes the only place
         resting = [msgspec.structs.replace(order, price=1_000)]
     before = [command for rule in rules for command in BROKEN[rule].before]
     kept = [b for b in before if isinstance(b, ac.SetRisk) and b.fields & _REMEMBERS]

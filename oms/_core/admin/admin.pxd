@@ -18,6 +18,7 @@ from oms._core.state.state cimport (
     Capacities, State, bad, has_account, has_currency, has_instrument, is_no_name, state_open,
     trades_open,
 )
+from oms._core.trading.last_price cimport correct_last_price
 
 
 cdef inline bint is_within(uint32_t value, uint32_t bound) noexcept nogil:
@@ -119,13 +120,17 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
 cdef inline uint8_t apply_set_last_price(
     State* state, const LastPriceRecord* record
 ) noexcept nogil:
+    cdef bint may_have_orders = state.numbers.rule_version >= RULES_LAST_PRICE
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
     if (
         record.last_price < 0 or record.last_price > PRICE_MAX
-        or has_orders(state, record.instrument_id) or state.calls.calls[record.instrument_id].stage
+        or state.calls.calls[record.instrument_id].stage
+        or (has_orders(state, record.instrument_id) and not may_have_orders)
     ):
         return bad(state, &record.last_price)
+    if may_have_orders:
+        correct_last_price(state, record.instrument_id, <uint32_t>record.last_price, False)
     state.instruments[record.instrument_id].last_price = record.last_price
     state.calls.calls[record.instrument_id].band_reference = 0
     return REJECT_NONE

@@ -1,86 +1,45 @@
 """Splits shares: an instrument has more or fewer shares, each worth less or more.
 
 Called by the administration; oms/reference/split.py has the rule. Promises: money is conserved, and
-no order pays or delivers more than before; orders that cannot be converted are canceled first. All
-happens in one entry, so the number of live orders is limited.
+no order delivers more than before or holds more cash than its account has. Orders that cannot be
+converted are canceled first. All happens in one entry, so the number of live orders is limited.
 """
 
 from libc.stdlib cimport calloc, free, qsort
 
 from oms._core.admin.scale_admin cimport is_shut, position_of
+from oms._core.admin.split_ratio cimport (
+    Split, is_in_range, price_in, price_up_in, shares_in, shown_in, valid_in,
+)
+from oms._core.admin.split_stops cimport StopPrices, added_hold, stop_prices_in
 from oms._core.books.calls cimport Call
 from oms._core.books.order_book cimport book_link, book_unlink
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_PEG, ORDER_STOP, Order,
+    ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
 )
 from oms._core.books.triggers cimport Stop, Watch, park, trailing_add, unpark
 from oms._core.checks.fees cimport hold_fees
 from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
 from oms._core.checks.order_walk cimport PARTS, WAITING, OrderWalk, first_order, next_order
-from oms._core.checks.ticks cimport price_ceil, price_floor
+from oms._core.checks.stop_terms cimport is_stop
+from oms._core.checks.ticks cimport tick_at
 from oms._core.events.order_events cimport Top, order_restated, top_changed, top_of
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, price_key, reference_of
-from oms._core.state.ledger cimport Position, ledger_hold, within_money
+from oms._core.state.ledger cimport Account, Position, ledger_hold, within_money
 from oms._core.state.state cimport State, bad, balance_of, has_instrument
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sums_forget
 from oms._core.trading.phase_change cimport has_left
 from oms._core.trading.reserve cimport peak_of, shown_of, start_reserve, stop_reserve
 
-cdef struct Split:
-    Instrument* instrument
-    uint32_t instrument_id
-    int64_t new_shares  # so many new ones
-    int64_t old_shares  # for so many old ones
-
-    uint64_t all_new  # all splits together, this one included: so many new shares
-    uint64_t all_old  # for so many old ones
-
 cdef struct SplitOrder:
     uint64_t turn  # the order in which they are put back
     uint32_t slot
     uint32_t peak  # shown at a time, in new shares; 0: all
-
-
-# ---- converting to new shares
-
-
-cdef inline uint32_t shares_in(const Split* its, uint32_t qty) noexcept nogil:
-    """Convert an order's quantity, rounded down to whole lots."""
-    cdef int64_t shares = qty * its.new_shares // its.old_shares
-    cdef int64_t lot = its.instrument.lot_size
-    return <uint32_t>(min(shares, <int64_t>ORDER_QTY_MAX) // lot * lot)
-
-
-cdef inline uint32_t shown_in(const Split* its, uint32_t qty) noexcept nogil:
-    """Convert an iceberg's shown part, at least one lot; 0: all is shown."""
-    return max(shares_in(its, qty), its.instrument.lot_size) if qty else 0
-
-
-cdef inline int64_t price_up_in(const Split* its, int64_t price) noexcept nogil:
-    """Convert the price of a share, rounded up."""
-    return (price * its.old_shares + its.new_shares - 1) // its.new_shares
-
-
-cdef inline int64_t price_in(const Split* its, int64_t price) noexcept nogil:
-    """Convert the price of a share, or a distance between prices, rounded down."""
-    if price < 0:
-        return -min(price_up_in(its, -price), <int64_t>PRICE_MAX)
-    return min(price * its.old_shares // its.new_shares, <int64_t>PRICE_MAX)
-
-
-cdef inline int64_t valid_in(
-    const State* state, const Split* its, int64_t price, bint is_down
-) noexcept nogil:
-    """Convert to the nearest valid price not above (`is_down`) or not below; 0: there is none."""
-    if is_down:
-        return price_floor(state, its.instrument, price_in(its, price))
-    return price_ceil(state, its.instrument, price_up_in(its, price))
-
-
-cdef inline bint is_in_range(int64_t price) noexcept nogil:
-    return 0 < price <= PRICE_MAX
+    uint32_t least_shown  # The least that an iceberg of its new quantity shows.
+    int64_t added_hold
+    StopPrices prices  # They are 0 unless split_stops.pxd has converted the order.
 
 
 cdef inline bint is_left(const State* state, const Split* its, uint32_t slot) noexcept nogil:
@@ -218,26 +177,72 @@ cdef inline void split_all(
     State* state, Split* its, SplitOrder* found, uint32_t count
 ) noexcept nogil:
     """Take orders from their places, convert positions and prices, put the orders back."""
+    cdef bint is_strict = state.numbers.rule_version >= RULES_STRICT_SPLIT
     cdef Top before
-    cdef uint32_t i
+    cdef uint32_t i, leaves
     for i in range(count):
-        if not is_left(state, its, found[i].slot):
-            take_away(state, found[i].slot, CANCELED_SUPERVISORY, 0)
+        if not is_left(state, its, found[i].slot) or is_strict and has_traded(state, found[i].slot):
+            take_away(
+                state, found[i].slot, CANCELED_SPLIT if is_strict else CANCELED_SUPERVISORY, 0
+            )
             found[i].slot = 0
+    if is_strict:
+        price_stops(state, its, found, count)
     top_of(&before, state, its.instrument)
     for i in range(count):
         if found[i].slot:
-            found[i].peak = shown_in(its, peak_of(state, found[i].slot))
+            leaves = shares_in(its, state.pool.orders[found[i].slot].leaves)
+            found[i].least_shown = (leaves + DISPLAY_PART - 1) // DISPLAY_PART if is_strict else 1
+            found[i].peak = shown_in(its, peak_of(state, found[i].slot), found[i].least_shown)
             take_out(state, found[i].slot)
     change_positions(state, its)
     change_prices(state, its)
     for i in range(count):
         if found[i].slot:
-            change_order(state, its, found[i].slot)
+            change_order(state, its, &found[i])
             put_back(state, its, found[i].slot, found[i].peak)
     if its.instrument.is_crossable:
         sums_forget(state, its.instrument_id)
     top_changed(state, its.instrument, its.instrument_id, &before)
+
+
+cdef inline bint has_traded(const State* state, uint32_t slot) noexcept nogil:
+    """Whether an order has had a fill, even one that was busted."""
+    cdef const Order* order = &state.pool.orders[slot]
+    return order.cum != 0 or (
+        order.flags & ORDER_NAMED != 0 and state.order_names.in_force[slot].last_match != 0
+    )
+
+
+cdef inline void price_stops(
+    State* state, const Split* its, SplitOrder* found, uint32_t count
+) noexcept nogil:
+    """Compute the new prices of stop orders, and cancel those that have none or lack the cash."""
+    cdef const Order* order
+    cdef Account* balance
+    cdef StopPrices prices
+    cdef int64_t added
+    cdef bint is_valid
+    cdef uint32_t slot, i
+    for i in range(count):
+        slot = found[i].slot
+        order = &state.pool.orders[slot]
+        if not (slot and order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type)):
+            continue
+        prices = stop_prices_in(state, its, slot)
+        is_valid = is_in_range(prices.stop) and is_in_range(prices.limit)
+        added = added_hold(state, its, slot, prices.limit) if is_valid else 0
+        balance = balance_of(state, order)
+        if not is_valid or (added and added > balance.cash - balance.hold):
+            take_away(state, slot, CANCELED_SPLIT, 0)
+            found[i].slot = 0
+            continue
+        found[i].prices = prices
+        found[i].added_hold = added
+        balance.hold += added  # The account's next order cannot count on the same cash.
+    for i in range(count):
+        if found[i].added_hold:
+            balance_of(state, &state.pool.orders[found[i].slot]).hold -= found[i].added_hold
 
 
 cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
@@ -289,13 +294,15 @@ cdef inline int64_t kept_price(const Split* its, int64_t price) noexcept nogil:
     return max(price_in(its, price), <int64_t>(price > 0))
 
 
-cdef inline uint32_t kept_collar(const Split* its, uint32_t collar) noexcept nogil:
+cdef inline uint32_t kept_collar(
+    const Split* its, uint32_t collar, int64_t old_tick, int64_t new_tick
+) noexcept nogil:
     """Convert a collar in ticks, which is a distance; basis points stay."""
+    cdef wide distance = <wide>(collar - COLLAR_IN_TICKS) * old_tick * its.old_shares
+    cdef wide unit = new_tick * its.new_shares
     if collar < COLLAR_IN_TICKS:
         return collar
-    return COLLAR_IN_TICKS + <uint32_t>min(
-        price_up_in(its, collar - COLLAR_IN_TICKS), <int64_t>COLLAR_TICKS_MAX
-    )
+    return COLLAR_IN_TICKS + <uint32_t>min((distance + unit - 1) // unit, <wide>COLLAR_TICKS_MAX)
 
 
 cdef inline void change_prices(State* state, const Split* its) noexcept nogil:
@@ -303,6 +310,8 @@ cdef inline void change_prices(State* state, const Split* its) noexcept nogil:
     cdef Instrument* instrument = its.instrument
     cdef Call* call = &state.calls.calls[its.instrument_id]
     cdef Watch* watch = &state.triggers.watches[its.instrument_id]
+    cdef int64_t old_tick = tick_at(state, instrument, reference_of(instrument))
+    cdef int64_t new_tick = old_tick
     instrument.last_price = kept_price(its, instrument.last_price)
     instrument.reference_price = kept_price(its, instrument.reference_price)
     call.band_reference = kept_price(its, call.band_reference)
@@ -310,16 +319,21 @@ cdef inline void change_prices(State* state, const Split* its) noexcept nogil:
     watch.low = <uint32_t>kept_price(its, watch.low)
     watch.high = <uint32_t>kept_price(its, watch.high)
     watch.base = <uint32_t>kept_price(its, watch.base)
-    instrument.price_collar = kept_collar(its, instrument.price_collar)
-    instrument.market_collar = kept_collar(its, instrument.market_collar)
+    if state.numbers.rule_version >= RULES_STRICT_SPLIT:
+        new_tick = tick_at(state, instrument, reference_of(instrument))
+    instrument.price_collar = kept_collar(its, instrument.price_collar, old_tick, new_tick)
+    instrument.market_collar = kept_collar(its, instrument.market_collar, old_tick, new_tick)
     instrument.scaled_match_id = state.numbers.match_id
     instrument.is_split = its.all_new != its.all_old
     instrument.new_shares = <uint32_t>its.all_new if instrument.is_split else 0
     instrument.old_shares = <uint32_t>its.all_old if instrument.is_split else 0
 
 
-cdef inline void change_order(State* state, const Split* its, uint32_t slot) noexcept nogil:
+cdef inline void change_order(
+    State* state, const Split* its, const SplitOrder* found
+) noexcept nogil:
     """Convert an order's quantities, prices and terms."""
+    cdef uint32_t slot = found.slot
     cdef Order* order = &state.pool.orders[slot]
     cdef Stop* stop = &state.triggers.stops[slot]
     cdef OrderTerms* terms = &state.pool.terms[slot]
@@ -334,11 +348,17 @@ cdef inline void change_order(State* state, const Split* its, uint32_t slot) noe
         if stop.trail:
             stop.trail = <uint32_t>price_up_in(its, stop.trail)
             stop.first = <uint32_t>valid_in(state, its, stop.first, not is_buy)
+    if found.prices.stop:
+        order.price = <uint32_t>found.prices.limit
+        stop.price = <uint32_t>found.prices.stop
+        stop.first = stop.price if stop.trail else 0
     if order.flags & ORDER_HAS_TERMS:
-        if terms.stop_price:
+        if found.prices.stop:
+            terms.stop_price = found.prices.stop
+        elif terms.stop_price:
             terms.stop_price = valid_in(state, its, terms.stop_price, not is_buy)
         terms.min_qty = shares_in(its, terms.min_qty)
-        terms.display_qty = shown_in(its, terms.display_qty)
+        terms.display_qty = shown_in(its, terms.display_qty, found.least_shown)
         terms.trail = <uint32_t>min(price_up_in(its, terms.trail), <int64_t>PRICE_MAX)
         terms.peg_offset = <int32_t>price_in(its, terms.peg_offset)
 

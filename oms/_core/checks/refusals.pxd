@@ -76,6 +76,10 @@ cdef inline void measure(
     fill_case(state, &case)
     if reason == REJECT_BAD_STOP:
         measure_stop(state, &case, refusal)
+    elif lacks_shares_first(state, &case, reason):
+        refusal.reason = REJECT_INSUFFICIENT_SHARES
+        refusal.needed = case.qty
+        refusal.had = max(free_shares(&case), 0)
     else:
         measure_terms(state, &case, refusal)
         measure_limits(state, &case, refusal)
@@ -168,6 +172,12 @@ cdef inline void measure_terms(
         refusal.needed = case.terms.worst if is_stop(case.ord_type) else record.price
         refusal.had = reference
         refusal.limit = reference + distance if case.is_buy else reference - distance
+        if state.numbers.rule_version >= RULES_PLAIN_REFUSALS:
+            refusal.had = -reference if is_stop(case.ord_type) else reference
+            refusal.limit = (
+                price_floor(state, instrument, refusal.limit) if case.is_buy
+                else price_ceil(state, instrument, refusal.limit)
+            )
     elif reason == REJECT_BAD_PEG:
         if (
             is_lasting(record.time_in_force) and record.time_in_force < TIF_AT_THE_OPEN
@@ -272,6 +282,25 @@ cdef inline int64_t market_at(
 # ---- limits
 
 
+cdef inline int64_t free_shares(const Case* case) noexcept nogil:
+    """The shares that a long sale may offer."""
+    return case.position.qty - held_qty(case.position) + case.freed
+
+
+cdef inline bint lacks_shares_first(
+    const State* state, const Case* case, uint8_t reason
+) noexcept nogil:
+    """Whether a long sale lacks shares, which takes precedence over the limits checked before."""
+    return (
+        state.numbers.rule_version >= RULES_PLAIN_REFUSALS and case.side == SIDE_SELL
+        and (
+            reason == REJECT_POSITION_LIMIT or reason == REJECT_EXPOSURE_LIMIT
+            or reason == REJECT_INSUFFICIENT_SHARES
+        )
+        and case.qty > free_shares(case)
+    )
+
+
 cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal) noexcept nogil:
     cdef const Position* position = case.position
     cdef const Account* account = case.account
@@ -312,7 +341,7 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
             refusal.limit = -in_shares(case.instrument, account.short_limit)
     elif reason == REJECT_INSUFFICIENT_SHARES:
         refusal.needed = case.qty
-        refusal.had = position.qty - held_qty(position) + case.freed
+        refusal.had = free_shares(case)
     elif reason == REJECT_EXPOSURE_LIMIT or reason == REJECT_INSUFFICIENT_CASH:
         measure_money(state, case, refusal)
     elif reason == REJECT_CAPACITY:

@@ -12,6 +12,7 @@ from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, check_value, is_position_beyond
+from oms._core.checks.lots cimport closes_odd_lot
 from oms._core.checks.phases cimport is_for_phase
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.stop_terms cimport (
@@ -48,10 +49,15 @@ cdef inline bint asks_for_more(const OrderRecord* record) noexcept nogil:
     ) != 0
 
 
-cdef inline bint is_quantity_bad(const Instrument* instrument, uint32_t order_qty) noexcept nogil:
+cdef inline bint is_quantity_bad(
+    const Instrument* instrument, uint32_t order_qty, const Terms* terms
+) noexcept nogil:
     if order_qty == 0 or order_qty > ORDER_QTY_MAX:
         return True
-    return UNLIKELY(instrument.lot_size != 1) and order_qty % instrument.lot_size
+    return (
+        UNLIKELY(instrument.lot_size != 1) and order_qty % instrument.lot_size
+        and not terms.may_be_odd
+    )
 
 
 cdef inline bint is_expire_time_bad(const OrderRecord* record, int64_t timestamp_ns) noexcept nogil:
@@ -83,7 +89,7 @@ cdef inline uint8_t check_entry(
         return REJECT_BAD_ORDER_TYPE
     if is_expire_time_bad(record, state.numbers.last_timestamp):
         return REJECT_BAD_EXPIRE_TIME
-    if is_quantity_bad(instrument, record.order_qty):
+    if is_quantity_bad(instrument, record.order_qty, terms):
         return REJECT_BAD_QUANTITY
     if record.min_qty > record.order_qty or record.min_qty % instrument.lot_size:
         return REJECT_BAD_MIN_QTY
@@ -111,7 +117,7 @@ cdef inline uint8_t check_terms(
 ) noexcept nogil:
     """Check quantity, price, collar and value: all that depends only on the order's own terms."""
     cdef int64_t reference, distance
-    if is_quantity_bad(instrument, order_qty):
+    if is_quantity_bad(instrument, order_qty, terms):
         return REJECT_BAD_QUANTITY
     if is_above(instrument, order_qty, account.max_order_qty):
         return REJECT_QUANTITY_ABOVE_MAX
@@ -216,6 +222,9 @@ cdef inline uint8_t check_new(
         )
     ):
         return REJECT_BAD_ORDER_TYPE
+    terms.may_be_odd = UNLIKELY(instrument.lot_size != 1) and closes_odd_lot(
+        state, record.account_id, record.instrument_id, is_buy, qty, 0
+    )
     if UNLIKELY(asks_for_more(record) or gate != 0):
         reason = check_entry(
             state, record.instrument_id, record, record.ord_type, is_buy, NULL, terms

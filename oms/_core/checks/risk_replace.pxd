@@ -9,9 +9,10 @@ from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.limit_checks cimport check_value, take_rate
+from oms._core.checks.lots cimport change_closes_odd_lot
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.risk cimport asks_for_more, check_entry, check_funds, check_terms, limit_reach
-from oms._core.checks.stop_terms cimport check_stop_terms, is_full_of_shown
+from oms._core.checks.stop_terms cimport check_stop_terms, follows_trigger, is_full_of_shown
 from oms._core.checks.terms cimport Terms
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -58,6 +59,9 @@ cdef inline uint8_t check_replace(
         or record.time_in_force == TIF_FOK
     ):
         return REJECT_BAD_ORDER_TYPE
+    terms.may_be_odd = UNLIKELY(instrument.lot_size != 1) and change_closes_odd_lot(
+        state, original, record.order_qty
+    )
     if UNLIKELY(original.flags & ORDER_STOP):
         reason = check_stop_replace(state, original, record, terms)
     else:
@@ -132,10 +136,12 @@ cdef inline uint8_t check_stop_replace(
     cdef uint8_t reason = check_entry(
         state, original.instrument_id, record, stop.ord_type, is_buy, stop, terms
     )
+    cdef bint keeps_price = (
+        (stop.trail and record.stop_price == 0) or follows_trigger(state, original, stop)
+    )
     if reason:
         return reason
     return check_stop_terms(
         state, &state.accounts[original.account_id], &state.instruments[original.instrument_id],
-        stop.ord_type, is_buy, record,
-        original.price if stop.trail and record.stop_price == 0 else 0, terms,
+        stop.ord_type, is_buy, record, original.price if keeps_price else 0, terms,
     )

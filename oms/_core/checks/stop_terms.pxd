@@ -4,7 +4,7 @@ Called by risk, apart from the path of plain orders. Promises: changes nothing b
 the stop terms of the original of a replace, else NULL.
 """
 
-from oms._core.books.order_pool cimport is_lasting
+from oms._core.books.order_pool cimport Order, is_lasting
 from oms._core.books.triggers cimport Stop, Watch
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.terms cimport Terms, collar_distance, collar_price
@@ -26,6 +26,16 @@ cdef inline bint is_stop(uint8_t ord_type) noexcept nogil:
 cdef inline bint has_limit(uint8_t ord_type) noexcept nogil:
     """Whether a stop order of this type has a limit price."""
     return ord_type == TYPE_STOP_LIMIT or ord_type == TYPE_TRAILING_STOP_LIMIT
+
+
+cdef inline bint follows_trigger(
+    const State* state, const Order* order, const Stop* stop
+) noexcept nogil:
+    """Whether an elected order's protection price is measured from the price that triggered it."""
+    return (
+        stop.is_elected and order.side != SIDE_BUY and not has_limit(stop.ord_type)
+        and state.numbers.rule_version >= RULES_PROTECT_STOPS
+    )
 
 
 cdef inline bint is_peg(uint8_t ord_type) noexcept nogil:
@@ -198,7 +208,7 @@ cdef inline uint8_t check_stop_terms(
 ) noexcept nogil:
     """Check quantity, limit, collar and value; the collar is measured from the stop price.
 
-    `kept`: the worst price that a trailing order keeps when it is replaced; else 0.
+    `kept`: the worst price that a trailing or elected order keeps when it is replaced; else 0.
     """
     cdef int64_t reference = terms.first_stop if terms.first_stop else terms.stop_price
     cdef int64_t distance = collar_distance(state, instrument, instrument.price_collar, reference)

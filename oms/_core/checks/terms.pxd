@@ -16,6 +16,7 @@ cdef struct Terms:
     int64_t stop_price  # this and the next two: only set for stop orders
     int64_t first_stop  # of a trailing one: the stop price that `worst` belongs to; else 0
     uint32_t trail
+    bint may_be_odd  # The quantity may be off the lot (lots.pxd). It is set before the checks.
 
 
 cdef inline int64_t collar_distance(

@@ -5,8 +5,10 @@ check of an instrument costs a step for each of its trailing stops, TRAILING_STO
 nothing while no trade moves or reaches any of them (oms/reference/stop_terms.py).
 """
 
+from oms._core.books.order_pool cimport Order
 from oms._core.books.triggers cimport Stop, Trailing, Watch, collect
 from oms._core.checks.stop_terms cimport trailed
+from oms._core.checks.ticks cimport price_ceil, price_floor
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, reference_of
 from oms._core.state.state cimport State
@@ -18,6 +20,18 @@ cdef inline uint32_t base_of(const State* state, uint32_t instrument_id) noexcep
     if watch.high:
         return watch.base
     return <uint32_t>reference_of(&state.instruments[instrument_id])
+
+
+cdef inline uint32_t moved_along(
+    const State* state, const Instrument* instrument, const Order* order, const Stop* stop
+) noexcept nogil:
+    """The limit of a trailing stop that enters: it has moved as far as the stop price."""
+    cdef int64_t price = <int64_t>order.price + stop.price - stop.first
+    cdef int64_t valid = (
+        price_floor(state, instrument, price) if order.side == SIDE_BUY
+        else price_ceil(state, instrument, price)
+    )
+    return <uint32_t>(valid if 0 < valid <= PRICE_MAX else price)
 
 
 cdef inline uint64_t collect_trailing(

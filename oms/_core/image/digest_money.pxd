@@ -58,6 +58,8 @@ cdef inline void hash_trades(
             take, hash_, trade.match_id, trade.price, trade.qty, trade.instrument_id,
             trade.is_busted,
         )
+        if trade.has_price_before:
+            each(take, hash_, trade.price_before, trade.is_from_call)
         for i in range(2):
             side = &trade.sides[i]
             each(

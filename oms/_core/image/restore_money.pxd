@@ -105,6 +105,8 @@ cdef inline void read_trades(State* state, Reader* reader) noexcept nogil:
         expect(reader, state.trades_max != 0 and has_instrument(state, image.instrument_id))
         expect(reader, image.match_id >= first_trade(state))
         expect(reader, image.match_id <= state.numbers.match_id and image.is_busted <= 1)
+        expect(reader, image.is_from_call <= image.has_price_before <= 1 and image.reserved == 0)
+        expect(reader, image.price_before <= <uint32_t>PRICE_MAX * image.has_price_before)
         for i in range(2):
             side = &image.sides[i]
             expect(reader, has_account(state, side.account_id))
@@ -117,6 +119,8 @@ cdef inline void read_trades(State* state, Reader* reader) noexcept nogil:
                 reader.is_sound = False
                 return
         state.trades[image.match_id % state.trades_max] = image
+        state.traded_instruments[image.match_id % state.trades_max] = image.instrument_id
+
 
 cdef inline void read_limits(State* state, Reader* reader) noexcept nogil:
     """Read the defaults, then each account's limits with its recent orders, then the sessions'."""

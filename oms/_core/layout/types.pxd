@@ -30,12 +30,18 @@ cdef enum:
     RULES_SPLIT = 8  # SPLIT_SHARES exists
     RULES_RESTORE = 9  # The state includes the history that RESTORE has begun.
     RULES_BACKUP_KEYS = 9  # Users can have backup keys.
+    RULES_PROTECT_STOPS = 9  # The rest of a triggered stop order stays in the book.
+    RULES_LAST_PRICE = 9  # A bust restores the last price, and orders do not prevent setting it.
+    RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
+    RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.
+    RULES_PLAIN_REFUSALS = 9  # Missing shares come before limits, and collars are valid prices.
 
 cdef enum:
     GRANT_DISABLED = 0x80  # bit of a grant: the user has stopped its own new orders
     SYSTEM_DAY_STARTED = 0x53  # 'S'
     SYSTEM_DAY_ENDED = 0x45  # 'E'
     HIDES = 0x4E  # 'N' in `display`: a hidden order
+    LAST_PRICE_RESTORED = 1  # The reason of a TRADE_BUST that has changed the last price.
     BPS = 10000
     COLLAR_IN_TICKS = 1 << 30  # bit of a collar that is a number of ticks, not of basis points
     DISPLAY_PART = 1000  # at least this part of an iceberg is shown

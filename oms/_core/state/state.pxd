@@ -117,6 +117,7 @@ cdef struct State:
     uint32_t stopped_id  # the instrument in which the band has stopped an order; no state
     uint32_t trades_max  # size of the ring; 0: no trade can be busted
     TradeRecord* trades  # by match_id mod trades_max
+    uint32_t* traded_instruments  # Their instrument ids, for a fast search; no state.
     EndedName* ended_names  # by side of an order's last trade; of orders with a client order id
     uint64_t day_match_id  # the last one of earlier days
     TickTable tick_tables[TICK_TABLES_MAX + 1]  # by table_id; 0: none
@@ -224,6 +225,7 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
     state.trades_max = trades_max
     if trades_max:
         state.trades = <TradeRecord*>take_pages(trades_max * sizeof(TradeRecord))
+        state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
 
 
@@ -285,6 +287,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.windows, windows_size(state))
         release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
         release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
+        release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
     state_clear(state)
 

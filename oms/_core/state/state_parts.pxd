@@ -123,8 +123,11 @@ cdef struct TradeRecord:
     int64_t price
     uint32_t qty
     uint32_t instrument_id
-    uint32_t is_busted
-    uint32_t reserved
+    uint8_t is_busted
+    uint8_t has_price_before  # This and the next three are 0 before rule version 9.
+    uint8_t is_from_call
+    uint8_t reserved
+    uint32_t price_before  # The instrument's last price without this trade.
     TradeSide sides[2]  # the buy, the sale
 
 # The last client order id of an order that has ended. 64 bytes.

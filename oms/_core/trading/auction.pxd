@@ -137,12 +137,14 @@ cdef inline void fill(
     next_match(state)
     if instrument.followers:
         note_print(state, state.pool.orders[buy].instrument_id, call.price)
-    instrument.last_price = call.price
     call.volume += qty
     fill_one(state, instrument, buy, call.price, qty, flags)
     fill_one(state, instrument, sell, call.price, qty, flags)
     if state.trades_max:
-        note_trade(state, &state.pool.orders[buy], &state.pool.orders[sell], call.price, qty)
+        note_trade(
+            state, instrument, &state.pool.orders[buy], &state.pool.orders[sell], call.price, qty
+        )
+    instrument.last_price = call.price
     filled(state, buy)
     filled(state, sell)
 

@@ -11,11 +11,13 @@ from oms._core.events.name_events cimport in_force_of, lead, name_event
 from oms._core.events.order_events cimport number_in_account, number_in_session
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.types cimport *
+from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, ledger_settle, position_find
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
 from oms._core.state.state cimport State, add_event
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
 from oms._core.state.trades cimport side_place, trade_find
+from oms._core.trading.last_price cimport take_price_back
 
 
 cdef inline void note_side(const State* state, TradeSide* side, const Order* order) noexcept nogil:
@@ -39,17 +41,28 @@ cdef inline void note_side(const State* state, TradeSide* side, const Order* ord
 
 
 cdef inline void note_trade(
-    State* state, const Order* one, const Order* other, int64_t price, uint32_t qty
+    State* state, Instrument* instrument, const Order* one, const Order* other, int64_t price,
+    uint32_t qty,
 ) noexcept nogil:
-    """Record the trade with the last match_id; later trades overwrite it when the ring is full."""
+    """Record the trade with the last match_id; later trades overwrite it when the ring is full.
+
+    The instrument still has the last price from before the trade, and gets the trade's price.
+    """
     cdef uint64_t match_id = state.numbers.match_id
-    cdef TradeRecord* trade = &state.trades[match_id % state.trades_max]
+    cdef size_t place = match_id % state.trades_max
+    cdef TradeRecord* trade = &state.trades[place]
     cdef bint is_buy = one.side == SIDE_BUY
     trade.match_id = match_id
     trade.price = price
     trade.qty = qty
     trade.instrument_id = one.instrument_id
     trade.is_busted = 0
+    if LIKELY(state.numbers.rule_version >= RULES_LAST_PRICE):  # The version is never lowered.
+        trade.has_price_before = 1
+        trade.is_from_call = instrument.is_crossable
+        trade.price_before = <uint32_t>instrument.last_price
+    instrument.last_price = price
+    state.traded_instruments[place] = one.instrument_id
     note_side(state, &trade.sides[0], one if is_buy else other)
     note_side(state, &trade.sides[1], other if is_buy else one)
 
@@ -129,4 +142,7 @@ cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command)
     event.price = trade.price
     event.qty = trade.qty
     event.cl_ord_id[0] = trade.match_id
+    if take_price_back(state, trade):
+        event.reason = LAST_PRICE_RESTORED
+        event.cl_ord_id[1] = trade.price_before
     return REJECT_NONE

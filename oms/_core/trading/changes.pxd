@@ -15,6 +15,7 @@ from oms._core.books.timers cimport timer_drop
 from oms._core.checks.fees cimport settle_terms
 from oms._core.checks.hidden cimport first_level, is_hiding
 from oms._core.checks.limit_checks cimport take_rate
+from oms._core.checks.lots cimport change_closes_odd_lot
 from oms._core.checks.numbering cimport use_number
 from oms._core.checks.refusals cimport Refusal, measure
 from oms._core.checks.risk_replace cimport check_replace
@@ -75,18 +76,24 @@ cdef inline void cancel_live(
 ) noexcept nogil:
     """Cancel or reduce a live order of this or another session."""
     cdef Order* order = &state.pool.orders[slot]
-    cdef Instrument* instrument
+    cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef Top before
     cdef uint32_t cut
     if record.order_qty >= order.cum + order.leaves:
         superfluous(state, record)
+        return
+    if UNLIKELY(instrument.lot_size != 1) and (
+        record.order_qty > order.cum and record.order_qty % instrument.lot_size
+        and state.numbers.rule_version >= RULES_ODD_LOTS
+        and not change_closes_odd_lot(state, order, record.order_qty)
+    ):
+        change_refused(state, session, slot, REJECT_BAD_QUANTITY, NULL, record)
         return
     if UNLIKELY(
         (session.gate | state.accounts[order.account_id].gate) & GATE_RATE
     ) and not take_rate(state, record.session_id, order.account_id, True):
         change_refused(state, session, slot, REJECT_RATE_LIMIT, NULL, record)
         return
-    instrument = &state.instruments[order.instrument_id]
     top_of(&before, state, instrument)
     if record.order_qty <= order.cum:
         cut = order.leaves

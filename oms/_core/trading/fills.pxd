@@ -89,7 +89,7 @@ cdef inline void fill_level(
             leaves, left,
         )
         if UNLIKELY(state.trades_max != 0):
-            note_trade(state, resting, incoming, price, qty)
+            note_trade(state, instrument, resting, incoming, price, qty)
         if leaves:
             resting.leaves = leaves
             resting.cum += qty

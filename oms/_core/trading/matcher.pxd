@@ -77,11 +77,11 @@ cdef inline void match_once(
     resting.cum += qty
     incoming.leaves -= qty
     incoming.cum += qty
-    instrument.last_price = price
     if UNLIKELY((resting.flags | incoming.flags) & ORDER_HAS_FEES):
         charge_both(state, resting, incoming, price * qty)
     if state.trades_max:
-        note_trade(state, resting, incoming, price, qty)
+        note_trade(state, instrument, resting, incoming, price, qty)
+    instrument.last_price = price
     order_executed(state, resting, price, qty, match_id, added, NULL)
     order_executed(state, incoming, price, qty, match_id, LIQUIDITY_REMOVED, record)
     event = traded(state, instrument, incoming, price, qty, match_id)

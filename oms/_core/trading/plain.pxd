@@ -59,6 +59,7 @@ cdef inline bint enter_plainly(
     cdef uint32_t book_side = side_of(record.side)
     cdef Terms terms
     cdef uint32_t position, slot, level_slot
+    terms.may_be_odd = False
     if not (
         is_plainly_asked(record) and record.ord_type == TYPE_LIMIT
         and <uint8_t>(record.side - SIDE_BUY) <= SIDE_SELL - SIDE_BUY
@@ -114,6 +115,7 @@ cdef inline bint replace_plainly(
     cdef uint32_t book_side = side_of(order.side)
     cdef uint32_t level_slot
     cdef Terms terms
+    terms.may_be_odd = False
     if not (
         is_plainly_asked(record) and is_order_plain(state, order) and qty > 0
         and (record.policy & POLICY_KEEPS_PRIORITY_ON_REDUCE) == 0

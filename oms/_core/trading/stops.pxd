@@ -25,10 +25,9 @@ from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.prints cimport note_prints
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.risk cimport limit_reach
-from oms._core.checks.stop_terms cimport has_limit
-from oms._core.checks.terms cimport Terms
-from oms._core.checks.ticks cimport price_ceil, price_floor
-from oms._core.checks.trailing cimport base_of, collect_trailing
+from oms._core.checks.stop_terms cimport follows_trigger, has_limit
+from oms._core.checks.terms cimport Terms, collar_price
+from oms._core.checks.trailing cimport base_of, collect_trailing, moved_along
 from oms._core.events.name_events cimport note_type
 from oms._core.events.order_events cimport (
     Top, order_canceled, order_opened, order_restated, top_changed, top_of,
@@ -177,7 +176,7 @@ cdef inline void elect(State* state, uint32_t instrument_id) noexcept nogil:
     cdef Triggers* triggers = &state.triggers
     cdef Watch* watch = &triggers.watches[instrument_id]
     cdef const Instrument* instrument = &state.instruments[instrument_id]
-    cdef uint32_t best
+    cdef uint32_t best, slot
     cdef uint64_t count = 0
     cdef uint64_t i
     watch.seen = <uint32_t>instrument.last_price
@@ -197,12 +196,32 @@ cdef inline void elect(State* state, uint32_t instrument_id) noexcept nogil:
                 qsort(triggers.elected, count, sizeof(Elected), compare_elected)
                 break
         for i in range(count):
-            queue_add(triggers, state.pool.orders, triggers.elected[i].slot)
+            slot = triggers.elected[i].slot
+            queue_add(triggers, state.pool.orders, slot)
+            if follows_trigger(state, &state.pool.orders[slot], &triggers.stops[slot]):
+                protect_sale(
+                    state, slot,
+                    best if triggers.stops[slot].trigger == TRIGGER_BEST_PRICE else watch.low,
+                )
         if watch.queue_head:
             set_waiting(triggers, instrument_id)
     watch.low = 0
     watch.high = 0
     watch.base = 0
+
+
+cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by) noexcept nogil:
+    """Lower a triggered sale's protection price to the collar of the price that triggered it."""
+    cdef Order* order = &state.pool.orders[slot]
+    cdef Stop* stop = &state.triggers.stops[slot]
+    cdef const Instrument* instrument = &state.instruments[order.instrument_id]
+    cdef int64_t price = order.price
+    if stop.trail:
+        price = moved_along(state, instrument, order, stop)
+        stop.first = stop.price
+    price = min(price, collar_price(state, instrument, False, triggered_by))
+    balance_of(state, order).exposure += (price - order.price) * order.leaves
+    order.price = <uint32_t>price
 
 
 cdef inline uint32_t next_waiting(State* state) noexcept nogil:
@@ -264,18 +283,6 @@ cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept
     return check_gate(state, instrument, gate, &asked) if gate else 0
 
 
-cdef inline uint32_t moved_along(
-    const State* state, const Instrument* instrument, const Order* order, const Stop* stop
-) noexcept nogil:
-    """The limit of a trailing stop that enters: it has moved as far as the stop price."""
-    cdef int64_t price = <int64_t>order.price + stop.price - stop.first
-    cdef int64_t valid = (
-        price_floor(state, instrument, price) if order.side == SIDE_BUY
-        else price_ceil(state, instrument, price)
-    )
-    return <uint32_t>(valid if 0 < valid <= PRICE_MAX else price)
-
-
 cdef inline void let_in(State* state, uint32_t instrument_id) noexcept nogil:
     """Enter the first elected order as if it came now, or cancel it if new orders are stopped."""
     cdef uint32_t slot = state.triggers.watches[instrument_id].queue_head
@@ -325,6 +332,13 @@ cdef inline void let_in(State* state, uint32_t instrument_id) noexcept nogil:
     if instrument.gate:
         limit_reach(state, instrument_id, &record, order.side == SIDE_BUY, &terms)
     match_order(state, instrument, order, terms.worst, &record)
+    if (
+        order.leaves and not is_limit and not was_here
+        and state.numbers.rule_version >= RULES_PROTECT_STOPS
+    ):
+        is_limit = True
+        note_type(state, order, TYPE_LIMIT)
+        order_restated(state, slot, order.leaves, 0, RESTATED_PROTECTED)
     if needs_another_slice(state, order, terms.worst):
         wait_for_slice(state, slot, TYPE_LIMIT if is_limit else TYPE_MARKET, terms.worst, &record)
     elif order.leaves and is_limit and is_lasting(order.time_in_force):

@@ -1,0 +1,66 @@
+"""Converts a waiting stop order for a split, so that it keeps its meaning.
+
+Called by split.pxd from rule version 9 on, while the market still has its old prices. It changes
+nothing. oms/reference/split_stops.py has the rule.
+"""
+
+from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
+from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order
+from oms._core.books.triggers cimport Stop
+from oms._core.checks.fees cimport fee_at_most
+from oms._core.checks.refusals cimport market_at
+from oms._core.checks.ticks cimport price_ceil, price_floor
+from oms._core.checks.trailing cimport moved_along
+from oms._core.layout.types cimport *
+from oms._core.state.directory cimport Instrument
+from oms._core.state.state cimport State
+
+# A stop order's prices in the new shares. They may be out of range.
+cdef struct StopPrices:
+    int64_t stop
+    int64_t limit  # or its protection price
+
+
+cdef inline StopPrices stop_prices_in(
+    const State* state, const Split* its, uint32_t slot
+) noexcept nogil:
+    """The prices that a stop order has after the split."""
+    cdef const Instrument* instrument = its.instrument
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef const Stop* stop = &state.triggers.stops[slot]
+    cdef bint is_buy = order.side == SIDE_BUY
+    cdef int64_t limit = moved_along(state, instrument, order, stop) if stop.trail else order.price
+    cdef int64_t market = state.levels.levels[instrument.book.ladders[is_buy].best].price
+    cdef int64_t rounded = valid_in(state, its, stop.price, not is_buy)
+    cdef StopPrices prices
+    prices.stop = rounded
+    limit = valid_in(state, its, limit, is_buy)
+    if stop.trigger != TRIGGER_BEST_PRICE:
+        market = market_at(state, instrument, its.instrument_id, is_buy, stop.trigger)
+    if (
+        market and (market < stop.price if is_buy else market > stop.price) and not stop.is_elected
+        and valid_in(state, its, market, not is_buy) == rounded
+    ):
+        if is_buy:
+            prices.stop = price_ceil(state, instrument, rounded + 1)
+            limit = price_floor(state, instrument, limit + prices.stop - rounded)
+        else:
+            prices.stop = price_floor(state, instrument, rounded - 1)
+            limit = price_ceil(state, instrument, limit + prices.stop - rounded)
+    prices.limit = max(limit, prices.stop) if is_buy else min(limit, prices.stop)
+    return prices
+
+
+cdef inline int64_t added_hold(
+    const State* state, const Split* its, uint32_t slot, int64_t limit
+) noexcept nogil:
+    """How much more cash a purchase needs at this valid limit than it holds now."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef const FeeTerms* fees = &state.pool.fees[slot]
+    cdef int64_t value = limit * shares_in(its, order.leaves)
+    cdef int64_t added = value - <int64_t>order.price * order.leaves
+    if order.side != SIDE_BUY:
+        return 0
+    if order.flags & ORDER_HAS_FEES:
+        added += fee_at_most(fees.maker_rate, fees.taker_rate, value, fees.carry) - fees.held
+    return max(added, 0)

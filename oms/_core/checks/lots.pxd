@@ -1,0 +1,37 @@
+"""Decides whether a quantity off the lot is allowed because it closes an odd position.
+
+Called by the checks of new orders, replaces and reductions, only where the lot size is not 1. It
+changes nothing. oms/reference/lots.py has the rule.
+"""
+
+from oms._core.books.order_pool cimport Order
+from oms._core.layout.types cimport *
+from oms._core.state.ledger cimport Position, position_find
+from oms._core.state.state cimport State
+
+
+cdef inline bint closes_odd_lot(
+    const State* state, uint32_t account_id, uint32_t instrument_id, bint is_buy, int64_t qty,
+    int64_t freed,
+) noexcept nogil:
+    """Whether an open quantity, in place of `freed`, reduces a position to whole lots."""
+    cdef const Position* position = &state.positions.positions[
+        position_find(&state.positions, account_id, instrument_id)
+    ]
+    cdef int64_t closable = -position.qty if is_buy else position.qty
+    rare()
+    closable += freed - position.open_qty[not is_buy]
+    return (
+        state.numbers.rule_version >= RULES_ODD_LOTS and 0 < qty <= closable
+        and (closable - qty) % state.instruments[instrument_id].lot_size == 0
+    )
+
+
+cdef inline bint change_closes_odd_lot(
+    const State* state, const Order* order, uint32_t order_qty
+) noexcept nogil:
+    """Whether a live order with this new total quantity reduces its position to whole lots."""
+    return closes_odd_lot(
+        state, order.account_id, order.instrument_id, order.side == SIDE_BUY,
+        <int64_t>order_qty - order.cum, order.leaves,
+    )

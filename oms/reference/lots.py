@@ -1,0 +1,36 @@
+"""Decides whether an order's quantity is allowed by the instrument's lot size.
+
+Called by the checks of new orders, replaces and reductions. It changes nothing.
+
+A quantity is a multiple of the lot size. Splits, deposits and changes of the lot size can leave a
+position that is not. From rule version 9 on, an order may therefore have another quantity if it
+only reduces the position, and leaves whole lots beside the account's other orders on that side.
+"""
+
+from oms.messages.reasons import RejectReason
+from oms.reference.codes import BUY
+from oms.reference.instrument import Instrument
+from oms.reference.order import Order
+from oms.reference.refusals import Refusal
+from oms.reference.state import Venue
+
+
+def check_lot(
+    venue: Venue, instrument: Instrument, account_id: int, *, side: int, order_qty: int,
+    original: Order | None,
+) -> Refusal | None:  # fmt: skip
+    """Check the total quantity of a new order, or the one that a request gives to `original`."""
+    lot = instrument.lot_size
+    if order_qty % lot == 0:
+        return None
+    position = venue.position(account_id, instrument.instrument_id)
+    if side == BUY:
+        closable = -position.qty - position.open_buy_qty
+    else:
+        closable = position.qty - position.open_sell_qty
+    qty = order_qty
+    if original is not None:
+        qty, closable = order_qty - original.cum, closable + original.leaves
+    if venue.has_rules_9 and 0 < qty <= closable and (closable - qty) % lot == 0:
+        return None
+    return Refusal(RejectReason.QUANTITY_OFF_LOT, needed=order_qty, limit=lot)

@@ -1,0 +1,62 @@
+"""Converts a waiting stop order for a split, so that it keeps its meaning.
+
+Called by split.py from rule version 9 on, while the market still has its old prices. It changes
+nothing. Rounding each price by itself would lose the relations between them, so:
+
+* A trailing stop starts again from its present stop price and the limit that belongs to it.
+* A stop price that rounding would put at the market price moves one more tick away, with its limit.
+* A limit that rounding would put on the wrong side of the stop price becomes equal to it.
+"""
+
+from typing import NamedTuple
+
+from oms.bounds import PRICE_MAX
+from oms.messages.enums import Trigger
+from oms.reference import fees, stop_terms, ticks
+from oms.reference.codes import BUY
+from oms.reference.order import Order
+from oms.reference.split_ratio import Split
+from oms.reference.state import Venue
+
+
+class StopPrices(NamedTuple):
+    """A stop order's prices in the new shares. `limit` may be its protection price."""
+
+    stop: int
+    limit: int
+
+    def are_valid(self) -> bool:
+        return 0 < self.stop <= PRICE_MAX and 0 < self.limit <= PRICE_MAX
+
+
+def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
+    """The prices that a stop order has after the split."""
+    instrument, is_buy = its.instrument, order.side == BUY
+    limit = stop_terms.moved_along(instrument, order) if order.trail else order.price
+    limit = its.price_of(limit, is_down=is_buy)
+    stop = its.price_of(order.stop_price, is_down=not is_buy)
+    market = _market_price(venue, its, order)
+    was_reached = market >= order.stop_price if is_buy else market <= order.stop_price
+    is_waiting = market and not was_reached and not order.is_elected
+    if is_waiting and its.price_of(market, is_down=not is_buy) == stop:
+        moved = (ticks.price_up if is_buy else ticks.price_down)(instrument, stop)
+        rounded = ticks.price_floor if is_buy else ticks.price_ceil
+        stop, limit = moved, rounded(instrument, limit + moved - stop)
+    return StopPrices(stop, max(limit, stop) if is_buy else min(limit, stop))
+
+
+def added_hold(its: Split, order: Order, prices: StopPrices) -> int:
+    """How much more cash a purchase needs at these prices than it holds now."""
+    if order.side != BUY:
+        return 0
+    value = prices.limit * its.shares(order.leaves)
+    needed = value + fees.most(order.fees, order.side, value, order.fee_carry)
+    return max(needed - order.price * order.leaves - order.fee_held, 0)
+
+
+def _market_price(venue: Venue, its: Split, order: Order) -> int:
+    """The price that the order's trigger would see if trading resumed now; 0: there is none."""
+    if order.trigger == Trigger.BEST_PRICE:
+        top = venue.book(order.instrument_id).top()
+        return top.ask_price if order.side == BUY else top.bid_price
+    return stop_terms.market_price(venue, its.instrument, side=order.side, trigger=order.trigger)
