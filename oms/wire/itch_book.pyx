@@ -210,7 +210,7 @@ cdef class ItchBook:
             record = <const int64_t*>(PyByteArray_AS_STRING(self.trades) + at)
             if record[4] < 0:
                 busted.add(record[2])
-            elif record[4] > 0 and record[2] not in busted:
+            elif record[4] > 0 and record[2] not in busted and record[3] in prices:
                 return record[3], min(prices), max(prices)
         return 0, 0, 0
 

@@ -49,9 +49,13 @@ def check(book, twin, locate):
 def prices(trades):
     """The last one, the lowest and the highest, of those that were not taken back."""
     total = {}
-    for price, qty in trades:
+    for _, price, qty in trades:
         total[price] = total.get(price, 0) + qty
-    stand = [price for price, qty in trades if qty > 0 and total[price] > 0]
+    busted = {match_id for match_id, _, qty in trades if qty < 0}
+    stand = [
+        price for match_id, price, qty in trades
+        if qty > 0 and total[price] > 0 and match_id not in busted
+    ]  # fmt: skip
     return (stand[-1], min(stand), max(stand)) if stand else (0, 0, 0)
 
 
@@ -83,7 +87,7 @@ def test_the_books_are_those_of_the_twin(seed):
                     assert {price: one for price, one in known[place].items() if one[0]} == now
                 for trade in iter_unpack("<qqqqq8s", book.trades_since(before)):
                     volume[book.symbol] = volume.get(book.symbol, 0) + trade[4]
-                    traded[book.symbol] = [*traded.get(book.symbol, []), trade[3:5]]
+                    traded[book.symbol] = [*traded.get(book.symbol, []), trade[2:5]]
                 assert book.volume == volume.get(book.symbol, 0)
                 assert book.prices == prices(traded.get(book.symbol, []))
         assert books.is_over == (said[-1:] == b"C")
