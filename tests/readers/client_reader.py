@@ -1,0 +1,171 @@
+"""The Python client, connected to the OUCH gateway's session. It sends all of alice's requests."""
+
+from fractions import Fraction
+
+from oms.client.blocking import Client
+from oms.client.prices import PriceUnits
+from oms.client.terms import NO_TERMS, Terms
+from oms.lab.wire import Latency, Wire
+from oms.messages import commands as c
+from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce
+from oms.messages.words import NS_PER_S
+from oms.wire.ouch_messages import PRICE_MARKET
+from tests.readers import own_terms
+from tests.readers.truth import Disagreement
+from tests.scenarios import world
+from tests.scenarios.language import Numbering, parse
+
+NAME = "Python client"
+SESSION_ID, ACCOUNT_ID = world.session_id("alice"), world.account_id("alice")
+PEGS = {
+    OrdType.PEG_PRIMARY: "primary", OrdType.PEG_MARKET: "market", OrdType.PEG_MIDPOINT: "midpoint",
+}  # fmt: skip
+SELF_TRADES = {
+    0: "", SelfTrade.CANCEL_NEWEST: "newest", SelfTrade.CANCEL_OLDEST: "oldest",
+    SelfTrade.DECREMENT: "decrement",
+}  # fmt: skip
+READS_MAX = 200
+
+
+class InMemory:
+    """The client's clock and network."""
+
+    def __init__(self, stage):
+        self._stage = stage
+        self.wire = None
+
+    def monotonic_ns(self):
+        return self._stage.monotonic_ns
+
+    def monotonic(self):
+        return self._stage.monotonic_ns / NS_PER_S
+
+    def sleep(self, seconds):
+        self._stage.wait(round(seconds * NS_PER_S))
+
+    def connect(self, _address, *, has_others):
+        del has_others
+        self.wire = Wire(self._stage, Latency())
+        return self.wire
+
+
+class ClientReader:
+    def __init__(self, stage, truth):
+        self._truth = truth
+        self._network = InMemory(stage)
+        self._client = Client.connect(("memory", 1), "alice", "", outside=self._network)
+        self._orders = {}  # by their number in the lines
+        self._filled = {}
+
+    def number_of(self, order_id):
+        """The number by which lines refer to one of alice's orders."""
+        return max(number for number, one in self._orders.items() if one.order_id == order_id)
+
+    def say(self, line):
+        """Send a request. One that refers to an order that was never entered is left out."""
+        words = line.split()
+        if words[1] == "repeats":
+            self._repeat(self._orders.get(int(words[2][1:])), int(words[4][1:]))
+            return
+        keeps_terms = words[-1] == "terms=own"
+        command = parse(line.removesuffix("terms=own"), Numbering(), 0)
+        if isinstance(command, c.NewOrder):
+            self._enter(command)
+        elif isinstance(command, c.CancelOrder):
+            if order := self._orders.get(command.user_ref_num):
+                self._client.cancel(order, command.order_qty)
+        elif order := self._orders.get(command.orig_user_ref_num):
+            terms = order.terms if keeps_terms else _terms(command)
+            self._orders[command.user_ref_num] = self._client.replace(
+                order, command.order_qty, _price(command), terms=terms
+            )
+
+    def _enter(self, command):
+        is_timed = command.time_in_force == TimeInForce.GTT
+        self._orders[command.user_ref_num] = self._client.enter(
+            world.SYMBOLS[command.instrument_id - 1], Side(command.side), command.order_qty,
+            _price(command), terms=_terms(command, PEGS.get(command.ord_type, "")),
+            tif="DAY" if is_timed else TimeInForce(command.time_in_force).name,
+        )  # fmt: skip
+
+    def _repeat(self, order, number):
+        if order is None:
+            return
+        price = None if order.price == PRICE_MARKET else order.price
+        with own_terms.replacing(NAME, self._truth, order.order_id if order.is_open else 0):
+            self._orders[number] = self._client.replace(
+                order, order.order_qty, price, terms=order.terms
+            )
+
+    def catch_up(self):
+        """Read all messages, and log in again after the end of a day."""
+        client = self._client
+        for _ in range(READS_MAX):
+            if client.is_live and not self._network.wire.has_news:
+                if client.session.unacknowledged:
+                    client.settle()
+                return
+            client.pump()
+        raise Disagreement(NAME, "it does not log in again", client.session.why_down)
+
+    def check(self):
+        truth = self._truth
+        shown = {order.order_id: self._fields(order) for order in self._client.open_orders()}
+        truth.check_live_orders(NAME, shown, lambda view: view.session_id == SESSION_ID)
+        for order in self._orders.values():
+            if order.order_id and order.replaced_by is None:
+                self._check_fills(order)
+        filled = {life: qty for life, (_, qty) in self._filled.items()}
+        truth.check_positions(NAME, filled, {ACCOUNT_ID})
+
+    def _check_fills(self, order):
+        """OUCH has no scales, so an order keeps the units in which it was last changed."""
+        truth, life = self._truth, self._truth.lives[order.order_id]
+        of, state = life.first.instrument_id, (order.cum_qty, order.kept_qty, order.cum_value)
+        if order.is_open or self._filled.get(life, (None,))[0] != state:
+            self._filled[life] = state, truth.shares(order.kept_qty, of)
+            truth.check_average(NAME, order.order_id, truth.price(Fraction(order.avg_price), of))
+
+    def _fields(self, order):
+        truth, terms = self._truth, order.terms
+        of = world.instrument_id(order.symbol.strip())
+        fields = {
+            "side": order.side.name,
+            "leaves_qty": truth.shares(order.leaves_qty, of),
+            "cum_qty": truth.shares(order.kept_qty, of),
+            "cum_qty_with_busts": truth.shares(order.cum_qty, of),
+            "order_qty_with_busts": truth.shares(order.order_qty, of),
+            "is_hidden": terms.is_hidden,
+            "public_id": order.public_id,
+            "display_qty": truth.shares(terms.display_qty, of),
+            "peg_offset": truth.price(terms.peg_offset, of),
+            "trail": truth.price(terms.trail, of),
+            "trigger": terms.is_stop_on_best,
+        }
+        if order.price == PRICE_MARKET:
+            fields["price"] = 0
+        else:  # OUCH reports the collar price of a stop order that has no limit.
+            fields["worst_price"] = truth.price(order.price, of)
+        if not terms.trail:  # A trailing stop's price moves without a message.
+            fields["stop_price"] = truth.price(terms.stop_price, of)
+        return fields
+
+    def close(self):
+        self._client.close()
+
+
+def _price(command):
+    return PriceUnits(command.price) if command.price else None
+
+
+def _terms(command, peg=""):
+    is_hidden = command.display == ord("N")
+    terms = Terms(
+        min_qty=command.min_qty, display_qty=command.display_qty, is_hidden=is_hidden,
+        is_post_only=bool(command.post_only), lives_s=command.expire_ns // NS_PER_S,
+        stop_price=PriceUnits(command.stop_price), is_stop_on_best=bool(command.trigger),
+        trail=PriceUnits(command.trail),
+        peg=peg, peg_offset=PriceUnits(command.peg_offset),
+        self_trade=SELF_TRADES[command.self_trade], is_peg_shown=bool(peg) and not is_hidden,
+    )  # fmt: skip
+    return NO_TERMS if terms == NO_TERMS else terms

@@ -1,0 +1,83 @@
+"""FIX: a drop copy session that keeps the latest ExecutionReport of each order.
+
+Reports about an order without a client order ID have no totals, because the log keeps none. Only
+their open quantity is compared.
+"""
+
+from fractions import Fraction
+
+from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.reports import Reporter
+from oms.messages import words
+from oms.messages.enums import OrdType, Side
+
+LIVE = {b"0", b"1", b"5"}  # values of OrdStatus (39)
+PEGS = {b"R": "PEG_PRIMARY", b"P": "PEG_MARKET", b"M": "PEG_MIDPOINT"}
+ORD_TYPES = {b"1": "MARKET", b"2": "LIMIT", b"3": "STOP", b"4": "STOP_LIMIT", b"5": "MARKET"}
+ORD_TYPES |= {b"B": "LIMIT", b"K": OrdType.MARKET_TO_LIMIT.name}
+COPY_SESSION_ID = 99
+
+
+class FixReader:
+    def __init__(self, stage, truth, *, is_42):
+        self._name = "FIX 4.2" if is_42 else "FIX 4.4"
+        self._stage, self._truth = stage, truth
+        self._reporter = Reporter(
+            stage.directory, session_id=COPY_SESSION_ID, is_42=is_42, time_digits=9
+        )
+        self._reports = {}  # by `Life`
+        stage.listeners.append(self._hear)
+
+    def _hear(self, data, events):
+        self._reporter.use_names(self._stage.directory)
+        for place, event in enumerate(events):
+            if event.kind not in words.ORDER_EVENTS:
+                continue
+            kind, fields = self._reporter.report(data, place * EVENT_BYTES) or (b"", ())
+            report = dict(fields)
+            if kind == b"8" and report[b"39"] != b"8":
+                self._reports[self._truth.lives[int(report[b"37"])]] = report
+
+    def check(self):
+        truth, live, filled = self._truth, {}, {}
+        for life, report in self._reports.items():
+            number = int(report[b"37"])
+            if report[b"39"] in LIVE:
+                live[number] = _fields(report, is_named=life.is_named)
+            if life.is_named:
+                filled[life] = _amount(report, b"14")
+                truth.check_average(self._name, number, _amount(report, b"6"))
+        truth.check_live_orders(self._name, live)
+        truth.check_positions(self._name, filled, {3})
+
+
+def _amount(report, tag):
+    return Fraction(report[tag].decode()) if tag in report else 0
+
+
+def _fields(report, *, is_named):
+    side = Side(int(report[b"54"]))
+    fields = {
+        "symbol": report[b"55"].decode(),
+        "side": side.name,
+        "leaves_qty": _amount(report, b"151"),
+    }
+    if not is_named:
+        return fields
+    fields |= {
+        "price": _amount(report, b"44"),
+        "cum_qty": _amount(report, b"14"),
+        "order_qty": _amount(report, b"38"),
+        "ord_status": "PARTIALLY_FILLED" if report[b"39"] == b"1" else "NEW",
+        "is_hidden": report.get(b"111") == b"0",
+        "display_qty": _amount(report, b"111"),
+    }
+    peg = PEGS.get(report.get(b"18", b"")[:1])
+    if peg:
+        offset = _amount(report, b"211")
+        fields |= {"ord_type": peg, "peg_offset": offset if side == Side.BUY else -offset}
+    elif report[b"40"] == b"P":  # A trailing stop's price moves without a report.
+        fields["trail"] = _amount(report, b"211")
+    else:
+        fields |= {"ord_type": ORD_TYPES[report[b"40"]], "stop_price": _amount(report, b"99")}
+    return fields

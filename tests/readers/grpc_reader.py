@@ -1,0 +1,37 @@
+"""gRPC: the requests and answers of the API, carried as serialized protobuf messages.
+
+It sends those of carol's requests that end with `by=grpc`.
+"""
+
+import msgspec
+
+from oms.gateways.grpc import messages
+from oms.grpc import quorate_pb2
+from tests.readers.rest_reader import RestReader
+
+
+class GrpcReader(RestReader):
+    name = "gRPC"
+
+    def carry_request(self, kind, fields):
+        message = getattr(quorate_pb2, kind.__name__)
+        received = messages.read(message, message(**fields).SerializeToString())
+        return msgspec.convert(received, kind)
+
+    def carry_answer(self, answer):
+        sent = messages.to_message(answer)
+        return msgspec.convert(_fields(sent.FromString(sent.SerializeToString())), type(answer))
+
+
+def _fields(message):
+    found = {}
+    for field in message.DESCRIPTOR.fields:
+        value = getattr(message, field.name)
+        if field.message_type is not None:  # The compared answers contain only lists of messages.
+            value = [_fields(one) for one in value]
+        elif field.enum_type is not None:
+            value = field.enum_type.values_by_number[value].name if value else None
+        elif field.has_presence and not message.HasField(field.name):
+            value = None
+        found[field.name] = value
+    return found

@@ -1,0 +1,77 @@
+"""ITCH: the books that the client's `MarketData` builds from the publisher's stream."""
+
+from oms.client.market_data import MarketData
+from oms.lab.feed import ItchFeed
+from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType, Side, TimeInForce
+from oms.messages.queue_places import stands_at
+from tests.readers.truth import agree
+from tests.scenarios import world
+
+NAME = "ITCH"
+FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
+SETS_LAST_PRICE = {LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, CommandKind.SET_SCALES}
+
+
+class ItchReader:
+    def __init__(self, stage, truth):
+        self._truth = truth
+        self._market = MarketData(ItchFeed(stage, 0), world.SYMBOLS)
+        self._read = 0
+        self._set_by_operator = set()  # instruments whose last price is not that of a trade
+        self._ever_set = set()  # A bust can restore such a price.
+
+    def check(self):
+        truth = self._truth
+        while self._market.next(0) is not None:
+            pass
+        self._note_last_prices()
+        if not truth.is_day_open:  # The stream has ended with the day.
+            return
+        for of, symbol in enumerate(world.SYMBOLS, 1):
+            book = self._market[symbol]
+            views = [view for view in truth.live.values() if view.instrument_id == of]
+            self._check_orders(book, [view for view in views if _is_displayed(view)])
+            if book.prices[0] and of not in self._set_by_operator:
+                last_price = truth.instruments[of].last_price
+                agree(NAME, "the last price", book.prices[0], last_price, symbol)
+
+    def _note_last_prices(self):
+        """ITCH has the prices of trades, and no message for a last price from another source."""
+        for event in self._truth.events[self._read :]:
+            if event.kind in {EventKind.TRADE, EventKind.AUCTION_TRADE}:
+                self._set_by_operator.discard(event.instrument_id)
+            elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in SETS_LAST_PRICE:
+                self._set_by_operator.add(event.order_id)
+                self._ever_set.add(event.order_id)
+            elif event.kind == EventKind.TRADE_BUST and event.instrument_id in self._ever_set:
+                self._set_by_operator.add(event.instrument_id)
+        self._read = len(self._truth.events)
+
+    def _check_orders(self, book, views):
+        shown = {number: (side, price, qty) for number, price, qty, side in book.orders.tolist()}
+        expected = {view.public_id or view.order_id: view for view in views}
+        agree(NAME, "the displayed orders", sorted(shown), sorted(expected), book.symbol)
+        for number, view in expected.items():
+            side, price, qty = shown[number]
+            about = f"order {view.order_id}"
+            agree(NAME, "the side", side == b"BUY", view.side == Side.BUY, about)
+            agree(NAME, "the price", price, stands_at(view), about)
+            if not view.display_qty:  # The levels below cover the displayed part of an iceberg.
+                agree(NAME, "the quantity", qty, view.leaves_qty, about)
+        of = world.instrument_id(book.symbol)
+        if any(
+            _is_for_auction(one) for one in self._truth.live.values() if one.instrument_id == of
+        ):
+            return  # The engine's levels then include orders that ITCH does not display.
+        levels = self._truth.stage.engine.book(of, 256)
+        for found, side in ((book.bids, levels.bids), (book.asks, levels.asks)):
+            expected = [(one.price, one.qty, one.order_count) for one in side]
+            agree(NAME, "the levels", found.tolist(), expected, book.symbol)
+
+
+def _is_for_auction(view):
+    return view.ord_type == OrdType.MARKET or view.time_in_force in FOR_AUCTIONS
+
+
+def _is_displayed(view):
+    return stands_at(view) and not view.is_hidden and not _is_for_auction(view)

@@ -1,0 +1,233 @@
+"""The traders' requests. Each function yields the lines of one step; `KINDS` has their weights.
+
+alice trades through the Python client. bob sends numbered orders, as an OUCH gateway does. carol
+sends orders with client order IDs, as a FIX gateway does, or through REST or gRPC.
+"""
+
+from oms.messages.enums import OrdType, Phase, Side, TimeInForce
+from tests.scenarios import world
+
+AUCTION_TIMES = {
+    Phase.PRE_OPEN: "at_the_open",
+    Phase.OPENING_AUCTION: "at_the_open",
+    Phase.CLOSING_AUCTION: "at_the_close",
+}
+ROUTES = ("", "", " by=rest", " by=grpc")
+WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
+
+
+def new_order(dice):
+    who = dice.person()
+    side = dice.choice(("buy",) * 6 + ("sell",) * 4 + ("short", "short-exempt"))
+    kind = dice.choices([*ORDER_TYPES], [*ORDER_TYPES.values()])[0]
+    price, terms = kind(dice, who, 1 if side == "buy" else -1)
+    if dice.chance(0.2):
+        modes = ("newest", "oldest", "decrement") + (() if who == "alice" else ("both",))
+        terms += f" self={dice.choice(modes)}"
+    yield from _enter(dice, who, f"{side} {dice.quantity()} {dice.symbol} @ {price}", terms)
+
+
+def _enter(dice, who, order, terms=""):
+    number = dice.next_number()
+    if who != "carol":
+        yield f"{who} {order} #{number} {terms}".strip()
+        return
+    known = len(dice.truth.lives)
+    yield " ".join(f"carol {order} {terms} named c{number}{dice.choice(ROUTES)}".split())
+    if len(dice.truth.lives) > known:
+        dice.names[[*dice.truth.lives.values()][known]] = f"c{number}"
+
+
+def _lifetime(dice, who):
+    if who == "alice":  # OUCH has only DAY and a number of seconds.
+        return dice.choice(("", "", "gtt for=1000", "gtt for=900000"))
+    now_ms = (dice.truth.stage.now_ns - world.START_NS) // world.STEP_NS
+    soon = dice.choice((10, 900_000))
+    return dice.choice(("", "", "gtc", "gtc", f"gtt for={soon}", f"gtd until={now_ms + soon}"))
+
+
+def _limit(dice, who, sign):
+    price, lot = dice.price(sign * dice.randint(-4, 3)), dice.instrument.lot_size
+    if dice.instrument.phase in AUCTION_TIMES and dice.chance(0.4):
+        return price, AUCTION_TIMES[dice.instrument.phase]
+    if dice.chance(0.12):
+        return price, dice.choice(("ioc", "fok", f"ioc min={lot}"))
+    post = "post=cancel" if who == "alice" or dice.chance(0.5) else "post=slide"
+    attribute = dice.choice(("",) * 5 + (f"show={lot}", f"show={lot}", "hidden=1", post))
+    return (
+        price,
+        f"{_lifetime(dice, who)} {f'min={lot}' if dice.chance(0.03) else attribute}".strip(),
+    )
+
+
+def _market(dice, who, _sign):
+    if who != "alice" and dice.chance(0.4):
+        return "best", _lifetime(dice, who)
+    return "market", AUCTION_TIMES.get(dice.instrument.phase, "ioc")
+
+
+def _stop(dice, who, sign):
+    ticks = dice.randint(1, 4)
+    limit = dice.choice(("market", dice.price(sign * (ticks + dice.randint(0, 2)))))
+    terms = f"{_lifetime(dice, who)} stop={dice.price(sign * ticks)}"
+    if dice.chance(0.35):
+        terms += f" trail={dice.distance(ticks)}"
+    if dice.chance(0.3):
+        terms += " trigger=best"
+    return limit, terms.strip()
+
+
+def _peg(dice, who, sign):
+    peg = dice.choice(("primary", "market", "mid"))
+    terms = f"{_lifetime(dice, who)} peg={peg}"
+    if peg != "mid" and dice.chance(0.5):
+        terms += f" offset={dice.distance(dice.choice((-2, -1, 1)))}"
+    if peg != "primary" or dice.chance(0.4):
+        terms += " hidden=1"
+    return dice.price(sign * dice.randint(0, 6)), terms.strip()
+
+
+ORDER_TYPES = {_limit: 12, _market: 2, _stop: 5, _peg: 2}
+
+
+def gap(dice):
+    """One small trade far from the market, which triggers stop orders and reaches bands."""
+    price, lot = dice.price(dice.choice((-70, -8, 8, 70))), dice.instrument.lot_size
+    for who, side in zip(dice.sample([*world.FIRMS], 2), ("buy", "sell"), strict=True):
+        yield from _enter(dice, who, f"{side} {lot * dice.choice((1, 60))} {dice.symbol} @ {price}")
+
+
+def _with_live_order(kind):
+    """Give a kind a live order, its owner, and the number or name by which the owner knows it."""
+
+    def choose(dice):
+        if not dice.truth.live:
+            return
+        view = dice.choice([*dice.truth.live.values()])
+        dice.instrument = dice.truth.instruments[view.instrument_id]
+        who = world.PEOPLE[view.account_id]
+        if who == "carol":
+            target = dice.names[dice.truth.lives[view.order_id]]
+        else:
+            number = dice.client.number_of(view.order_id) if who == "alice" else view.user_ref_num
+            target = f"#{number}"
+        yield from kind(dice, view, who, target)
+
+    return choose
+
+
+def _renaming(dice, view, line, name):
+    life = dice.truth.lives[view.order_id]
+    before = life.last
+    yield line
+    if life.last is not before:
+        dice.names[life] = name
+
+
+@_with_live_order
+def replace(dice, view, who, target):
+    sign, number = 1 if view.side == Side.BUY else -1, dice.next_number()
+    total = view.cum_qty + view.leaves_qty
+    qty = dice.choice((total, max(total - dice.instrument.lot_size, 1), dice.quantity()))
+    price = dice.choice((dice.money(view.price), dice.price(sign * dice.randint(-3, 4))))
+    if view.ord_type in WITHOUT_LIMIT and view.stop_price:
+        price = "0"
+    route = dice.choice(ROUTES) if who == "carol" else ""
+    terms = "" if route else _lifetime(dice, who)
+    if who == "alice" and dice.chance(0.6):
+        terms = "terms=own"
+    elif view.stop_price and dice.chance(0.6):
+        terms += f" stop={dice.price(sign * dice.randint(1, 4))}"
+    elif view.trail:
+        terms += f" trail={dice.distance(dice.randint(1, 4))}"
+    elif view.ord_type == OrdType.LIMIT and dice.chance(0.2):
+        terms += f" show={dice.instrument.lot_size}"
+    elif view.is_hidden and not route:
+        terms += " hidden=1"
+    new = " ".join(f"{qty} @ {price} {terms}".split())
+    if who == "carol":
+        line = f"carol replace {target} {new} named c{number}{route}"
+        yield from _renaming(dice, view, line, f"c{number}")
+    else:
+        policy = " policy=fix" if who == "bob" and dice.chance(0.3) else ""
+        yield f"{who} replace {target} by #{number} {new}{policy}"
+
+
+@_with_live_order
+def repeat_own_terms(dice, view, who, target):
+    number = dice.next_number()
+    if who == "carol":
+        line = f"carol repeats {target} as c{number}{dice.choice(ROUTES[2:])}"
+        yield from _renaming(dice, view, line, f"c{number}")
+    elif who == "alice" and view.time_in_force in {TimeInForce.DAY, TimeInForce.GTT}:
+        yield f"alice repeats {target} as #{number}"
+
+
+@_with_live_order
+def reduce(dice, view, who, target):
+    qty = max(view.cum_qty + view.leaves_qty - dice.choice((1, dice.instrument.lot_size)), 0)
+    name = f" named c{dice.next_number()}" if who == "carol" else ""
+    yield f"{who} reduce {target} to {qty}{name}"
+
+
+@_with_live_order
+def cancel(dice, view, who, target):
+    if who == "carol":
+        yield f"carol cancel {target} named c{dice.next_number()}{dice.choice(ROUTES)}"
+    elif who == "bob" and dice.chance(0.3):
+        yield f"carol cancel bob:{view.user_ref_num}:{view.order_id} named c{dice.next_number()}"
+    else:
+        yield f"{who} cancel {target}"
+
+
+@_with_live_order
+def cut(dice, view, _who, _target):
+    """Only the in-process market writes this command."""
+    yield (
+        f"raw CutOrder session_id={view.session_id} user_ref_num={view.user_ref_num}"
+        f" order_id={view.order_id} left={max(view.leaves_qty - dice.instrument.lot_size, 0)}"
+    )
+
+
+def mass_cancel(dice):
+    scope = dice.choice(("", f" symbol={dice.symbol}", " side=buy", " side=sell"))
+    number = dice.next_number()
+    yield dice.choice((f"bob mass cancel #{number}", f"carol mass cancel named c{number}")) + scope
+
+
+def disable_entry(dice):
+    yield f"bob disables entry #{dice.next_number()}"
+    yield from new_order(dice)
+    yield f"bob enables entry #{dice.next_number()}"
+
+
+def session_request(dice):
+    """Requests that must not change any order."""
+    number = dice.next_number()
+    yield dice.choice((
+        "bob query",
+        f"bob asks for something else #{number}",
+        f"bob cancel #{number}",
+        f"bob buy 1 AAPL @ 10.00 #{number} late",
+        f"bob buy 1 AAPL @ 10.00 #{number} seq=9999",
+        f"bob buy 1 AAPL @ 10.00 #{number} seq=1",
+        f"carol asks about all named c{number} account=carol",
+        "carol says 0",
+    ))  # fmt: skip
+
+
+def reconnect(dice):
+    options = dice.choice((0, 1))  # 1 cancels the session's orders when it is logged out.
+    yield f"admin sets session bob account=bob options={options}"
+    if dice.chance(0.5):
+        yield "bob logs out"
+    else:
+        yield "bob logs in gateway=8"
+        yield "gateway 8"
+    yield "bob logs in"
+
+
+KINDS = {
+    new_order: 10, gap: 4, replace: 10, repeat_own_terms: 10, reduce: 4, cancel: 3, cut: 1,
+    mass_cancel: 1, disable_entry: 0.5, session_request: 3, reconnect: 1,
+}  # fmt: skip

@@ -1,0 +1,85 @@
+"""The reporting database: `oms report orders`, `fills`, `statement` and `check`."""
+
+from collections import Counter
+from contextlib import closing
+from fractions import Fraction
+
+from oms.history import checks, reports
+from oms.history.following import open_projector
+from oms.history.store import Store
+from oms.messages.enums import TimeInForce
+from tests.readers.truth import agree
+from tests.scenarios import world
+
+NAME = "reports"
+ALL_DAYS = reports.Selection(0, 99_999_999)
+ENTRIES_PER_COMMIT = 17  # The projector continues from its stored rows after each commit.
+FIELDS = {
+    "price": "price", "leaves_qty": "open", "stop_price": "stop_price", "display_qty": "shown",
+}  # fmt: skip
+
+
+def check(stage, truth, path):
+    """Write the log to the tables at `path`, and compare the reports with the engine."""
+    with closing(Store(path)) as store:
+        projector = open_projector(store, "1", stage.entries)
+        for log_index, entry in stage.entries():
+            projector.apply(log_index, entry)
+            if log_index % ENTRIES_PER_COMMIT == 0:
+                projector.commit()
+        projector.commit(is_whole=True)
+        for name in checks.CHECKS:
+            agree("oms report check", name, checks.faults(store.db, name, 3), [])
+        agree("oms report check", checks.AS_WRITTEN, checks.damaged(store.db), [])
+        _check_orders(store.db, truth)
+        _check_positions(store.db, truth)
+
+
+def _rows(db, report, selection=ALL_DAYS):
+    return [
+        dict(zip(report.columns, row, strict=True)) for row in reports.rows(db, report, selection)
+    ]
+
+
+def _amount(e4):
+    return Fraction(e4 or 0, world.SCALE)
+
+
+def _check_orders(db, truth):
+    live, kept = {}, Counter()
+    for fill in _rows(db, reports.FILLS):
+        life = truth.lives[fill["order_id"]]
+        shown = _amount(fill["price"]), _amount(fill["quantity"])
+        agree(NAME, "a fill", shown, life.fills[fill["match_id"]], f"match {fill['match_id']}")
+        kept[life] += 0 if fill["busted"] else fill["quantity"]
+    for row in _rows(db, reports.ORDERS):
+        if row["status"] == "REJECTED":
+            continue
+        number, filled = row["order_id"], row["filled"] - row["busted"]
+        agree(NAME, "the sum of an order's fills", kept[truth.lives[number]], filled)
+        truth.check_average(NAME, number, _amount(row["average_price"]))
+        if row["status"] not in {"NEW", "PARTIALLY_FILLED"}:
+            continue
+        fields = live[number] = {name: _amount(row[column]) for name, column in FIELDS.items()}
+        fields |= {name: row[name] for name in ("symbol", "side", "ord_type")}
+        fields |= {"cum_qty": _amount(filled), "ord_status": row["status"]}
+        fields["time_in_force"] = TimeInForce[row["time_in_force"]]
+        if "TRAILING" in row["ord_type"]:  # Its stop price moves without an event.
+            del fields["stop_price"]
+    truth.check_live_orders(NAME, live)
+
+
+def _check_positions(db, truth):
+    for account_id, view in truth.accounts.items():
+        rows = _rows(db, reports.STATEMENT, ALL_DAYS._replace(account_id=account_id))
+        shown = {
+            row["symbol"]: (_amount(row["position"]), row["cost"], row["realised"])
+            for row in rows
+            if row["what"] == "POSITION"
+        }
+        for one in view.positions:
+            symbol = truth.instruments[one.instrument_id].symbol
+            expected = truth.positions[account_id, one.instrument_id], one.cost, one.realised
+            agree(NAME, "a position", shown.get(symbol), expected, f"account {account_id}")
+        cash = next(row["balance"] for row in rows if row["what"] == "CLOSING")
+        agree(NAME, "cash", cash, view.cash, f"account {account_id}")

@@ -1,0 +1,199 @@
+"""The REST API: the gateway's own `Venue`, without the HTTP server in front of it.
+
+It reads all accounts, and sends those of carol's requests that end with `by=rest`.
+"""
+
+import io
+from fractions import Fraction
+
+import msgspec
+
+from oms.gateways.api import contract
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.venue import Venue
+from oms.messages import commands as c
+from oms.messages import words
+from oms.messages.enums import Phase, TimeInForce, Trigger
+from oms.messages.terms import TERMS, Unit
+from oms.process_log import Log
+from tests.readers import own_terms
+from tests.readers.api_link import MemoryLink
+from tests.readers.stage import GATEWAY_NAME
+from tests.readers.truth import Disagreement, agree
+from tests.scenarios import world
+from tests.scenarios.language import Numbering, parse
+
+ACCOUNTS = {world.account_id(name): firm.decode() for name, firm in world.FIRMS.items()}
+AMOUNTS = (
+    "price", "leaves_qty", "cum_qty", "order_qty", "stop_price", "trail", "display_qty",
+    "peg_offset",
+)  # fmt: skip
+DEPTH = 100
+MONEY = 10**words.MONEY_DIGITS
+
+
+class Gateway:
+    """A gateway that starts now. `tables` is the file of the reporting database."""
+
+    def __init__(self, stage, tables, run):
+        self.run = run
+        self.log = io.StringIO()
+        link = MemoryLink(stage)
+
+        async def start():
+            log = Log(GATEWAY_NAME, self.log)
+            return Venue(link, stage.directory, link, log, GATEWAY_NAME, tables)
+
+        self.venue = link.gateway = run(start())
+
+    @property
+    def asker(self):
+        return self.venue.names.asker("carol")
+
+
+class RestReader:
+    name = "REST"
+
+    def __init__(self, gateway, truth):
+        self._gateway, self._venue, self._truth = gateway, gateway.venue, truth
+        self._seen = {}  # by order ID, the last event of an ended order that was compared
+        self._filled = {}
+
+    def carry_request(self, kind, fields):
+        """Return the request as the gateway receives it."""
+        return msgspec.json.decode(msgspec.json.encode(fields), type=kind)
+
+    def carry_answer(self, answer):
+        """Return the answer as the client receives it."""
+        return msgspec.json.decode(msgspec.json.encode(answer), type=type(answer))
+
+    def say(self, line):
+        try:
+            self._gateway.run(self._send(line))
+        except Refusal as refusal:
+            if refusal.code in {"INTERNAL", "UNAVAILABLE", "OUTCOME_UNKNOWN"}:
+                raise
+
+    async def _send(self, line):
+        venue, asker, said = self._venue, self._gateway.asker, line.split()
+        if said[1] == "repeats":
+            order = await venue.order_by_name(asker, said[2])
+            fields = {name: getattr(order, name) for name in ("order_qty", "price")}
+            change = self.carry_request(contract.OrderChange, fields | {"client_order_id": said[4]})
+            with own_terms.replacing(self.name, self._truth, int(order.order_id)):
+                try:
+                    await venue.change(asker, order, change)
+                except Refusal as refusal:  # The events of the venue have the exact reason.
+                    assert refusal.code != "NOT_OFFERED", refusal
+            return
+        named = parse(line, Numbering(), 0)
+        request, name = named.request, named.client_order_id.decode()
+        if isinstance(request, c.NewOrder):
+            entry = self.carry_request(contract.OrderEntry, self._entry_fields(request))
+            await venue.enter(asker, entry, name)
+            return
+        order = await venue.order_by_name(asker, named.meant.client_order_id.decode())
+        if isinstance(request, c.CancelOrder):
+            await venue.cancel(asker, order, contract.ENTER_WITHIN_MS)
+            return
+        fields = self._amounts(request, world.instrument_id(order.symbol))
+        change = self.carry_request(contract.OrderChange, fields | {"client_order_id": name})
+        await venue.change(asker, order, change)
+
+    def _amounts(self, request, instrument_id):
+        view = self._truth.instruments[instrument_id]
+        scales = {Unit.PRICE: view.price_scale, Unit.QUANTITY: view.quantity_scale}
+        units = {"order_qty": Unit.QUANTITY, "price": Unit.PRICE}
+        units |= {term.name: term.unit for term in TERMS if term.unit in scales}
+        return {
+            name: write_decimal(getattr(request, name), scales[unit])
+            for name, unit in units.items()
+            if getattr(request, name)
+        }
+
+    def _entry_fields(self, request):
+        fields = self._amounts(request, request.instrument_id) | {
+            "symbol": world.SYMBOLS[request.instrument_id - 1],
+            "side": words.SIDES[request.side],
+            "ord_type": words.ORD_TYPES[request.ord_type],
+            "time_in_force": words.TIMES_IN_FORCE[request.time_in_force],
+            "is_hidden": request.display == ord("N"),
+        }
+        for term in TERMS:
+            if term.unit is Unit.CODE and getattr(request, term.name):
+                fields[term.name] = term.words[getattr(request, term.name)]
+        if request.time_in_force == TimeInForce.GTD:
+            fields["expire_at"] = write_time(request.expire_ns)
+        elif request.time_in_force == TimeInForce.GTT:
+            fields["expire_after_ms"] = request.expire_ns // words.NS_PER_MS
+        return fields
+
+    def check(self):
+        self._gateway.run(self._check())
+        if "fault" in self._gateway.log.getvalue():
+            raise Disagreement(self.name, "the gateway logs a fault", self._gateway.log.getvalue())
+
+    async def _check(self):
+        truth, live = self._truth, {}
+        for account_id, account in ACCOUNTS.items():
+            states = await self._venue.states(self._gateway.asker, account)
+            rows = [
+                state
+                for state in states.by_id.values()
+                if self._seen.get(state.order_id) != state.event_seq
+            ]
+            for order in map(self.carry_answer, await self._venue.describe_orders(states, rows)):
+                number = int(order.order_id)
+                if order.ord_status in {"NEW", "PARTIALLY_FILLED"}:
+                    live[number] = fields_of(order)
+                else:
+                    self._seen[number] = int(order.seq)
+                    agree(self.name, "leaves_qty of an ended order", order.leaves_qty, "0")
+                self._filled[truth.lives[number]] = Fraction(order.cum_qty)
+                truth.check_average(self.name, number, Fraction(order.avg_price or 0))
+            self._check_account(account_id, await self._venue.account(account_id, 0))
+        truth.check_live_orders(self.name, live)
+        truth.check_positions(self.name, self._filled, ACCOUNTS)
+        views = [self._venue.instrument(symbol) for symbol in world.SYMBOLS]
+        for instrument in await self._venue.describe_instruments(views):
+            await self._check_instrument(self.carry_answer(instrument))
+
+    def _check_account(self, account_id, answer):
+        account, truth = self.carry_answer(answer), self._truth
+        view = truth.accounts[account_id]
+        agree(self.name, "cash", Fraction(account.balances[0].cash), Fraction(view.cash, MONEY))
+        for one in account.positions:
+            expected = truth.positions[account_id, world.instrument_id(one.symbol)]
+            agree(self.name, "a position of an account", Fraction(one.qty), expected, one.symbol)
+
+    async def _check_instrument(self, shown):
+        truth, of = self._truth, world.instrument_id(shown.symbol)
+        view, book = truth.instruments[of], truth.stage.engine.book(of, DEPTH)
+        agree(self.name, "the phase", shown.phase, Phase(view.phase).name, shown.symbol)
+        agree(self.name, "the lot size", Fraction(shown.lot_size), truth.shares(view.lot_size, of))
+        prices = {"last_price": view.last_price, "reference_price": view.reference_price}
+        if view.phase == Phase.CONTINUOUS:
+            prices["bid_price"] = book.bids[0].price if book.bids else 0
+            prices["ask_price"] = book.asks[0].price if book.asks else 0
+        for name, units in prices.items():
+            value = Fraction(getattr(shown, name) or 0)
+            agree(self.name, name, value, truth.price(units, of), shown.symbol)
+        if view.phase != Phase.CONTINUOUS or not truth.is_day_open:
+            return
+        public = self.carry_answer(await self._venue.shown_book(shown.symbol, DEPTH))
+        for levels, expected in ((public.bids, book.bids), (public.asks, book.asks)):
+            agree(
+                self.name, "the levels of a book",
+                [(Fraction(one.price), Fraction(one.qty)) for one in levels],
+                [(truth.price(one.price, of), truth.shares(one.qty, of)) for one in expected],
+            )  # fmt: skip
+
+
+def fields_of(order):
+    fields = {name: Fraction(getattr(order, name) or 0) for name in AMOUNTS}
+    for name in ("symbol", "side", "ord_type", "ord_status", "is_hidden"):
+        fields[name] = getattr(order, name)
+    fields["time_in_force"] = TimeInForce[order.time_in_force]
+    fields["trigger"] = Trigger[order.trigger or "LAST_TRADE"]
+    return fields

@@ -1,0 +1,105 @@
+"""Plays one sequence of lines, and compares every reader with the engine after each line."""
+
+import asyncio
+import tempfile
+import traceback
+from contextlib import ExitStack, closing
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.readers import report_reader, why_reader
+from tests.readers.client_reader import ClientReader
+from tests.readers.coverage import produced_by
+from tests.readers.fix_reader import FixReader
+from tests.readers.generator import Generator
+from tests.readers.grpc_reader import GrpcReader
+from tests.readers.itch_reader import ItchReader
+from tests.readers.rest_reader import Gateway, RestReader
+from tests.readers.stage import OPENING, Stage
+from tests.readers.truth import Disagreement, Truth
+from tests.scenarios import world
+
+STEPS = 80
+
+
+class Result(NamedTuple):
+    """The lines that were played, the values that they produced, and the failure, if any."""
+
+    lines: list
+    produced: set
+    kind: str = ""
+    message: str = ""
+
+
+class Readers:
+    """A new venue with all of its readers."""
+
+    def __init__(self, stack):
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self._tables = folder / "history.sqlite"
+        self._run = stack.enter_context(closing(asyncio.new_event_loop())).run_until_complete
+        self.stage = stage = Stage(folder)
+        self.truth = truth = Truth(stage)
+        for line in OPENING:
+            stage.say(line)
+        self.client = stack.enter_context(closing(ClientReader(stage, truth)))
+        gateway = Gateway(stage, self._tables, self._run)
+        self._routes = {"rest": RestReader(gateway, truth), "grpc": GrpcReader(gateway, truth)}
+        self._readers = [
+            self.client,
+            *self._routes.values(),
+            FixReader(stage, truth, is_42=False),
+            FixReader(stage, truth, is_42=True),
+            ItchReader(stage, truth),
+        ]
+        self._compare()
+
+    def play(self, line):
+        request, _, route = line.partition(" by=")
+        if route:
+            self._routes[route].say(request)
+        elif line.startswith("alice "):
+            self.client.say(line)
+        else:
+            self.stage.say(line)
+        self.stage.wait(world.STEP_NS)
+        self._compare()
+
+    def _compare(self):
+        self.client.catch_up()
+        self.truth.look()
+        for reader in self._readers:
+            reader.check()
+
+    def finish(self):
+        """Compare the readers that begin with the finished log."""
+        report_reader.check(self.stage, self.truth, self._tables)
+        why_reader.check(self.stage, self.truth)
+        restarted = RestReader(Gateway(self.stage, self._tables, self._run), self.truth)
+        restarted.name = "REST after a restart"
+        restarted.check()
+
+
+def play_seed(seed):
+    return _play(lambda readers: Generator(seed, readers.truth, readers.client).lines(STEPS))
+
+
+def play_lines(lines):
+    return _play(lambda _readers: lines)
+
+
+def _play(lines_for):
+    played = []
+    with ExitStack() as stack:
+        readers = Readers(stack)
+        try:
+            for line in lines_for(readers):
+                played.append(line)
+                readers.play(line)
+            readers.finish()
+        except Disagreement as error:
+            return Result(played, set(), error.kind, str(error))
+        except Exception as error:  # noqa: BLE001 - A reader that crashes is a finding, too.
+            kind = f"{type(error).__name__} in {traceback.extract_tb(error.__traceback__)[-1].name}"
+            return Result(played, set(), kind, traceback.format_exc())
+        return Result(played, produced_by(readers.stage, readers.truth))

@@ -1,0 +1,107 @@
+"""Each reader's comparison fails when a fault is planted in the product's code for that reader."""
+
+import pytest
+
+from oms.bounds import EVENT_BYTES
+from oms.client.book import OrderTable
+from oms.gateways.api import describe
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.reader import EventReader
+from oms.gateways.fix import executions
+from oms.gateways.grpc import messages
+from oms.gateways.itch.days import Days
+from oms.history import projector
+from oms.history.order_rows import OrderRows
+from oms.lab.why import Why
+from oms.messages.enums import EventKind
+from tests.readers.minimize import minimize
+from tests.readers.run import play_lines
+
+LINES = [
+    "alice sell 100 AAPL @ 10.05 #1",
+    "carol buy 30 AAPL @ 10.05 named c2",
+    "carol buy 50 AAPL @ 9.90 named c3 by=rest",
+    "bob sell 20 AAPL @ 9.90 #4",
+    "admin busts 1",
+    "alice repeats #1 as #5",
+    "carol repeats c3 as c6 by=grpc",
+    "bob sell 10 AAPL @ 9.90 #7",
+]
+
+
+def never(*_arguments):
+    """Replaces a function that has an effect."""
+
+
+def after(original, spoil):
+    """Wrap a function, so that `spoil` receives its result and its arguments."""
+
+    def spoiled(*arguments):
+        result = original(*arguments)
+        spoil(result, *arguments)
+        return result
+
+    return spoiled
+
+
+def keep_busted_shares(_event, table, message, _place):
+    table.get(message.user_ref_num).kept_qty = 30
+
+
+def forget_last_prices(_result, reader, _data):
+    reader.last_prices.clear()
+
+
+def drop_open_quantity(message, _answer):
+    if hasattr(message, "leaves_qty"):
+        message.leaves_qty = "0"
+
+
+def count_fills_twice(result, *_arguments):
+    event, row = result
+    if event.kind == EventKind.ORDER_EXECUTED:
+        row.filled += event.qty
+
+
+def lose_quantity(result, *_arguments):
+    if result.event.kind == EventKind.ORDER_EXECUTED and result.order.is_over:
+        result.order.traded = 0
+
+
+def skip_trades(days, events, take=Days.take):
+    return take(days, b"" if EventKind.TRADE in events[::EVENT_BYTES] else events)
+
+
+FAULTS = {
+    "Python client: cum_qty of a LIMIT order": (
+        OrderTable, "_trade_broken", after(OrderTable._trade_broken, keep_busted_shares),
+    ),
+    "REST: last_price": (EventReader, "read", after(EventReader.read, forget_last_prices)),
+    "REST: an impossible average price": (describe, "average", lambda *_: "50"),
+    "REST: a position": (OrderStates, "apply", after(OrderStates.apply, lose_quantity)),
+    "gRPC: leaves_qty of a LIMIT order": (
+        messages, "to_message", after(messages.to_message, drop_open_quantity),
+    ),
+    "FIX 4.4: an impossible average price": (executions, "_average", lambda *_: b"50"),
+    "ITCH: the quantity": (Days, "take", skip_trades),
+    "oms report check: each order's fills add up to its filled quantity, value and fees": (
+        OrderRows, "apply", after(OrderRows.apply, count_fills_twice),
+    ),
+    "reports: the sum of an order's fills": (projector, "bust", never),
+    "oms why: the filled quantity": (Why, "_note_event", lambda _why, _event, end: end),
+}  # fmt: skip
+
+
+def test_the_lines_pass_without_a_fault():
+    assert play_lines(LINES).message == ""
+
+
+@pytest.mark.parametrize("kind", FAULTS)
+def test_a_planted_fault_is_found(kind, monkeypatch):
+    monkeypatch.setattr(*FAULTS[kind])
+    assert play_lines(LINES).kind == kind
+
+
+def test_a_failure_is_minimized(monkeypatch):
+    monkeypatch.setattr(*FAULTS["Python client: cum_qty of a LIMIT order"])
+    assert minimize(play_lines(LINES)).lines == [LINES[0], LINES[1], LINES[4]]

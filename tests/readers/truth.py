@@ -1,0 +1,185 @@
+"""What the readers are compared with: the engine's own views, in shares and units of money.
+
+The engine has no view of an order that has ended, or of a single fill. The events therefore supply
+the prices of each order's fills, which bound its average price, and the quantities that were busted.
+"""
+
+from dataclasses import dataclass, field
+from fractions import Fraction
+
+from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType, Side
+
+WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
+MOVES_POSITIONS = {
+    CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER, LaterKind.SPLIT_SHARES,
+}  # fmt: skip
+CHANGES_STEPS = {CommandKind.SET_INSTRUMENT, CommandKind.SET_TICKS}
+ROUNDING = Fraction(1, 10_000)  # Reports round an average price to four decimals.
+
+
+class Disagreement(AssertionError):
+    """A reader is wrong. Failures with the same `kind` probably have the same cause."""
+
+    def __init__(self, reader, what, detail):
+        super().__init__(f"{reader}: {what}: {detail}")
+        self.kind = f"{reader}: {what}"
+
+
+def agree(reader, what, shown, expected, about=""):
+    if shown != expected:
+        detail = f"{about} shows {_text(shown)}, expected {_text(expected)}"
+        raise Disagreement(reader, what, detail.strip())
+
+
+def _text(value):
+    return str(float(value)) if isinstance(value, Fraction) else repr(value)
+
+
+@dataclass(eq=False)
+class Life:
+    """One order from its entry to its end, through all of its replaces."""
+
+    first: object  # the event of its acceptance
+    last: object  # the event of its acceptance or latest replace
+    fills: dict = field(default_factory=dict)  # price and quantity by match ID, including busts
+    busted: int = 0
+
+    @property
+    def is_named(self):
+        return bool(self.first.flags & EventFlag.HAS_NAME)
+
+
+class Truth:
+    """Call `look` after each step. `live` then has the engine's orders by order ID."""
+
+    def __init__(self, stage):
+        self.stage = stage
+        self.lives = {}  # by every order ID that the order has had
+        self.events = []
+        self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
+        self._by_number = {}
+        self._positions_moved = 0  # counts the commands that move positions without a trade
+        self._offsets = {}
+        stage.listeners.append(self._hear)
+        self.look()
+
+    def look(self):
+        engine = self.stage.engine
+        directory = engine.directory()
+        self.instruments = {one.instrument_id: one for one in directory.instruments}
+        self.is_day_open = directory.is_day_open
+        self.live = {
+            view.order_id: view
+            for session in directory.sessions
+            if session.live_orders
+            for view in engine.session_orders(session.session_id)
+        }
+        self.accounts = {one: engine.account(one) for one in (1, 2, 3)}
+        self.positions = {
+            (account_id, one.instrument_id): self.shares(one.qty, one.instrument_id)
+            for account_id, account in self.accounts.items()
+            for one in account.positions
+        }
+
+    def price(self, units, instrument_id):
+        return Fraction(units, 10 ** self.instruments[instrument_id].price_scale)
+
+    def shares(self, units, instrument_id):
+        return Fraction(units, 10 ** self.instruments[instrument_id].quantity_scale)
+
+    def _hear(self, _data, events):
+        for event in events:
+            self.events.append(event)
+            number = event.session_id, event.user_ref_num
+            if event.kind == EventKind.ORDER_ACCEPTED:
+                self.lives[event.order_id] = self._by_number[number] = Life(event, event)
+            elif event.kind == EventKind.ORDER_REPLACED:
+                before = event.session_id, event.orig_user_ref_num
+                life = self.lives.get(event.order_id) or self._by_number[before]
+                life.last = event
+                self.lives[event.order_id] = self._by_number[number] = life
+            elif event.kind == EventKind.ORDER_EXECUTED:
+                self.lives[event.order_id].fills[event.match_id] = (
+                    self.price(event.price, event.instrument_id),
+                    self.shares(event.qty, event.instrument_id),
+                )
+            elif event.kind == EventKind.TRADE_BUSTED:
+                self.lives[event.order_id].busted += event.qty
+            elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in CHANGES_STEPS:
+                self.steps_changed_seq = event.event_seq
+            elif event.kind == EventKind.ADMIN_APPLIED and event.qty in MOVES_POSITIONS:
+                self._positions_moved += 1
+
+    def expected(self, view):
+        """The fields of a live order. A field is missing if the engine's view does not decide it."""
+        life, of = self.lives[view.order_id], view.instrument_id
+        # The engine subtracts a busted trade only from an order with a client order ID.
+        kept = view.cum_qty - (0 if life.is_named else life.busted)
+        fields = {
+            "symbol": self.instruments[of].symbol,
+            "side": Side(view.side).name,
+            "ord_type": OrdType(view.ord_type).name,
+            "time_in_force": view.time_in_force,
+            "price": 0 if view.ord_type in WITHOUT_LIMIT else self.price(view.price, of),
+            "worst_price": self.price(view.price, of),
+            "leaves_qty": self.shares(view.leaves_qty, of),
+            "cum_qty": self.shares(kept, of),
+            "order_qty": self.shares(kept + view.leaves_qty, of),
+            "cum_qty_with_busts": self.shares(view.cum_qty, of),
+            "order_qty_with_busts": self.shares(view.cum_qty + view.leaves_qty, of),
+            "ord_status": "PARTIALLY_FILLED" if kept else "NEW",
+            "is_hidden": view.is_hidden,
+            "peg_offset": self.price(view.peg_offset, of),
+            "public_id": view.public_id or view.order_id,
+        }
+        if view.display_qty:
+            fields["display_qty"] = self.shares(view.display_qty, of)
+        if view.stop_price:
+            fields["stop_price"] = self.price(view.stop_price, of)
+            fields["trail"] = self.price(view.trail, of)
+            fields["trigger"] = view.trigger
+        return fields
+
+    def check_live_orders(self, reader, shown, is_shown=lambda _view: True):
+        """Compare the fields that a reader shows, by order ID, with the orders that it must show."""
+        views = {number: view for number, view in self.live.items() if is_shown(view)}
+        agree(reader, "the live orders", sorted(shown), sorted(views))
+        for number, view in views.items():
+            expected = self.expected(view)
+            for name, value in shown[number].items():
+                if name in expected:
+                    what = f"{name} of a {OrdType(view.ord_type).name} order"
+                    agree(reader, what, value, expected[name], f"order {number}")
+
+    def check_average(self, reader, order_id, average):
+        """An average price must be one at which the order could have traded."""
+        if not average:
+            return
+        life, view = self.lives[order_id], self.live.get(order_id)
+        prices = [price for price, _ in life.fills.values()]
+        is_possible = bool(prices) and min(prices) - ROUNDING <= average <= max(prices) + ROUNDING
+        if view is not None and life.first is life.last:
+            better = self.price(view.price, view.instrument_id) - average
+            is_possible &= (better if view.side == Side.BUY else -better) >= -ROUNDING
+        if not is_possible:
+            detail = (
+                f"order {order_id} shows {float(average)}; it traded at {[*map(float, prices)]}"
+            )
+            raise Disagreement(reader, "an impossible average price", detail)
+
+    def check_positions(self, reader, filled, accounts):
+        """The filled quantities that a reader shows, by `Life`, must explain every change of the
+        positions of these accounts, except in a step that moves positions without a trade.
+        """
+        offsets = {key: qty for key, qty in self.positions.items() if key[0] in accounts}
+        for life, qty in filled.items():
+            if qty:
+                key = life.first.account_id, life.first.instrument_id
+                offsets[key] -= qty if life.first.side == Side.BUY else -qty
+        moved, before = self._offsets.get(reader, (None, None))
+        if moved == self._positions_moved:
+            for key, offset in offsets.items():
+                position = self.positions[key]
+                about = "by its fills, account {} in instrument {}".format(*key)
+                agree(reader, "a position", position - offset + before.get(key, 0), position, about)
+        self._offsets[reader] = self._positions_moved, offsets

@@ -1,0 +1,60 @@
+"""`oms why`: its explanation of an order since the order's entry or latest replace.
+
+Each explanation replays the log several times, so only some orders of a seed are explained. Those
+that the venue has changed on its own come first.
+"""
+
+import re
+from fractions import Fraction
+
+from oms.lab.why import explain
+from oms.messages.enums import EventKind
+from tests.readers.truth import agree
+
+NAME = "oms why"
+ORDERS_MAX = 4
+FILLED = re.compile(r"filled ([\d,.]+) at ([\d,.]+), ([\d,.]+) open")
+OUTCOME = re.compile(r"([\d,.]+) filled")
+
+
+def check(stage, truth):
+    changed = {
+        truth.lives[event.order_id]
+        for event in truth.events
+        if event.kind in {EventKind.ORDER_RESTATED, EventKind.TRADE_BUSTED}
+    }
+    lives = sorted(
+        dict.fromkeys(truth.lives.values()), key=lambda life: (life not in changed, not life.fills)
+    )
+    for life in lives[:ORDERS_MAX]:
+        _check_order(explain(stage.entries, str(life.last.order_id)), life, truth)
+
+
+def _amount(text):
+    return Fraction(text.replace(",", ""))
+
+
+def _check_order(why, life, truth):
+    number = life.last.order_id
+    view, about = truth.live.get(number), f"order {number} ({why.order}: {why.became})"
+    agree(NAME, "whether an order is open", "still open" in why.became, view is not None, about)
+    fills = [
+        event
+        for event in truth.events[life.last.event_seq - truth.events[0].event_seq :]
+        if event.kind == EventKind.ORDER_EXECUTED and event.order_id == number
+    ]
+    is_filled = bool(fills) and not fills[-1].leaves_qty
+    agree(NAME, "whether an order is filled", why.became.startswith("filled"), is_filled, about)
+    if not is_filled:
+        said = OUTCOME.match(why.became)
+        total = sum(life.fills[event.match_id][1] for event in fills)
+        agree(NAME, "the filled quantity", _amount(said[1]) if said else 0, total, about)
+    if any(label == "..." for label, _ in why.lines):
+        return
+    lines = [found.groups() for _, text in why.lines if (found := FILLED.match(text))]
+    agree(NAME, "the number of fills", len(lines), len(fills), about)
+    for (qty, price, left), event in zip(lines, fills, strict=True):
+        expected = life.fills[event.match_id]
+        agree(NAME, "a fill", (_amount(price), _amount(qty)), expected, about)
+        open_qty = event.leaves_qty * expected[1] / event.qty
+        agree(NAME, "the open quantity after a fill", _amount(left), open_qty, about)
