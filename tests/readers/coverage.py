@@ -24,7 +24,7 @@ def required():
 
 
 def produced_by(stage, truth):
-    """The values of one seed. Orders and administrative commands count only if they are accepted."""
+    """The values of one seed. Rejected orders and administrative commands do not count."""
     found = {(CommandKind, kind) for kind in stage.command_kinds if kind in set(CommandKind)}
     found |= {(LaterKind, kind) for kind in stage.command_kinds if kind in set(LaterKind)}
     for event in truth.events:

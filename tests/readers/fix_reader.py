@@ -15,6 +15,7 @@ LIVE = {b"0", b"1", b"5"}  # values of OrdStatus (39)
 PEGS = {b"R": "PEG_PRIMARY", b"P": "PEG_MARKET", b"M": "PEG_MIDPOINT"}
 ORD_TYPES = {b"1": "MARKET", b"2": "LIMIT", b"3": "STOP", b"4": "STOP_LIMIT", b"5": "MARKET"}
 ORD_TYPES |= {b"B": "LIMIT", b"K": OrdType.MARKET_TO_LIMIT.name}
+TRIGGERED = {b"4", b"8"}  # values of ExecRestatementReason (378)
 COPY_SESSION_ID = 99
 
 
@@ -80,4 +81,6 @@ def _fields(report, *, is_named):
         fields["trail"] = _amount(report, b"211")
     else:
         fields |= {"ord_type": ORD_TYPES[report[b"40"]], "stop_price": _amount(report, b"99")}
+    if report.get(b"378") in TRIGGERED:  # This report still has the type of the stop order.
+        fields.pop("ord_type", None)
     return fields

@@ -12,6 +12,7 @@ from oms.gateways.api import contract
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.api.venue import Venue
+from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import words
 from oms.messages.enums import Phase, TimeInForce, Trigger
@@ -43,7 +44,8 @@ class Gateway:
 
         async def start():
             log = Log(GATEWAY_NAME, self.log)
-            return Venue(link, stage.directory, link, log, GATEWAY_NAME, tables)
+            directory = DirectoryIndex(stage.engine.directory())
+            return Venue(link, directory, link, log, GATEWAY_NAME, tables)
 
         self.venue = link.gateway = run(start())
 
@@ -81,11 +83,7 @@ class RestReader:
             order = await venue.order_by_name(asker, said[2])
             fields = {name: getattr(order, name) for name in ("order_qty", "price")}
             change = self.carry_request(contract.OrderChange, fields | {"client_order_id": said[4]})
-            with own_terms.replacing(self.name, self._truth, int(order.order_id)):
-                try:
-                    await venue.change(asker, order, change)
-                except Refusal as refusal:  # The events of the venue have the exact reason.
-                    assert refusal.code != "NOT_OFFERED", refusal
+            await self._repeat(order, change)
             return
         named = parse(line, Numbering(), 0)
         request, name = named.request, named.client_order_id.decode()
@@ -100,6 +98,14 @@ class RestReader:
         fields = self._amounts(request, world.instrument_id(order.symbol))
         change = self.carry_request(contract.OrderChange, fields | {"client_order_id": name})
         await venue.change(asker, order, change)
+
+    async def _repeat(self, order, change):
+        with own_terms.replacing(self.name, self._truth, int(order.order_id)):
+            try:
+                await self._venue.change(self._gateway.asker, order, change)
+            except Refusal as refusal:
+                if refusal.code == "NOT_OFFERED":  # Other reasons are in the venue's events.
+                    raise Disagreement(self.name, "a change is not offered", refusal) from None
 
     def _amounts(self, request, instrument_id):
         view = self._truth.instruments[instrument_id]

@@ -12,6 +12,7 @@ from oms.gateways.grpc import messages
 from oms.gateways.itch.days import Days
 from oms.history import projector
 from oms.history.order_rows import OrderRows
+from oms.lab import feed
 from oms.lab.why import Why
 from oms.messages.enums import EventKind
 from tests.readers.minimize import minimize
@@ -68,27 +69,32 @@ def lose_quantity(result, *_arguments):
         result.order.traded = 0
 
 
-def skip_trades(days, events, take=Days.take):
-    return take(days, b"" if EventKind.TRADE in events[::EVENT_BYTES] else events)
+def skip_trades(self, events):
+    Days.take(self, b"" if EventKind.TRADE in events[::EVENT_BYTES] else events)
+
+
+def overlook_fills(_end, why, event, _before):
+    if event.kind == EventKind.ORDER_EXECUTED:
+        why.lines.pop()
 
 
 FAULTS = {
-    "Python client: cum_qty of a LIMIT order": (
+    "Python client: cum_qty": (
         OrderTable, "_trade_broken", after(OrderTable._trade_broken, keep_busted_shares),
     ),
     "REST: last_price": (EventReader, "read", after(EventReader.read, forget_last_prices)),
     "REST: an impossible average price": (describe, "average", lambda *_: "50"),
     "REST: a position": (OrderStates, "apply", after(OrderStates.apply, lose_quantity)),
-    "gRPC: leaves_qty of a LIMIT order": (
+    "gRPC: leaves_qty": (
         messages, "to_message", after(messages.to_message, drop_open_quantity),
     ),
     "FIX 4.4: an impossible average price": (executions, "_average", lambda *_: b"50"),
-    "ITCH: the quantity": (Days, "take", skip_trades),
+    "ITCH: the quantity": (feed, "Days", type("Spoiled", (Days,), {"take": skip_trades})),
     "oms report check: each order's fills add up to its filled quantity, value and fees": (
         OrderRows, "apply", after(OrderRows.apply, count_fills_twice),
     ),
     "reports: the sum of an order's fills": (projector, "bust", never),
-    "oms why: the filled quantity": (Why, "_note_event", lambda _why, _event, end: end),
+    "oms why: the number of fills": (Why, "_note_event", after(Why._note_event, overlook_fills)),
 }  # fmt: skip
 
 
@@ -103,5 +109,5 @@ def test_a_planted_fault_is_found(kind, monkeypatch):
 
 
 def test_a_failure_is_minimized(monkeypatch):
-    monkeypatch.setattr(*FAULTS["Python client: cum_qty of a LIMIT order"])
+    monkeypatch.setattr(*FAULTS["Python client: cum_qty"])
     assert minimize(play_lines(LINES)).lines == [LINES[0], LINES[1], LINES[4]]

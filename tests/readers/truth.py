@@ -1,7 +1,7 @@
 """What the readers are compared with: the engine's own views, in shares and units of money.
 
 The engine has no view of an order that has ended, or of a single fill. The events therefore supply
-the prices of each order's fills, which bound its average price, and the quantities that were busted.
+the prices of each order's fills, which bound its average price, and the busted quantities.
 """
 
 from dataclasses import dataclass, field
@@ -111,7 +111,7 @@ class Truth:
                 self._positions_moved += 1
 
     def expected(self, view):
-        """The fields of a live order. A field is missing if the engine's view does not decide it."""
+        """The fields of a live order that the engine's view determines."""
         life, of = self.lives[view.order_id], view.instrument_id
         # The engine subtracts a busted trade only from an order with a client order ID.
         kept = view.cum_qty - (0 if life.is_named else life.busted)
@@ -141,15 +141,15 @@ class Truth:
         return fields
 
     def check_live_orders(self, reader, shown, is_shown=lambda _view: True):
-        """Compare the fields that a reader shows, by order ID, with the orders that it must show."""
+        """Compare a reader's fields, by order ID, with the orders that it must show."""
         views = {number: view for number, view in self.live.items() if is_shown(view)}
         agree(reader, "the live orders", sorted(shown), sorted(views))
         for number, view in views.items():
             expected = self.expected(view)
             for name, value in shown[number].items():
                 if name in expected:
-                    what = f"{name} of a {OrdType(view.ord_type).name} order"
-                    agree(reader, what, value, expected[name], f"order {number}")
+                    about = f"{OrdType(view.ord_type).name} order {number}"
+                    agree(reader, name, value, expected[name], about)
 
     def check_average(self, reader, order_id, average):
         """An average price must be one at which the order could have traded."""
