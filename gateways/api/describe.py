@@ -151,10 +151,12 @@ def market_event(data: bytes, offset: int, channel: str, names: Names) -> m.Mark
             phase=words.PHASES[event.reason],
         )  # fmt: skip
     is_bust = event.kind == _K.TRADE_BUST
+    restored = event.last_price if is_bust else None
     return m.MarketEvent(
         **head, event="TRADE_BUSTED" if is_bust else "TRADE", price=price(event.price),
         qty=quantity(event.qty), side=None if is_bust else _SIDES.get(event.side),
         match_id=str(event.match_id),
+        last_price=None if restored is None else write_decimal(restored, price_scale),
     )  # fmt: skip
 
 

@@ -10,13 +10,14 @@ from typing import Final
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.followed_topic import FollowedTopic
 from oms.messages.enums import EventKind
-from oms.messages.event_records import pick, place_of
+from oms.messages.event_records import pick, place_of, unpack_event
 
 _HEAD: Final = pick(
     "kind", "event_seq", "topic_seq", "timestamp_ns", "account_id", "instrument_id", "price"
 )
 _TRADE: Final = int(EventKind.TRADE)  # this kind and those with higher numbers are public
 _CALL_TRADE: Final = int(EventKind.AUCTION_TRADE)
+_BUST: Final = int(EventKind.TRADE_BUST)
 _TOP: Final = int(EventKind.BOOK_TOP)
 _PHASE: Final = int(EventKind.PHASE_CHANGED)
 _PHASE_AT: Final = place_of("reason")
@@ -63,6 +64,8 @@ class EventReader:
                         self.tops[instrument_id] = _BOOK_TOP.unpack_from(data, offset)
                     elif kind in {_TRADE, _CALL_TRADE}:
                         self.last_prices[instrument_id] = price
+                    elif kind == _BUST:
+                        self._note_bust(instrument_id, data, offset)
                     elif kind == _PHASE:
                         self.phases[instrument_id] = data[offset + _PHASE_AT]
                         self.tops.pop(instrument_id, None)  # during a call there is no best price
@@ -77,6 +80,11 @@ class EventReader:
             offset += EVENT_BYTES
         self.event_seq, self.time_ns = event_seq, time_ns
         self._lead = _lead_at_end(data)
+
+    def _note_bust(self, instrument_id: int, data: bytes, offset: int) -> None:
+        last_price = unpack_event(data, offset).last_price
+        if last_price is not None:
+            self.last_prices[instrument_id] = last_price
 
 
 def _lead_at_end(data: bytes) -> bytes:

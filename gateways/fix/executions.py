@@ -50,8 +50,9 @@ LIQUIDITY: Final[dict[int, bytes]] = {  # FIX 851; 4.4 has none for a call
 # FIX 378 of a partial cancel: by the owner, in another protocol, or by the venue.
 _VERBAL_CHANGE: Final = b"2"
 _PARTIAL_DECLINE: Final = b"5"
-_REPORTED: Final = (RestatedReason.ELECTED, RestatedReason.SPLIT)
+_REPORTED: Final = (RestatedReason.ELECTED, RestatedReason.SPLIT, RestatedReason.PROTECTED)
 _CORPORATE_ACTION: Final = b"0"
+_REPRICING: Final = b"3"
 _ENTERS_BOOK: Final = {True: b"4", False: b"8"}  # FIX 378 of an elected stop, by whether it is 4.2
 
 
@@ -123,6 +124,8 @@ class ExecutionWriter:
         if kind == _K.ORDER_RESTATED:
             if reason == RestatedReason.SPLIT:
                 return [*fields, (b"378", _CORPORATE_ACTION), (b"58", wording.split)]
+            if reason == RestatedReason.PROTECTED:
+                return [*fields, (b"378", _REPRICING), (b"58", wording.protected)]
             works = [] if self._is_42 or own.ord_status != _NEW else [(b"636", b"Y")]
             elected = (b"378", _ENTERS_BOOK[self._is_42]), *works, (b"58", wording.triggered)
             return [*fields, *elected]

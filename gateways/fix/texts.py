@@ -71,11 +71,13 @@ CURRENT: Final = Wording(
         POST_ONLY="the post-only order would have taken liquidity",
         SELF_TRADE="canceled by self-trade prevention",
         SUPERVISORY="canceled by the venue's operator, or by a mass cancel for the account",
+        SPLIT="the order could not be carried over a stock split",
         SYSTEM="the venue could not keep the order open",
     ),
     disconnected=b"canceled because the session was disconnected",
     split=b"SPLIT: quantities and prices were adjusted for a stock split",
     triggered=b"ELECTED: the stop order was triggered and enters the book",
+    protected=b"PROTECTED: the remaining quantity is now a limit order at the protection price",
     busted=b"ExecID %b of OrderID %d was busted: %b %b at %b",
     logon=LogonTexts(
         wrong_version="BeginString (8) must be {right} for this session, not {wrong}",

@@ -191,6 +191,7 @@ BEFORE_RULES_9: Final = Wording(
     disconnected=b"canceled because the session was disconnected",
     split=b"SPLIT: the shares were split, quantities and prices with them",
     triggered=b"ELECTED: the stop price is reached, the order enters the book",
+    protected=b"",  # These rule versions have no such event.
     busted=b"ExecID %b of OrderID %d is taken back: %b %b at %b",
     logon=LogonTexts(
         wrong_version=(

@@ -38,6 +38,7 @@ class Wording(NamedTuple):
     disconnected: bytes
     split: bytes
     triggered: bytes
+    protected: bytes
     busted: bytes  # The ExecID, OrderID, quantity, symbol and price.
     logon: LogonTexts
 

@@ -18,7 +18,10 @@ import msgspec
 from oms.check.as_sent import is_as_sent, is_near_enough
 from oms.check.evidence import Day, Evidence
 from oms.check.verdict import Kind, Verdict
+from oms.messages.reasons import RestatedReason
 from oms.wire import ouch_messages as m
+from oms.wire.appendage import Tag, parse_appendage
+from oms.wire.errors import ProtocolError
 
 # The fields after type and timestamp, as in oms/wire/ouch_messages.py; unchecked ones are skipped.
 _ACCEPTED: Final = struct.Struct(">9xIBI8xQBxQ3xB14x")  # user_ref_num to time in force, id, state
@@ -26,6 +29,8 @@ _REPLACED: Final = struct.Struct(">9xIIBI8xQBxQ3xB14x")  # the original's number
 _CANCELED: Final = struct.Struct(">9xIIx")
 _PREVENTED: Final = struct.Struct(">9xII14xB")
 _EXECUTED: Final = struct.Struct(">9xIIQxQ")
+_TRIGGERED: Final = struct.Struct(">9xIQ")
+_RESTATED: Final = struct.Struct(">9xI3x")  # The optional fields follow.
 _BROKEN: Final = struct.Struct(">9xIQ")
 _REJECTED: Final = struct.Struct(">9xI2x")
 _REPLACE_SENT: Final = struct.Struct(">xIII")  # the original, the new number, the total
@@ -117,6 +122,8 @@ class _UserRules:
             m.Canceled.TYPE: self._check_canceled,
             m.AiqCanceled.TYPE: self._check_prevented,
             m.Executed.TYPE: self._check_executed,
+            m.PriorityUpdate.TYPE: self._check_triggered,
+            m.Restated.TYPE: self._check_restated,
             m.BrokenTrade.TYPE: self._check_broken,
             m.SystemEvent.TYPE: self._check_day_end,
         }
@@ -266,6 +273,36 @@ class _UserRules:
         self._rules.note_match(match_id, (self._evidence.user, urn, qty, price, is_buy))
         order.done += qty
         self._reduce(order, urn, qty)
+
+    def _check_triggered(self, data: bytes, _now_ns: int) -> None:
+        """A triggered stop order may have another limit than in its acceptance."""
+        urn, price = _TRIGGERED.unpack_from(data)
+        order = self._living(urn, "triggered")
+        if order is not None:
+            order.limit = price
+
+    def _check_restated(self, data: bytes, _now_ns: int) -> None:
+        """Follow a split, and a stop order that stays open at its protection price."""
+        (urn,) = _RESTATED.unpack_from(data)
+        try:
+            options = parse_appendage(data[_RESTATED.size :])
+        except ProtocolError:
+            self._note(Kind.CONTRADICTED, f"order {urn} was restated with malformed fields")
+            return
+        said = {tag: value for tag, value in options if isinstance(value, int)}
+        is_split = Tag.EXECUTED_QUANTITY in said
+        if not is_split and said.get(Tag.VENUE_REASON) != RestatedReason.PROTECTED:
+            return
+        order = self._living(urn, "restated")
+        if order is None:
+            return
+        order.limit = said.get(Tag.DISPLAY_PRICE, order.limit)
+        leaves = said.get(Tag.DISPLAY_QUANTITY, 0)
+        if is_split:
+            order.leaves, order.done = leaves, said[Tag.EXECUTED_QUANTITY]
+        elif leaves != order.leaves:
+            text = f"order {urn} was restated with {leaves} open instead of {order.leaves}"
+            self._note(Kind.CONTRADICTED, text)
 
     def _check_broken(self, data: bytes, _now_ns: int) -> None:
         urn, match_id = _BROKEN.unpack_from(data)

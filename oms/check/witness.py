@@ -18,6 +18,7 @@ from oms.check.fix_evidence import FixStories
 from oms.check.fix_witness import FixWitness
 from oms.check.http_evidence import HttpStories
 from oms.check.http_witness import HttpWitness
+from oms.check.older_gateways import as_sent_by_0_28
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
 from oms.messages import records
@@ -187,7 +188,7 @@ class Witness:
         messages = stream.day.messages
         if out_seq <= len(messages):
             told = messages[out_seq - 1]
-            if told is not None and told != message:
+            if told is not None and told != message and told != as_sent_by_0_28(message):
                 stream.beyond.append(message)
                 return
         stream.agreed = out_seq

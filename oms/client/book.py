@@ -12,11 +12,11 @@ from weakref import WeakValueDictionary
 from oms.client import orders as o
 from oms.client.orders import Order, OrderState, cancel_text
 from oms.client.prices import PriceUnits
-from oms.client.reject_codes import reject_text
-from oms.client.term_fields import terms_of_message
+from oms.client.reject_codes import RejectCode, reject_text
+from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
-from oms.messages.reasons import CancelReason
+from oms.messages.reasons import CancelReason, RestatedReason
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, parse_appendage
 
@@ -75,10 +75,12 @@ class OrderTable:
             case m.PriorityUpdate():
                 order = self._find_or_make(message.user_ref_num)
                 order.price, order.public_id = PriceUnits(message.price), message.order_id
+                order.is_triggered = True
                 return o.Elected(**place, order=order)
             case m.CancelReject():
                 order = self._find_or_make(message.user_ref_num)
-                return o.CancelRejected(**place, order=order)
+                code = _numbers_of(message.appendage).get(Tag.REJECT_CODE, RejectCode.RATE_LIMIT)
+                return o.CancelRejected(**place, order=order, reason=int(code))
             case m.SystemEvent():
                 return o.SystemEvent(**place, code=chr(message.event))
             case _:
@@ -136,15 +138,19 @@ class OrderTable:
 
     def _restated(self, message: m.Restated, place: _Place) -> o.Restated:
         order = self._find_or_make(message.user_ref_num)
-        options = parse_appendage(message.appendage)
-        said = {tag: value for tag, value in options if isinstance(value, int)}
+        said = _numbers_of(message.appendage)
         order.public_id = said.get(Tag.SECONDARY_ORD_REF_NUM, order.public_id)
         display_qty = said.get(Tag.DISPLAY_QUANTITY, 0)
         display_price = said.get(Tag.DISPLAY_PRICE, 0)
         if Tag.EXECUTED_QUANTITY in said:  # a split of the shares
-            order.cum_qty = order.kept_qty = said[Tag.EXECUTED_QUANTITY]
+            cum_qty = said[Tag.EXECUTED_QUANTITY]
+            kept_qty = cum_qty * order.kept_qty // order.cum_qty if order.cum_qty else cum_qty
+            order.cum_qty, order.kept_qty = cum_qty, kept_qty
+            order.terms = restated_terms(order.terms, said)
             order.leaves_qty, order.price = display_qty, PriceUnits(display_price)
             order.order_qty = order.cum_qty + display_qty
+        elif said.get(Tag.VENUE_REASON) == RestatedReason.PROTECTED:
+            order.leaves_qty, order.price = display_qty, PriceUnits(display_price)
         return o.Restated(
             **place,
             order=order,
@@ -201,7 +207,7 @@ class OrderTable:
         if order.order_id == 0 and not is_part:  # its size is unknown, but nothing is left of it
             order.state, order.leaves_qty = OrderState.CANCELED, 0
         if order.state is OrderState.CANCELED:
-            order.why = cancel_text(message.reason)
+            _explain_cancel(order, message)
         elif is_users and order.order_id:
             order.order_qty = order.cum_qty + order.leaves_qty  # that is what was asked for
         return o.Canceled(**place, order=order, qty=message.qty, reason=chr(message.reason))
@@ -216,6 +222,31 @@ class OrderTable:
         if order.leaves_qty <= 0:
             order.leaves_qty = 0
             order.state = state
+
+
+def _numbers_of(appendage: bytes | None) -> dict[int, int]:
+    """The numeric optional fields, by tag."""
+    options = parse_appendage(appendage) if appendage else ()
+    return {tag: value for tag, value in options if isinstance(value, int)}
+
+
+def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
+    """Set `why` of a canceled order, and of the invalid replacement that caused the cancel."""
+    said = _numbers_of(message.appendage)
+    code, replace_urn = said.get(Tag.REJECT_CODE), said.get(Tag.REJECTED_USER_REF_NUM)
+    if code is None:
+        order.why = cancel_text(said.get(Tag.VENUE_REASON, message.reason))
+    elif replace_urn is None:
+        order.why = f"the order was rejected when it was to enter the book: {reject_text(code)}"
+    else:
+        order.why = f"its replacement was rejected: {reject_text(code)}"
+        for replacement in order.replacements:
+            if replacement.urn == replace_urn:
+                replacement.reject_reason = code
+                replacement.why = (
+                    "the venue rejected the replace and canceled the original order: "
+                    + reject_text(code)
+                )
 
 
 def _time_in_force(message: m.Accepted) -> str:

@@ -70,7 +70,7 @@ _TOLD: Final[dict[int, tuple[type[FeedMessage], tuple[str, ...]]]] = {  # type a
     FrameKind.PHASE: (PhaseChange, ()),
     FrameKind.CALL_STATE: (CallState, ("price",)),
     FrameKind.CALL_TRADE: (CallTrade, ("price",)),
-    FrameKind.TRADE_BUST: (TradeBust, ("price",)),
+    FrameKind.TRADE_BUST: (TradeBust, ("price", "last_price")),
     FrameKind.BEST: (Best, ("bid_price", "ask_price")),
     FrameKind.DEPTH: (Depth, ()),
     FrameKind.TRADES: (Trades, ()),

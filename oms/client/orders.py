@@ -21,7 +21,7 @@ from oms.client.prices import (
     quantity_text,
     read_in_units,
 )
-from oms.client.reject_codes import reject_text
+from oms.client.reject_codes import RejectCode, reject_text
 from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason
@@ -39,7 +39,8 @@ class OrderState(IntEnum):
         CANCELED: The open quantity was canceled or has expired. Part of the order may be filled.
         REPLACED: The order was replaced by `Order.replaced_by`.
         REJECTED: The venue rejected the order.
-        IGNORED: The order had no effect, for example because it replaces an order that was done.
+        IGNORED: The order had no effect, for example because it is an invalid replacement, or
+            replaces an order that was done.
         UNKNOWN: The client was closed, or missed the end of the day, before the outcome arrived.
     """
 
@@ -69,6 +70,7 @@ _CANCEL_TEXT: Final[dict[int, str]] = {
     CancelReason.COLLAR: "the market order reached its price collar",
     CancelReason.POST_ONLY: "the post-only order would have traded on entry",
     CancelReason.SELF_TRADE: "self-trade prevention canceled the order",
+    CancelReason.SPLIT: "the order could not be carried over a stock split",
     CancelReason.SUPERVISORY: "the venue canceled the order",
     CancelReason.USER: "requested by the user",
     CancelReason.SYSTEM: "the replacement was rejected, or the session disconnected",
@@ -110,6 +112,7 @@ class Order:
         original: The order that this order replaces, or None.
         replaced_by: The order that has replaced this order, or None.
         answer: The event that ended the state PENDING, or None.
+        is_triggered: Whether the order is a stop order that has been triggered.
         fills: The quantity of each fill that has not been busted, by match ID.
     """
 
@@ -135,6 +138,7 @@ class Order:
     replaced_by: "Order | None" = None
     answer: "AnyEvent | None" = None
     fills: dict[int, int] = field(default_factory=dict)
+    is_triggered: bool = field(default=False, kw_only=True)
     # for the session's own use
     request_number: int = 0  # of the request that entered it, until it is answered
     cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
@@ -173,7 +177,7 @@ class Order:
             case Rejected(reason=reason):
                 raise OrderRejected(self.urn, reason, reject_text(reason))
             case Ignored():
-                raise OrderRejected(self.urn, 0, self.why)
+                raise OrderRejected(self.urn, self.reject_reason, self.why)
         if self.state is OrderState.UNKNOWN:
             raise OrderStatusUnknown(self.urn, self.why)
         return None
@@ -343,8 +347,9 @@ class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
 class Restated(EventOfKnownOrder, frozen=True, kw_only=True):
     """The venue changed the order without a request.
 
-    This happens when an iceberg order is replenished, a displayed pegged order is repriced, or a
-    stock split adjusts the order.
+    This happens when an iceberg order is replenished, a displayed pegged order is repriced, a stock
+    split adjusts the order, or the remainder of a triggered stop order becomes a limit order at its
+    protection price.
 
     Attributes:
         public_id: The order's ID in market data from now on.
@@ -381,7 +386,14 @@ class Unresolved(EventOfKnownOrder, frozen=True, kw_only=True):
 
 
 class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The venue rejected a cancel request. The order is unchanged."""
+    """The venue rejected a cancel request. The order is unchanged.
+
+    Attributes:
+        reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. It is
+            RATE_LIMIT, or BAD_QUANTITY for a reduction that is not a multiple of the lot size.
+    """
+
+    reason: int = int(RejectCode.RATE_LIMIT)
 
 
 class QueryAnswered(Event, frozen=True, kw_only=True):

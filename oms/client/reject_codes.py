@@ -96,9 +96,12 @@ _WHERE: Final = {
         "the order exceeds the account's available cash or its exposure limit, counting open "
         "orders; `oms admin show account` shows both"
     ),
+    RejectCode.INSUFFICIENT_SHARES: (
+        "the sale exceeds the shares that the account holds and has not already offered; "
+        "`oms admin show account` shows its positions"
+    ),
     RejectCode.POSITION_LIMIT: (
         "the order would exceed the account's long or short position limit, counting open orders; "
-        "with a short limit of 0, it cannot sell more than it holds; "
         "`oms admin show account` shows the positions and limits"
     ),
     RejectCode.PRICE_COLLAR: (

@@ -100,11 +100,12 @@ class Requesting(ABC, Generic[_Order]):
                 order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
                 rounded.
             terms: The attributes of the replacement. They are not inherited, so pass `order.terms`
-                to keep them.
+                to keep them. The stop terms of an order that has been triggered are left out.
 
         Returns:
             The replacement, which is a new order object. Its state becomes IGNORED if the original
-            order is not open when the venue receives the request.
+            order is not open when the venue receives the request. It also becomes IGNORED if it is
+            invalid, and the venue then cancels the original order. `why` contains the cause.
 
         Raises:
             ValueError: An argument is invalid. Nothing was sent.
@@ -119,7 +120,8 @@ class Requesting(ABC, Generic[_Order]):
     def cancel(self, order: Order, qty: int = 0) -> None:
         """Send a request to cancel or reduce an order, without waiting for the acknowledgment.
 
-        Nothing is sent if the order is already done.
+        Nothing is sent if the order is already done. If the venue rejects the request, the client
+        receives a `CancelRejected` event.
 
         Args:
             order: The order to cancel.

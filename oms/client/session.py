@@ -34,6 +34,7 @@ from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.queries import LOGIN, Queries
+from oms.client.term_fields import without_stop
 from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
@@ -177,7 +178,7 @@ class Session(Generic[OrderT]):
         replacement.price = self._read_limit(order.symbol, price)
         replacement.firm = order.firm
         replacement.cl_ord_id = cl_ord_id
-        replacement.terms = terms
+        replacement.terms = without_stop(terms, order.terms) if order.is_triggered else terms
         replacement.original = order
         packet = requests.replace_packet(replacement, order)
         if not order.is_open:
@@ -301,6 +302,9 @@ class Session(Generic[OrderT]):
                 self.unacknowledged.answered(order, events)
             case o.Canceled(order=order, reason="U") if order.cancel_numbers:
                 # One of these cancels was confirmed; all before it are done, too.
+                self.unacknowledged.settle(order.cancel_numbers[0], events)
+            case o.CancelRejected(order=order) if order.cancel_numbers:
+                order.is_leaving = False
                 self.unacknowledged.settle(order.cancel_numbers[0], events)
             case _:
                 pass

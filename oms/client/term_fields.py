@@ -1,6 +1,6 @@
 """Converts `Terms` to OUCH's optional fields and back; ValueError for what has no room there."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -48,6 +48,23 @@ def terms_of_message(display_code: int, appendage: bytes) -> Terms:
     return replace(
         NO_TERMS, min_qty=min_qty, is_hidden=is_hidden, is_peg_shown=is_peg_shown, **terms
     )
+
+
+def restated_terms(terms: Terms, said: Mapping[int, int]) -> Terms:
+    """The terms with the values of a Restated message's optional fields."""
+    changed = {field.name: field.read(said[tag]) for tag, field in _FIELDS.items() if tag in said}
+    return replace(terms, min_qty=said.get(Tag.MIN_QTY, terms.min_qty), **changed)
+
+
+def without_stop(terms: Terms, triggered: Terms) -> Terms:
+    """Remove the stop terms if they only repeat those of a triggered order, which has no stop."""
+    if _stop_of(terms) != _stop_of(triggered):
+        return terms
+    return replace(terms, stop_price=0, trail=0, is_stop_on_best=False)
+
+
+def _stop_of(terms: Terms) -> tuple[int, int]:
+    return price_units(terms.stop_price), price_units(terms.trail)
 
 
 def _price_type_code(peg: str) -> int:

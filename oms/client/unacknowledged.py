@@ -111,7 +111,7 @@ class Unacknowledged:
         if order.state is not OrderState.PENDING:
             return
         order.state = OrderState.IGNORED
-        order.why = why or (NUMBER_USED if order.original is None else PASSED_OVER)
+        order.why = why or order.why or (NUMBER_USED if order.original is None else PASSED_OVER)
         order.leaves_qty = 0
         if order.original is not None and order in order.original.replacements:
             order.original.replacements.remove(order)

@@ -8,6 +8,7 @@ explanation is about the order's latest terms.
 
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
+from copy import copy
 from typing import Final
 
 import numpy as np
@@ -24,9 +25,19 @@ from oms.messages import words
 from oms.messages.enums import CommandKind, EventKind, OrdType, Side
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
-from oms.messages.order import CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState, happened
+from oms.messages.order import (
+    CANCELED,
+    ENTERS,
+    EXECUTED,
+    REPLACED,
+    RESTATED,
+    OrderState,
+    change,
+    happened,
+    read_event,
+)
 from oms.messages.queue_places import quantity_ahead, stands_at
-from oms.messages.reasons import CancelReason, NameReject
+from oms.messages.reasons import CancelReason, NameReject, RestatedReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 
@@ -142,6 +153,8 @@ class Why:
         self.lines: list[tuple[str, str]] = []  # time of day or price, and the result
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
         self._quantity_scale = _quantity_scale(engine, order.instrument_id)
+        self._terms = copy(order)  # Its prices follow a split.
+        self._is_split = False
         self._own = order.session_id, order.user_ref_num
         self._qty = self._left = order.leaves or order.order_qty
         self._ahead: int | None = -1
@@ -162,7 +175,7 @@ class Why:
     @property
     def order(self) -> str:
         """A description of the order, for example "BUY 100 ALDER at 108.00"."""
-        order, instruments = self._order, self._directory.instruments
+        order, instruments = self._terms, self._directory.instruments
         symbols = {one.instrument_id: one.symbol.strip(_BLANKS) for one in instruments}
         at = self._price(order.limit) if order.limit else "market"
         stop = (
@@ -204,6 +217,8 @@ class Why:
                 if (session_id, number) == self._own:
                     is_open = left > 0
                     end = self._note_event(unpack_event(events, nth * EVENT_BYTES), end)
+                    if kind == RESTATED:
+                        self._note_restatement(events, nth * EVENT_BYTES)
                 elif kind == REPLACED and (session_id, before) == self._own:
                     is_open = False
             if not is_open:
@@ -221,7 +236,7 @@ class Why:
             self.lines[half:-half] = [("...", f"{more:,} more events")]
         if not self._left:
             self.became = f"filled {took}"
-        elif order.ord_type == OrdType.LIMIT:
+        elif order.ord_type == OrdType.LIMIT and not self._is_split:
             alone = play_alone(self._before, Tape(bytes(log)))  # up to the end of the trading day
             others = alone.marks[~self._is_own(alone.marks)].view("u1")
             for ticks in TICKS:
@@ -244,6 +259,21 @@ class Why:
             )
             self._add_line(event.timestamp_ns, end)
         return end
+
+    def _note_restatement(self, events: bytes, offset: int) -> None:
+        """Add a line if the venue has changed the order's quantity or limit."""
+        event, name = read_event(events, offset)
+        if event.reason == RestatedReason.SPLIT:
+            has_traded = self._left < self._qty
+            self._left = event.leaves_qty
+            self._qty = self._left + (event.done if has_traded else 0)
+            self._is_split, self._ahead, self._level = True, -1, set()
+            change(self._terms, event, name, events, offset)
+            self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
+        elif event.reason == RestatedReason.PROTECTED:
+            text = f"triggered; {self._quantity(event.leaves_qty)} stay open as a limit order"
+            price = self._price(event.price)
+            self._add_line(event.timestamp_ns, f"{text} at the protection price {price}")
 
     def _note_place_in_queue(self, engine: Engine) -> None:
         sessions = [one.session_id for one in engine.directory().sessions if one.live_orders]

@@ -59,7 +59,10 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
         "must be 1 to 10,000, must differ from the new shares, and must not raise a price above"
         " the maximum"
     ),
-    "last_price": "must be in range, and cannot be set while the instrument has open orders",
+    "last_price": (
+        "must be in range, and cannot be set while an auction is being settled or, before rule"
+        " version 9, while the instrument has open orders"
+    ),
     "quantity_scale": (
         "the decimal places of quantity and price must add up to 4, and must be sufficient for"
         " the existing positions and prices"

@@ -111,8 +111,12 @@ class TradeBust(_Numbered, frozen=True):
         match_id: The ID of the trade.
         price: The price of the trade, in price units (0.0001).
         qty: The quantity of the trade.
+        is_last_price_restored: Whether the bust has changed the instrument's last price.
+        last_price: The restored last price in price units, or 0 if there is none.
     """
 
     match_id: int
     price: int
     qty: int
+    is_last_price_restored: bool = False
+    last_price: int = 0

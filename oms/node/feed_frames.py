@@ -12,12 +12,13 @@ import numpy as np
 
 from oms.bounds import EVENT_BYTES
 from oms.messages import event_records, words
-from oms.messages.enums import EventFlag, EventKind
+from oms.messages.enums import EventFlag, EventKind, OrdType
 from oms.messages.event_dtype import EVENT_DTYPE
-from oms.messages.event_records import Event
+from oms.messages.event_records import Event, OrderTerms
 from oms.messages.executions import OrderEvent
 from oms.messages.market_data import BookTop, CallState, CallTrade, PhaseChange, Trade, TradeBust
 from oms.messages.order import terms_at
+from oms.messages.reasons import RestatedReason
 from oms.messages.terms import NO_TERMS, named_terms
 from oms.node.symbols import Symbols
 from oms.wire import frames
@@ -111,6 +112,7 @@ def _restated(event: Event, symbol: str) -> OrderEvent:
     return OrderEvent(
         *_common_fields(event, symbol),
         side=words.SIDES[event.side],
+        ord_type=OrdType.LIMIT.name if event.reason == RestatedReason.PROTECTED else "",
         price=event.price,
         leaves_qty=event.leaves_qty,
         shown_qty=event.qty,
@@ -176,7 +178,14 @@ def _market_data(
     if event.kind == EventKind.PHASE_CHANGED:
         return FrameKind.PHASE, PhaseChange(*place, phase=words.PHASES[event.reason])
     if event.kind == EventKind.TRADE_BUST:
-        bust = TradeBust(*place, match_id=event.match_id, price=event.price, qty=event.qty)
+        bust = TradeBust(
+            *place,
+            match_id=event.match_id,
+            price=event.price,
+            qty=event.qty,
+            is_last_price_restored=event.last_price is not None,
+            last_price=event.last_price or 0,
+        )
         return FrameKind.TRADE_BUST, bust
     if event.kind in _CALL_KINDS:
         return _call_data(data, offset, event, place)
@@ -191,6 +200,14 @@ def _market_data(
     return FrameKind.BOOK_TOP, book_top
 
 
+def _reported_terms(event: Event, data: bytes | memoryview, offset: int) -> OrderTerms:
+    """The terms that a request has set, or that a split has converted."""
+    is_split = event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.SPLIT
+    if is_split and event.flags & EventFlag.HAS_TERMS:
+        return event_records.unpack_terms(data, offset - EVENT_BYTES)._replace(expire_ns=0)
+    return terms_at(event, data, offset)
+
+
 def to_frame(data: bytes | memoryview, offset: int, symbol: str) -> bytes:
     """Header and body of the frame of one numbered record at byte `offset`. What leads it
     (`lead_of`) is before it in `data`: its names, then its terms.
@@ -200,7 +217,7 @@ def to_frame(data: bytes | memoryview, offset: int, symbol: str) -> bytes:
     execution = _EXECUTIONS.get(event.kind)
     if execution is not None:
         kind, body = FrameKind.EXECUTION, execution(event, symbol)
-        terms = terms_at(event, data, offset)
+        terms = _reported_terms(event, data, offset)
         if terms is not NO_TERMS:
             values = {term.name: value for term, value in named_terms(terms)}
             body = msgspec.structs.replace(body, **values)

@@ -49,6 +49,9 @@ class Tag(IntEnum):
     STOP_TRIGGER = 201  # private
     STOP_TRAIL = 202  # private
     EXECUTED_QUANTITY = 203  # private
+    VENUE_REASON = 204  # private
+    REJECT_CODE = 205  # private
+    REJECTED_USER_REF_NUM = 206  # private
 
 
 class Option(NamedTuple):
@@ -62,10 +65,10 @@ _FORMATS: Final[dict[str, tuple[Tag, ...]]] = {  # all others have one byte
     "Q": (Tag.SECONDARY_ORD_REF_NUM, Tag.DISCRETION_PRICE, Tag.DISPLAY_PRICE, Tag.STOP_PRICE),
     "I": (
         Tag.MIN_QTY, Tag.MAX_FLOOR, Tag.RANDOM_RESERVES, Tag.EXPIRE_TIME, Tag.DISPLAY_QUANTITY,
-        Tag.STOP_TRAIL, Tag.EXECUTED_QUANTITY,
+        Tag.STOP_TRAIL, Tag.EXECUTED_QUANTITY, Tag.REJECTED_USER_REF_NUM,
     ),
     "i": (Tag.PEG_OFFSET, Tag.DISCRETION_PEG_OFFSET),
-    "H": (Tag.GROUP_ID,),
+    "H": (Tag.GROUP_ID, Tag.REJECT_CODE),
     "4s": (Tag.FIRM, Tag.ROUTE, Tag.LOCATE_BROKER),
     "2s": (Tag.AIQ_GROUP_ID,),
 }  # fmt: skip

@@ -19,10 +19,11 @@ from oms.messages.reasons import (
     OUCH_CANCEL_CODE,
     OUCH_REJECT_CODE,
     CancelReason,
+    RejectReason,
     RestatedReason,
     earlier,
 )
-from oms.messages.terms import NO_TERMS, TERMS, TERMS_BY_NAME
+from oms.messages.terms import NO_TERMS, TERMS, TERMS_BY_NAME, Unit
 from oms.messages.words import NS_PER_S
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
@@ -37,10 +38,13 @@ _ORDER: Final = pick(
     "firm", "iso", "cross_type",
 )  # fmt: skip
 _CANCELED: Final = pick("reason", "timestamp_ns", "user_ref_num", "qty")
+_CANCEL_CAUSE: Final = pick("orig_user_ref_num", "reject_reason")
 _EXECUTED: Final = pick("reason", "timestamp_ns", "user_ref_num", "price", "qty", "match_id")
 _IDS: Final = pick("order_id", "public_id")
 _RESTATED: Final = pick("reason", "timestamp_ns", "user_ref_num", "price", "qty", "public_id")
-_SPLIT: Final = pick("order_id", "leaves_qty", "done")
+_OPEN: Final = pick("flags", "order_id", "leaves_qty", "done")
+# The terms that a split converts.
+_CONVERTED: Final = tuple(term for term in TERMS if term.unit in {Unit.PRICE, Unit.QUANTITY})
 _REJECTED: Final = pick("reason", "timestamp_ns", "user_ref_num", "ouch_cl_ord_id")
 _MASS_CANCEL: Final = pick("side", "timestamp_ns", "instrument_id", "user_ref_num", "firm")
 _ENTRY: Final = pick("timestamp_ns", "user_ref_num", "firm")
@@ -163,7 +167,30 @@ def _canceled(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
             m.AiqCanceled, timestamp_ns - midnight_ns, urn, qty, reason, prevented_qty, price,
             liquidity, _STRATEGIES[mode],
         )  # fmt: skip
-    return _packet(m.Canceled, timestamp_ns - midnight_ns, urn, qty, CANCEL_CODES[reason])
+    fields = (urn, qty, CANCEL_CODES[reason])
+    cause = _cancel_cause(data, offset, reason)
+    appendage = _with_length(*cause) if cause else b""
+    return _packet(m.Canceled, timestamp_ns - midnight_ns, *fields, appendage=appendage)
+
+
+def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
+    """The cause of a cancel, if OUCH's reason does not identify it."""
+    if reason == CancelReason.SPLIT:
+        return [Option(Tag.VENUE_REASON, reason)]
+    replace_urn, reject_reason = _CANCEL_CAUSE.unpack_from(data, offset)
+    if not reject_reason:
+        return []
+    replace = [Option(Tag.REJECTED_USER_REF_NUM, replace_urn)] if replace_urn else []
+    return [Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace]
+
+
+def _cancel_rejected(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
+    """Cancel Reject. Without a reject code, it means that the rate limit was exceeded."""
+    reason, timestamp_ns, urn = _PLAIN.unpack_from(data, offset)
+    appendage = b""
+    if reason == RejectReason.QUANTITY_OFF_LOT:
+        appendage = _with_length(Option(Tag.REJECT_CODE, _REJECT_CODES[reason]))
+    return _packet(m.CancelReject, timestamp_ns - midnight_ns, urn, appendage=appendage)
 
 
 def _executed(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
@@ -188,16 +215,29 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
     if reason == RestatedReason.ELECTED:
         fields = (urn, price, m.DISPLAY_VISIBLE, public_id)
         return _packet(m.PriorityUpdate, timestamp_ns - midnight_ns, *fields)
-    done = []
+    flags, order_id, leaves_qty, traded = _OPEN.unpack_from(data, offset)
+    more = []
     if reason == RestatedReason.SPLIT:  # the open and the executed quantity after the split
-        order_id, qty, traded = _SPLIT.unpack_from(data, offset)
-        public_id = public_id or order_id
-        done = [Option(Tag.EXECUTED_QUANTITY, traded)]
+        qty, public_id = leaves_qty, public_id or order_id
+        more = [Option(Tag.EXECUTED_QUANTITY, traded)]
+        if flags & _HAS_TERMS:
+            more += _converted_terms(unpack_terms(data, offset - EVENT_BYTES))
+    elif reason == RestatedReason.PROTECTED:  # For OUCH 5.0, the displayed price has changed.
+        more = [Option(Tag.VENUE_REASON, reason)]
+        reason, public_id = RestatedReason.PRICE, public_id or order_id
     appendage = _with_length(
         Option(Tag.SECONDARY_ORD_REF_NUM, public_id), Option(Tag.DISPLAY_QUANTITY, qty),
-        Option(Tag.DISPLAY_PRICE, price), *done,
+        Option(Tag.DISPLAY_PRICE, price), *more,
     )  # fmt: skip
     return _packet(m.Restated, timestamp_ns - midnight_ns, urn, reason, appendage=appendage)
+
+
+def _converted_terms(terms: OrderTerms) -> list[Option]:
+    """The terms after a split. Zeros are included, because rounding can remove a term."""
+    options = [Option(term.ouch_tag, getattr(terms, term.name)) for term in _CONVERTED]
+    if terms.stop_price:
+        options.append(Option(Tag.STOP_TRIGGER, TERMS_BY_NAME["trigger"].letters[terms.trigger]))
+    return options
 
 
 def _rejected(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
@@ -227,7 +267,7 @@ def _entry_switched(kind: type[m.Outgoing]) -> _Encoder:
 
 
 def _only_number(kind: type[m.Outgoing]) -> _Encoder:
-    """A message with nothing but a UserRefNum: the request's, or the next one."""
+    """A message with nothing but a UserRefNum."""
 
     def encode(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
         _reason, timestamp_ns, urn = _PLAIN.unpack_from(data, offset)
@@ -247,7 +287,7 @@ _ENCODERS: Final[dict[int, _Encoder]] = {
     EventKind.ORDER_CANCELED: _canceled,
     EventKind.ORDER_EXECUTED: _executed,
     EventKind.ORDER_REJECTED: _rejected,
-    EventKind.CANCEL_REJECTED: _only_number(m.CancelReject),
+    EventKind.CANCEL_REJECTED: _cancel_rejected,
     EventKind.ACCOUNT_QUERY_RESPONSE: _only_number(m.AccountQueryResponse),
     EventKind.SYSTEM_EVENT: _system_event,
     EventKind.MASS_CANCEL_ACCEPTED: _mass_cancel,

@@ -6,6 +6,7 @@ import pytest
 
 from oms.check.history import HistoryError
 from oms.check.judge import check
+from oms.check.older_gateways import as_sent_by_0_28
 from oms.check.verdict import Kind
 from oms.config import SettingsError
 from oms.wire import ouch
@@ -101,6 +102,45 @@ def test_a_life_that_no_order_can_have_is_found(
     verdict = verdict_of(venue)
     assert kind in found(verdict), verdict
     assert any(words in text for text in verdict.examples), verdict.examples
+
+
+def restated(reason: str, qty: int, price: int, more: Option) -> bytes:
+    options = [Option(Tag.DISPLAY_QUANTITY, qty), Option(Tag.DISPLAY_PRICE, price), more]
+    time_ns = (1 << 46) + 2_000_000_000
+    return ouch.encode(m.Restated(time_ns, 1, ord(reason), build_appendage(options)))
+
+
+@pytest.mark.parametrize(
+    ("change", "qty", "price"),
+    [
+        (restated("S", 200, PRICE // 2, Option(Tag.EXECUTED_QUANTITY, 0)), 200, PRICE // 2),
+        (restated("P", 100, PRICE * 2, Option(Tag.VENUE_REASON, ord("K"))), 100, PRICE * 2),
+        (
+            ouch.encode(m.PriorityUpdate((1 << 46) + 2_000_000_000, 1, PRICE * 2, 89, 7)),
+            100,
+            PRICE * 2,
+        ),
+    ],
+    ids=["split", "protected", "triggered"],
+)
+@pytest.mark.parametrize(("more_qty", "more_price"), [(0, 0), (1, 0), (0, 1)])
+def test_fills_are_checked_against_what_the_venue_has_restated(
+    tmp_path: Path, change: bytes, qty: int, price: int, more_qty: int, more_price: int
+) -> None:
+    venue = opened(tmp_path)
+    client = venue.clients[0]
+    venue.listen()
+    client.write(m.EnterOrder(1, m.SIDE_BUY, 100, SYMBOL, PRICE))
+    for message in (acceptance(1), change, executed(1, qty + more_qty, price + more_price)):
+        client.hear(message)
+    assert (Kind.IMPOSSIBLE in found(verdict_of(venue))) == bool(more_qty or more_price)
+
+
+def test_messages_of_release_0_28_lack_only_the_newer_optional_fields() -> None:
+    cause = build_appendage([Option(Tag.REJECT_CODE, 0x1D)])
+    new, old = (ouch.encode(m.Canceled(5, 1, 100, ord("Z"), one)) for one in (cause, None))
+    assert as_sent_by_0_28(new) == old
+    assert as_sent_by_0_28(acceptance(1)) == acceptance(1)
 
 
 STOP = (Option(Tag.STOP_PRICE, PRICE), Option(Tag.STOP_TRIGGER, ord("B")))

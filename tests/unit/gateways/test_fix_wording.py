@@ -115,6 +115,8 @@ def texts_of(wording: Wording) -> dict[str, list[str]]:
     found["canceled"] = [text.decode() for _, text in sorted(wording.canceled.items())]
     others = wording.disconnected, wording.split, wording.triggered, wording.busted
     found["others"] = [*(text.decode() for text in others), wording.ouch_order, *wording.logon]
+    if wording.protected:
+        found["protected"] = [wording.protected.decode()]
     return found
 
 

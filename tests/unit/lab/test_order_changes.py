@@ -1,0 +1,171 @@
+"""What the Python client, the feed and `oms why` show when the venue changes or refuses something.
+
+The lab connects the real client to the real OUCH gateway and engine.
+"""
+
+import pytest
+
+from oms.client import (
+    CancelRejected,
+    Elected,
+    OrderRejected,
+    OrderState,
+    RejectCode,
+    Restated,
+    Terms,
+    TradeBust,
+)
+from oms.lab import Market
+
+
+def make_market(lot_size=1):
+    return Market({
+        "participants": ["P"],
+        "instruments": [{"symbol": "AA", "reference_price": "10.00", "lot_size": lot_size}],
+        "accounts": [
+            {"firm": name, "participant": "P", "cash": "1000000", "all_shares": 1_000}
+            for name in "ABC"
+        ],
+        "users": [
+            {"name": name, "participant": "P", "password": "S", "accounts": [name]}
+            for name in "ABC"
+        ],
+    })  # fmt: skip
+
+
+def split(market, ratio):
+    market.admin("phase", "AA", "HALTED")
+    market.admin("split", "AA", ratio)
+    market.admin("phase", "AA", "CONTINUOUS")
+
+
+def trade(market, price):
+    """Users B and C trade one share."""
+    for user, side in (("B", "BUY"), ("C", "SELL")):
+        with market.client(user) as client:
+            client.enter("AA", side, 1, price).outcome(1)
+
+
+def events_of(client, kind):
+    client.settle()
+    return [event for event in client.events(timeout=0) if isinstance(event, kind)]
+
+
+def drain(feed):
+    return list(iter(lambda: feed.next(0.1), None))
+
+
+@pytest.mark.parametrize(
+    ("price", "before", "after"),
+    [
+        (None, Terms(stop_price="9.50"), Terms(stop_price=285_000)),
+        (
+            "9.00",
+            Terms(stop_price="9.50", trail="0.50", is_stop_on_best=True),
+            Terms(stop_price=285_000, trail=15_000, is_stop_on_best=True),
+        ),
+        ("11.00", Terms(display_qty=30), Terms(display_qty=10)),
+        (
+            "9.00",
+            Terms(peg="primary", peg_offset="-0.10"),
+            Terms(peg="primary", peg_offset=-3_000, is_hidden=True),
+        ),
+    ],
+)
+def test_a_split_converts_the_terms_so_that_a_replace_can_repeat_them(price, before, after):
+    market = make_market()
+    client, feed = market.client("A"), market.feed("exec.1|")
+    order = client.enter("AA", "SELL", 90, price, terms=before)
+    order.outcome(1)
+    split(market, "1:3")
+    client.settle()
+    assert (order.leaves_qty, order.terms) == (30, after)
+    copy = drain(feed)[-1]
+    assert (copy.restated_reason, copy.stop_price) == ("SPLIT", after.stop_price)
+    assert (copy.display_qty, copy.peg_offset) == (after.display_qty, after.peg_offset)
+    replacement = client.replace(order, 20, price and order.price, terms=order.terms)
+    replacement.outcome(1)
+    assert (replacement.leaves_qty, replacement.terms) == (20, after)
+
+
+def test_an_invalid_replace_is_named_as_the_cause_of_the_cancel():
+    client = make_market().client("A")
+    order = client.enter("AA", "BUY", 10, "9.90")
+    invalid, late = client.replace(order, 10, "9.905"), client.replace(order, 10, "9.80")
+    with pytest.raises(OrderRejected, match="canceled the original order: BAD_PRICE"):
+        invalid.outcome(1)
+    assert (invalid.state, invalid.reject_reason) == (OrderState.IGNORED, RejectCode.BAD_PRICE)
+    assert order.state is OrderState.CANCELED
+    assert order.why.startswith("its replacement was rejected: BAD_PRICE")
+    assert "was not open" in late.why
+
+
+def test_a_split_is_named_as_the_cause_of_a_cancel():
+    market = make_market()
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 90, "9.90")
+    order.outcome(1)
+    market.client("B").enter("AA", "SELL", 30, "9.90").wait(1)
+    split(market, "3:1")
+    assert order.wait(1) is OrderState.CANCELED
+    assert "stock split" in order.why
+    assert "stock split" in market.why(order).became
+
+
+def test_why_counts_in_new_shares_after_a_split():
+    market = make_market()
+    order = market.client("A").enter("AA", "BUY", 90, "9.90")
+    order.outcome(1)
+    split(market, "3:1")
+    market.client("B").enter("AA", "SELL", 100, "3.30").wait(1)
+    why = market.why(order)
+    assert why.order == "BUY 270 AA at 3.30"
+    assert why.became.startswith("100 filled, still open")
+    assert "filled 100 at 3.30, 170 open" in str(why)
+
+
+def test_the_rest_of_a_triggered_stop_order_is_a_limit_order():
+    market = make_market()
+    client, feed = market.client("A"), market.feed("exec.1|")
+    stop = client.enter("AA", "SELL", 100, None, terms=Terms(stop_price="9.50"))
+    stop.outcome(1)
+    trade(market, "9.20")
+    events = events_of(client, Elected | Restated)
+    assert [type(event) for event in events] == [Elected, Restated]
+    (level,) = market.book("AA").asks
+    assert (stop.state, stop.price, stop.leaves_qty) == (OrderState.LIVE, level.price, level.qty)
+    assert events[0].price == level.price  # Older clients take the price from this message.
+    copy = drain(feed)[-1]
+    assert (copy.restated_reason, copy.ord_type, copy.price) == ("PROTECTED", "LIMIT", level.price)
+    assert "100 stay open as a limit order" in str(market.why(stop))
+    replacement = client.replace(stop, 80, "9.30", terms=stop.terms)
+    replacement.outcome(1)
+    assert [(one.price, one.qty) for one in market.book("AA").asks] == [(93_000, 80)]
+    client.cancel(replacement)
+    assert replacement.wait(1) is OrderState.CANCELED
+
+
+def test_a_reduction_off_the_lot_is_rejected_at_once():
+    client = make_market(lot_size=100).client("A")
+    order = client.enter("AA", "SELL", 300, "10.00")
+    order.outcome(1)
+    client.cancel(order, 37)
+    rejected = next(one for one in client.events(timeout=1) if isinstance(one, CancelRejected))
+    assert (rejected.reason, order.leaves_qty) == (RejectCode.BAD_QUANTITY, 300)
+    assert len(client.session.unacknowledged) == 0
+
+
+def test_a_bust_of_the_latest_trade_restores_the_last_price():
+    market = make_market()
+    feed = market.feed("md.AA|")
+    for price in ("10.00", "10.20", "10.10", "10.00"):
+        trade(market, price)
+    for match_id in (2, 4):
+        market.admin("bust", match_id)
+    busts = [one for one in drain(feed) if isinstance(one, TradeBust)]
+    assert [(one.is_last_price_restored, one.last_price) for one in busts] == [
+        (False, 0), (True, 101_000),
+    ]  # fmt: skip
+    data = market.market_data("AA")
+    data.wait(1)
+    assert data.book("AA").prices[0] == 101_000
