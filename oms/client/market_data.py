@@ -20,6 +20,7 @@ import numpy.typing as npt
 from oms.client.addresses import Address, read_addresses
 from oms.client.errors import ConnectionLost, FeedLost
 from oms.client.feed import FeedMessage, FeedReader, ItchPackets
+from oms.messages.printing import object_text, row_text
 from oms.transport.topics import ITCH
 from oms.wire.errors import ProtocolError
 from oms.wire.itch_book import ItchBook, ItchBooks
@@ -77,6 +78,15 @@ class Book(ItchBook):
         (of the incoming order).
         """
         return np.frombuffer(self.trades_since(0), TRADE)
+
+    def __repr__(self) -> str:
+        texts = {
+            "best": row_text(self.best, 0, 2),
+            "prices": row_text(self.prices, 0, 1, 2),
+            "call": row_text(self.call, 0),
+        }
+        names = ("symbol", "phase", "best", "prices", "volume", "value", "call", "number")
+        return object_text(self, names, texts)
 
 
 class Feed(Protocol):

@@ -7,29 +7,23 @@ Units: prices 10^-4, quantities whole shares, `timestamp_ns` nanoseconds since m
 """
 
 from dataclasses import dataclass, field
-from enum import IntEnum, unique
+from enum import unique
 from typing import Final
 
 import msgspec
 
 from oms.client.errors import OrderRejected, OrderStatusUnknown
-from oms.client.prices import (
-    NO_UNITS,
-    PriceUnits,
-    field_text,
-    price_text,
-    quantity_text,
-    read_in_units,
-)
-from oms.client.reject_codes import RejectCode, reject_text
+from oms.client.prices import NO_UNITS, PriceUnits, read_in_units
+from oms.client.reject_codes import RejectCode, reject_names, reject_text
 from oms.client.terms import NO_TERMS, Terms
-from oms.messages.enums import Side
+from oms.messages.enums import Liquidity, Side
+from oms.messages.printing import NamedCode, attribute_text, code_text, price_text, quantity_text
 from oms.messages.reasons import CancelReason
 from oms.wire import ouch_messages as m
 
 
 @unique
-class OrderState(IntEnum):
+class OrderState(NamedCode):
     """The state of an order. It is an int, and prints as its name.
 
     Attributes:
@@ -52,14 +46,6 @@ class OrderState(IntEnum):
     REJECTED = 6
     IGNORED = 7
     UNKNOWN = 8
-
-    def __str__(self) -> str:
-        return self.name
-
-    def __format__(self, spec: str) -> str:
-        """Format the name, unless `spec` has a numeric type, as in ``f"{state:d}"``."""
-        is_numeric = spec.endswith(tuple("bcdeEfFgGnoxX%"))
-        return format(self.value if is_numeric else self.name, spec)
 
 
 _CANCEL_TEXT: Final[dict[int, str]] = {
@@ -266,13 +252,23 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
         fields = []
         scale = 0 if self.order is None else self.order.quantity_scale
         for name in self.__struct_fields__:
-            raw = getattr(self, name)
-            value = repr(raw) if isinstance(raw, str) else field_text(name, raw, scale)
+            value = self._code_name(name) or attribute_text(name, getattr(self, name), scale)
             if name == "order" and self.order is not None and self.stood is not None:
                 value = self.order.as_it_stood(*self.stood)
             if name != "stood":
                 fields.append(f"{name}={value}")
         return f"{type(self).__name__}({', '.join(fields)})"
+
+    def _code_name(self, field_name: str) -> str:
+        """The name of the OUCH code in a field, or "" if the field has no code."""
+        match self, field_name:
+            case Rejected(reason=code), "reason":
+                return reject_names(code)
+            case Canceled(reason=letter), "reason" if letter:
+                return code_text(CancelReason, ord(letter))
+            case Executed(liquidity=letter), "liquidity" if letter:
+                return code_text(Liquidity, ord(letter))
+        return ""
 
 
 class EventOfKnownOrder(EventOfOrder, frozen=True, kw_only=True):

@@ -13,6 +13,7 @@ from typing import Final
 
 import msgspec
 
+from oms.messages.printing import is_numeric_format, price_text
 from oms.wire import ouch_messages as m
 
 Price = int | str | Decimal  # of a user; a float is read as its shortest text
@@ -29,11 +30,33 @@ class PriceUnits(int):
 
     A unit is 0.0001. For an instrument whose quantities have N decimals, a unit is 10**N times
     larger. The client returns prices as this subclass of int, and accepts it without the warning
-    that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too. It
-    prints as an integer. Convert it with `int()` before you encode it with msgspec.
+    that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too.
+
+    It prints as a decimal price, such as 90.00. ``int(price)`` and ``f"{price:d}"`` give the number
+    of units. Convert it with `int()` before you encode it with msgspec.
     """
 
     __slots__ = ()
+
+    def __str__(self) -> str:
+        return "market" if self in _MARKET_UNITS else price_text(self, self._quantity_scale())
+
+    def __repr__(self) -> str:
+        if self in _MARKET_UNITS:
+            return "price_units(None)"
+        scale = self._quantity_scale()
+        return (
+            f"price_units('{self}', {PRICE_SCALE - scale})" if scale else f"price_units('{self}')"
+        )
+
+    def __format__(self, spec: str) -> str:
+        """Format the decimal price, or the number of units if `spec` has a numeric type."""
+        if is_numeric_format(spec) or "_" in spec or (spec and self in _MARKET_UNITS):
+            return format(int(self), spec)
+        return format(Decimal(str(self)), spec) if spec else str(self)
+
+    def _quantity_scale(self) -> int:
+        return getattr(self, "quantity_scale", 0)
 
     def __add__(self, other: int) -> "PriceUnits":
         return _in_units(int.__add__(self, other))
@@ -103,8 +126,8 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
                 _warn_of_whole_number(units, decimals)
     if units >= _MARKET_FROM and units in _MARKET_UNITS:
         msg = (
-            f"{price!r} is not a valid price: OUCH reserves this value for market orders; pass "
-            "None for a market order, or a price below "
+            f"{_as_given(price)!r} is not a valid price: OUCH reserves this value for market "
+            "orders; pass None for a market order, or a price below "
             f"{Decimal(m.PRICE_MARKET_ROUND).scaleb(-decimals):,f}"
         )
         raise ValueError(msg)
@@ -115,8 +138,13 @@ def limit_units(price: Price | None) -> PriceUnits:
     """The price of an order. Raises: ValueError, also below zero."""
     units = price_units(price)
     if not 0 <= units <= _UNITS_MAX:
-        raise ValueError(f"{price!r} is not a valid price: it must be above 0 and below 200,000")
+        msg = f"{_as_given(price)!r} is not a valid price: it must be above 0 and below 200,000"
+        raise ValueError(msg)
     return units
+
+
+def _as_given(price: Price | None) -> Price | None:
+    return int(price) if isinstance(price, PriceUnits) else price
 
 
 def _units_of_text(price: str, decimals: int) -> PriceUnits:
@@ -131,25 +159,6 @@ def _units_of_text(price: str, decimals: int) -> PriceUnits:
     units = ScaledPrice(scaled)
     units.quantity_scale = PRICE_SCALE - decimals
     return units
-
-
-def price_text(units: int, quantity_scale: int = 0) -> str:
-    """Format a price exactly, with at least two decimals: 900000 is "90.00"."""
-    whole, _, fraction = f"{Decimal(units).scaleb(quantity_scale - PRICE_SCALE):f}".partition(".")
-    return f"{whole}.{fraction.rstrip('0'):0<2}"
-
-
-def quantity_text(units: int, quantity_scale: int = 0) -> str:
-    return f"{Decimal(units).scaleb(-quantity_scale):f}"
-
-
-def field_text(name: str, value: object, quantity_scale: int) -> str:
-    """Format an attribute of an order or event, with prices and quantities as decimal numbers."""
-    if isinstance(value, int) and name.endswith(("price", "trail", "peg_offset")):
-        return price_text(value, quantity_scale)
-    if isinstance(value, int) and name.endswith("qty"):
-        return quantity_text(value, quantity_scale)
-    return str(value)
 
 
 def _warn_of_whole_number(units: int, decimals: int) -> None:

@@ -1,18 +1,19 @@
 """OUCH's reject codes: names to compare with, and texts. Reasons that share a code are equal."""
 
-from enum import IntEnum
 from functools import cache
 from typing import Final
 
+from oms.messages.printing import NamedCode
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 
 _CODE: Final = OUCH_REJECT_CODE
 
 
-class RejectCode(IntEnum):
+class RejectCode(NamedCode):
     """The OUCH reject codes, for comparison with `OrderRejected.reason` and `Rejected.reason`.
 
     Some reasons share one OUCH code. Their members compare equal, and `name` is that of the first.
+    A member is an int, and prints as its name.
 
     Attributes:
         NOT_OFFERED: The venue does not support the requested feature.
@@ -117,6 +118,10 @@ _WHERE: Final = {
 @cache
 def reject_text(code: int) -> str:
     """The text for OUCH's code. It names all reasons that share the code."""
-    names = [name for name, member in RejectCode.__members__.items() if member == code]
-    text = f"{' or '.join(names) or 'unknown reason'} (code 0x{code:02X})"
+    text = f"{reject_names(code) or 'unknown reason'} (code 0x{code:02X})"
     return f"{text}: {_WHERE[RejectCode(code)]}" if code in _WHERE else text
+
+
+def reject_names(code: int) -> str:
+    """The names of all reasons that share OUCH's code, or "" if the code is unknown."""
+    return " or ".join(name for name, member in RejectCode.__members__.items() if member == code)

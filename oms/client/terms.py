@@ -4,8 +4,8 @@ from typing import Final
 
 import msgspec
 
-from oms.client.prices import field_text
 from oms.messages.enums import Side
+from oms.messages.printing import field_text, object_text
 from oms.wire import ouch_messages as m
 
 SIDE_OF_CODE: Final[dict[int, Side]] = {
@@ -65,6 +65,9 @@ class Terms(msgspec.Struct, frozen=True):
     peg_offset: int | str = 0
     self_trade: str = ""
     is_peg_shown: bool = False
+
+    def __repr__(self) -> str:
+        return object_text(self, [name for name in self.__struct_fields__ if getattr(self, name)])
 
     def shown(self, quantity_scale: int = 0) -> str:
         """Format the attributes that are set.

@@ -26,7 +26,7 @@ from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Latency, Wire
 from oms.local.provoke import refused
 from oms.local.samples import GUEST, GUEST_FIRM, demo_config, with_logins
-from oms.messages.views import AccountView, BookView
+from oms.messages.views import AccountView, BookView, print_with_scale
 
 SEED: Final = 1  # of the sample venue's prices
 ADDRESS: Final = ("lab", 1)
@@ -285,6 +285,9 @@ class Market:
         instruments = self._venue.directory.instruments
         found = self._venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
+        if scale := self._quantity_scale(found.instrument_id):
+            for level in found.bids + found.asks:
+                print_with_scale(level, scale)
         return found
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
@@ -302,7 +305,13 @@ class Market:
         accounts = self._venue.directory.accounts
         found = self._venue.engine.account(number_of(firm, accounts, "account"))
         assert found is not None, "the directory has it"
+        for position in found.positions:
+            print_with_scale(position, self._quantity_scale(position.instrument_id))
         return found
+
+    def _quantity_scale(self, instrument_id: int) -> int:
+        _, quantity_scale = self._venue.directory.scales[instrument_id]
+        return quantity_scale
 
     def digest(self) -> str:
         """Return the digest of the market's log, computed as the nodes of a venue compute it.

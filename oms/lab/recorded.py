@@ -7,7 +7,7 @@ canceled at once. An order may have less, where the strategy traded with it.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from functools import cached_property
 from pathlib import Path
 from types import FrameType
@@ -41,6 +41,7 @@ from oms.local.decimals import SCALE, to_text
 from oms.local.samples import GUEST, GUEST_FIRM, replay_config
 from oms.messages.commands import Login
 from oms.messages.enums import Side
+from oms.messages.printing import object_text
 from oms.messages.refusals import refusal_at
 from oms.replay import recording, synthetic
 from oms.replay.own_venue import with_us_equity_ticks
@@ -58,7 +59,7 @@ class DayOver(BaseException):
     """The recording has ended. It passes through the strategy, which need not handle it."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, repr=False)
 class Report:
     """The result of a backtest. Printing it gives a summary.
 
@@ -92,6 +93,9 @@ class Report:
     different: float
     rejected: int = 0
     first_reject_reason: str = ""
+
+    def __repr__(self) -> str:
+        return object_text(self, [field.name for field in fields(self)])
 
     def __str__(self) -> str:
         fills = "1 fill" if self.fills == 1 else f"{self.fills:,} fills"

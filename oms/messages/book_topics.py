@@ -9,6 +9,8 @@ Units: as on OUCH; nanoseconds since midnight.
 
 import msgspec
 
+from oms.messages.printing import object_text, rows_text, struct_text
+
 Level = tuple[int, int, int]  # price, quantity, orders
 
 
@@ -31,6 +33,9 @@ class Best(msgspec.Struct, frozen=True, gc=False):
     ask_price: int
     ask_qty: int
 
+    def __repr__(self) -> str:
+        return struct_text(self)
+
 
 class Depth(msgspec.Struct, frozen=True, gc=False):
     """A snapshot or update of the price levels, on the topic ``depth.SYMBOL|``.
@@ -50,6 +55,10 @@ class Depth(msgspec.Struct, frozen=True, gc=False):
     bids: list[Level]
     asks: list[Level]
 
+    def __repr__(self) -> str:
+        sides = {"bids": rows_text(self.bids, 0), "asks": rows_text(self.asks, 0)}
+        return object_text(self, self.__struct_fields__, sides)
+
 
 class Trades(msgspec.Struct, frozen=True, gc=False):
     """New trades of an instrument, from a market data gateway.
@@ -65,6 +74,9 @@ class Trades(msgspec.Struct, frozen=True, gc=False):
     symbol: str
     number: int
     trades: list[tuple[int, int, int, int, int, str]]
+
+    def __repr__(self) -> str:
+        return object_text(self, self.__struct_fields__, {"trades": rows_text(self.trades, 3)})
 
 
 class Statistics(msgspec.Struct, frozen=True, gc=False):
@@ -99,6 +111,9 @@ class Statistics(msgspec.Struct, frozen=True, gc=False):
     call_volume: int
     imbalance: int
     imbalance_side: str
+
+    def __repr__(self) -> str:
+        return struct_text(self)
 
 
 BookMessage = Best | Depth | Trades | Statistics

@@ -10,6 +10,8 @@ Units: prices 10^-price_scale of the instrument, quantities 10^-quantity_scale, 
 
 import msgspec
 
+from oms.messages.printing import object_text
+
 
 class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A drop copy of one order event, on the topic ``exec.ACCOUNT_ID|``.
@@ -103,3 +105,7 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     trigger: str = ""
     trail: int = 0
     peg_offset: int = 0
+
+    def __repr__(self) -> str:
+        """Format the fields that apply to this event."""
+        return object_text(self, [name for name in self.__struct_fields__ if getattr(self, name)])

@@ -9,6 +9,8 @@ Units: prices 10^-price_scale of the instrument, quantities 10^-quantity_scale, 
 
 import msgspec
 
+from oms.messages.printing import struct_text
+
 
 class _Numbered(msgspec.Struct, frozen=True, gc=False):
     """The fields that all messages on an ``md.SYMBOL|`` topic have.
@@ -24,6 +26,9 @@ class _Numbered(msgspec.Struct, frozen=True, gc=False):
     event_seq: int
     topic_seq: int
     timestamp_ns: int
+
+    def __repr__(self) -> str:
+        return struct_text(self)
 
 
 class BookTop(_Numbered, frozen=True):

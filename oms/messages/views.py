@@ -8,6 +8,9 @@ from bisect import bisect_right
 
 import msgspec
 
+from oms.messages.enums import Restriction, RiskField, ShortSale
+from oms.messages.printing import code_text, object_text, struct_text
+
 
 class LimitsView(msgspec.Struct, frozen=True, array_like=True):
     """The risk limits of an account or a session. A limit of 0 means that there is no limit.
@@ -34,6 +37,13 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
     order_rate: int
     cancel_reserve: int
     rate_window_ns: int
+
+    def __repr__(self) -> str:
+        codes = {
+            "own": code_text(RiskField, self.own),
+            "short_sale": code_text(ShortSale, self.short_sale),
+        }
+        return object_text(self, self.__struct_fields__, codes)
 
 
 class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
@@ -173,7 +183,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     rules_9_since_ns: int = 0  # The time of the entry that began rule version 9, or 0 before it.
 
 
-class PositionView(msgspec.Struct, frozen=True, array_like=True):
+class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):
     """An account's position in one instrument.
 
     Quantities are in the instrument's smallest unit (normally one share). Money is in units of
@@ -203,6 +213,10 @@ class PositionView(msgspec.Struct, frozen=True, array_like=True):
     unrealised: int = 0
     restriction: int = 0
 
+    def __repr__(self) -> str:
+        codes = {"restriction": code_text(Restriction, self.restriction)}
+        return object_text(self, self.__struct_fields__, codes)
+
 
 class BalanceView(msgspec.Struct, frozen=True, array_like=True):
     """An account's cash in one currency.
@@ -216,6 +230,9 @@ class BalanceView(msgspec.Struct, frozen=True, array_like=True):
     currency_id: int
     cash: int
     hold: int
+
+    def __repr__(self) -> str:
+        return struct_text(self)
 
 
 class AccountView(msgspec.Struct, frozen=True, array_like=True):
@@ -260,6 +277,9 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     is_overdrawn: bool = False
     balances: list[BalanceView] = []
 
+    def __repr__(self) -> str:
+        return struct_text(self)
+
 
 class OrderView(msgspec.Struct, frozen=True, array_like=True):
     """A live order."""
@@ -285,7 +305,7 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
     trigger: int = 0  # Trigger of a stop order
 
 
-class LevelView(msgspec.Struct, frozen=True, array_like=True):
+class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):
     """One price level on one side of an order book.
 
     Attributes:
@@ -297,6 +317,9 @@ class LevelView(msgspec.Struct, frozen=True, array_like=True):
     price: int
     qty: int
     order_count: int
+
+    def __repr__(self) -> str:
+        return struct_text(self)
 
 
 class BookView(msgspec.Struct, frozen=True, array_like=True):
@@ -339,3 +362,12 @@ class Totals(msgspec.Struct, frozen=True, array_like=True):
     hold_of_orders: int
     applied_index: int = 0  # where they were read
     currencies: list[CurrencyTotals] = []  # by currency_id, from 1
+
+
+def print_with_scale(view: LevelView | PositionView, quantity_scale: int) -> None:
+    """Make a view print with its instrument's decimals.
+
+    The scale is not a field, so the view's encoding and equality do not depend on it.
+    """
+    if quantity_scale:
+        view.__dict__["quantity_scale"] = quantity_scale

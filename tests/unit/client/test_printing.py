@@ -1,13 +1,16 @@
 """Orders, states and events print with names and decimal prices, and their values are unchanged."""
 
 import json
+import re
 
 import msgspec
 import pytest
 
-from oms.client import Executed, OrderState, PriceUnits, Terms, price_units
-from oms.client.prices import price_text
-from oms.lab import Market
+import oms.client
+import oms.lab
+from oms.client import Executed, OrderState, PriceUnits, RejectCode, Side, Terms, price_units
+from oms.lab import LevelView, Market
+from oms.messages.printing import price_text
 
 GOLD = {
     "participants": ["P"],
@@ -40,7 +43,7 @@ def test_orders_and_events_show_decimal_prices():
     stop = client.enter("ALDER", "SELL", 100, "90.00", terms=Terms(stop_price="95.00"))
     stop.outcome(timeout=5)
     assert "SELL 100 ALDER @ 90.00, stop_price=95.00, LIVE" in str(stop)
-    assert f"{stop.price}" == "900000"
+    assert f"{stop.price}" == "90.00"
     client.enter("ALDER", "SELL", 10, "108.00")
     client.enter("ALDER", "BUY", 10, "108.00")
     fill = next(event for event in client.events(timeout=1) if isinstance(event, Executed))
@@ -56,3 +59,81 @@ def test_an_instrument_with_fractional_quantities_is_printed_in_its_own_scale():
     with market.client() as restarted:
         restarted.quantity_scales["GOLD"] = 2
         assert [str(one) for one in restarted.open_orders()] == [str(order)]
+
+
+def test_a_side_and_a_reject_code_print_as_names_and_remain_integers():
+    assert (str(Side.SELL), f"{Side.SELL:5}|", f"{RejectCode.HALTED}") == (
+        "SELL",
+        "SELL |",
+        "HALTED",
+    )
+    assert (f"{Side.SELL:d}", f"{Side.SELL:02}", json.dumps(Side.SELL)) == ("2", "02", "2")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "text"), [(("90.00",), "90.00"), (("12.05", 2), "12.05"), ((None,), "market")]
+)
+def test_a_price_prints_as_a_decimal_and_remains_an_integer(arguments, text):
+    price = price_units(*arguments)
+    assert (str(price), f"{price}") == (text, text)
+    assert eval(repr(price)) == price
+    assert f"{price:d}" == json.dumps(price) == str(int(price))
+
+
+def test_a_price_can_be_aligned_and_grouped():
+    price = price_units("1234.5")
+    assert (f"{price:>9}", f"{price:,}", f"{price:,d}") == ("  1234.50", "1,234.50", "12,345,000")
+
+
+def test_views_print_in_the_scale_of_their_instrument_and_keep_their_values():
+    market = Market(GOLD)
+    market.client().enter("GOLD", "BUY", 125, price_units("12.05", 2)).outcome(timeout=5)
+    book, account = market.book("GOLD"), market.account("A")
+    assert "bids=[LevelView(price=12.05, qty=1.25, order_count=1)]" in str(book)
+    assert book.bids == [LevelView(1_205, 125, 1)]
+    assert msgspec.json.encode(book.bids) == b"[[1205,125,1]]"
+    assert "cash=100000.00, hold=15.0625," in str(account)
+    assert "open_buy_qty=1.25," in str(account.positions[0])
+    assert "short_sale=ALLOWED" in str(account.limits)
+
+
+def test_events_and_feed_messages_show_names_and_decimal_prices():
+    market = Market()
+    client, feed = market.client(), market.feed(["md.ALDER|", "exec.9|"])
+    client.enter("ALDER", "SELL", 10, "108.00")
+    client.enter("ALDER", "BUY", 15, "108.00", tif="IOC")
+    client.enter("NONE", "BUY", 1, "1.00")
+    events = "\n".join(map(str, client.events(timeout=1)))
+    for text in ("liquidity=ADDED", "reason=IOC_REMAINDER", "reason=UNKNOWN_INSTRUMENT"):
+        assert text in events
+    messages = "\n".join(map(str, iter(lambda: feed.next(1), None)))
+    for text in ("ask_price=108.00,", "price=108.00, qty=10,", "last_price=108.00,"):
+        assert text in messages
+    books = market.market_data("ALDER")
+    books.next(1)
+    assert "prices=(108.00, 108.00, 108.00), volume=10, value=1080.00," in str(books["ALDER"])
+
+
+def test_rows_of_feed_messages_show_decimal_prices():
+    depth = oms.client.Depth("ALDER", 7, True, [(900_000, 100, 2)], [])
+    trades = oms.client.Trades("ALDER", 7, [(7, 1, 3, 900_000, 100, "BUY")])
+    assert "bids=[(90.00, 100, 2)], asks=[]" in str(depth)
+    assert "trades=[(7, 1, 3, 90.00, 100, 'BUY')]" in str(trades)
+
+
+def test_no_public_message_prints_a_price_or_money_in_units():
+    """This also covers classes and fields that are added later."""
+    is_amount = re.compile(r"price|trail|offset|cash|hold|cost|realised|exposure|value|fee$").search
+    public = [getattr(module, name) for module in (oms.client, oms.lab) for name in module.__all__]
+    amounts = 0
+    for kind in public:
+        if not (isinstance(kind, type) and issubclass(kind, msgspec.Struct)):
+            continue
+        names = kind.__struct_fields__
+        if wanted := [name for name in names if is_amount(name)]:
+            values = dict.fromkeys(names, 0) | dict.fromkeys(wanted, 900_000)
+            values |= {name: None for name in ("order", "stood") if name in names}
+            printed = repr(kind(**values))
+            assert all(f"{name}=90.00" in printed for name in wanted), printed
+            amounts += len(wanted)
+    assert amounts > 30
