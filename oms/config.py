@@ -6,8 +6,6 @@ files have addresses, paths, keys and cores, which decide none.
 """
 
 import os
-import re
-import tomllib
 from collections.abc import Mapping
 from ipaddress import ip_address
 from pathlib import Path
@@ -18,6 +16,8 @@ from msgspec import Meta
 
 from oms import bounds
 from oms.errors import InvalidConfiguration, QuorateError
+from oms.toml_files import convert, parse_toml
+from oms.toml_files import read_utf8 as read_utf8  # noqa: PLC0414 - other packages import it here
 
 Port = Annotated[int, Meta(ge=0, le=65535)]
 # "host:port" of /metrics, /livez and /readyz; port 0: any free one; "": they are not served
@@ -444,20 +444,7 @@ def _make_plain(settings: msgspec.Struct, *names: str) -> None:
 
 _T = TypeVar("_T")
 
-_BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"  # Windows Notepad writes it; it means UTF-8
-_UTF_16_MARKS: Final = (b"\xff\xfe", b"\xfe\xff")
 _READ_VENUE: Final = "docs/configuration.md"
-# By list: the word for an item, and the key with its name.
-_ITEMS: Final = {
-    "instruments": ("instrument", "symbol"),
-    "currencies": ("currency", "code"),
-    "tick_tables": ("tick table", "name"),
-    "accounts": ("account", "firm"),
-    "users": ("user", "name"),
-    "fees": ("fee schedule", ""),
-    "nodes": ("node", "node_id"),
-    "gateways": ("gateway", "name"),
-}
 
 
 def is_name(host: str) -> bool:
@@ -471,7 +458,7 @@ def is_name(host: str) -> bool:
 
 def load(path: Path, kind: type[_T]) -> _T:
     try:
-        return _converted(_parsed(read_utf8(path)), kind)
+        return convert(parse_toml(read_utf8(path)), kind)
     except (OSError, ValueError) as error:
         cause, why = error, getattr(error, "strerror", None) or str(error)
     is_venue = kind is VenueConfig
@@ -512,7 +499,7 @@ def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> V
     if isinstance(source, str | Path):
         return load(Path(source), VenueConfig)
     try:
-        return _converted(msgspec.to_builtins(source), VenueConfig)
+        return convert(msgspec.to_builtins(source), VenueConfig)
     except (ValueError, TypeError) as error:
         raise refused_config(str(error)) from error
 
@@ -524,71 +511,3 @@ def refused_config(why: str) -> InvalidConfiguration:
         do="correct the configuration and run the command again; nothing was created",
         read=_READ_VENUE,
     )
-
-
-def read_utf8(path: Path) -> str:
-    """Read a text file as UTF-8 in any locale. Raises: OSError; ValueError with the place."""
-    data = path.read_bytes()
-    if data.startswith(_UTF_16_MARKS):
-        raise ValueError("the file is in UTF-16, which some editors call Unicode: save it as UTF-8")
-    data = data.removeprefix(_BYTE_ORDER_MARK)
-    try:
-        return data.decode().replace("\r\n", "\n").replace("\r", "\n")
-    except UnicodeDecodeError as error:
-        before = data[: error.start]
-        line, column = before.count(b"\n") + 1, len(before.rpartition(b"\n")[2]) + 1
-        msg = (
-            f"line {line}, byte {column}: {data[error.start]:#04x} is not UTF-8."
-            " The file is saved in another encoding: save it as UTF-8"
-        )
-        raise ValueError(msg) from None
-
-
-def _parsed(text: str) -> dict[str, object]:
-    """Parse TOML. Raises: ValueError with the line's text."""
-    try:
-        return tomllib.loads(text)
-    except tomllib.TOMLDecodeError as error:
-        found = re.search(r"at line (\d+)", str(error))
-        if found is None:
-            raise
-        line = text.split("\n")[int(found[1]) - 1].strip()
-        is_repeated = str(error).startswith(("Cannot overwrite", "Cannot declare"))
-        cause = "The key appears twice." if is_repeated else "Is a quote or a bracket missing?"
-        raise ValueError(f"{error}: `{line}`. {cause}") from None
-
-
-def _converted(data: object, kind: type[_T]) -> _T:
-    """Check data and convert it to `kind`. Raises: ValueError with the place in words."""
-    try:
-        return msgspec.convert(data, kind, strict=True)
-    except msgspec.ValidationError as error:
-        text, _, path = str(error).partition(" - at `$")
-        place, value = _place_in_words(data, path.removesuffix("`"))
-        if text.startswith(("Expected `str`, got `int`", "Expected `str`, got `float`")):
-            text += f': write it in quotes, "{value}"'
-        text = re.sub(r"^Expected `str` of length <= (\d+)", r"the limit is \1 characters", text)
-        text = re.sub(r"^Expected `str` of length >= 1$", "the value must not be empty", text)
-        text = text.replace("Object contains unknown field", "unknown key")
-        text = text.replace("Object missing required field", "missing required key")
-        raise ValueError(f"{place}: {text}" if place else text) from None
-
-
-def _place_in_words(data: object, path: str) -> tuple[str, object]:
-    """Words for a path like `.instruments[0].symbol` ("instrument ALDER, symbol"); its value."""
-    words: list[str] = []
-    for key, index in re.findall(r"\.(\w+)|\[(\d+|\.\.\.)\]", path):
-        if key:
-            words.append(key)
-            data = data.get(key) if isinstance(data, Mapping) else None
-        elif index == "...":  # some value of a table: msgspec does not name it
-            data = None
-        else:
-            data = data[int(index)] if isinstance(data, list | tuple) else None
-            kind, name = _ITEMS.get(words[-1] if words else "", ("", ""))
-            if kind:
-                called = data.get(name) if isinstance(data, Mapping) else None
-                words[-1] = f"{kind} {called or int(index) + 1}"
-            else:
-                words.append(f"item {int(index) + 1}")
-    return ", ".join(words), data

@@ -6,6 +6,8 @@ Start with `Market`. The other names are the types that its methods return, and 
 
 from typing import TYPE_CHECKING
 
+from oms.lazy_names import lazy_names
+
 if TYPE_CHECKING:
     from oms.lab.feed import Feed
     from oms.lab.market import Market
@@ -27,7 +29,7 @@ __all__ = [
     "PositionView", "RecordedDay", "Report", "Today", "Trader", "Why",
 ]  # fmt: skip
 
-_MODULES = {
+_NAMES_BY_MODULE = {
     "oms.lab.feed": ("Feed",),
     "oms.lab.market": ("Market",),
     "oms.lab.recorded": ("RecordedDay", "Report"),
@@ -44,16 +46,4 @@ _MODULES = {
     ),
 }
 
-
-def __getattr__(name: str) -> object:
-    module = next((module for module, names in _MODULES.items() if name in names), None)
-    if module is None:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    import importlib  # noqa: PLC0415 - a pytest plugin imports this package, so it must load fast
-
-    return getattr(importlib.import_module(module), name)
-
-
-def __dir__() -> list[str]:
-    """List the public names, so that notebooks can complete them."""
-    return sorted({*globals(), *__all__})
+__getattr__, __dir__ = lazy_names(__name__, _NAMES_BY_MODULE)

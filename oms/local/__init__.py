@@ -8,6 +8,8 @@ A module is imported when one of its names is first used, so a program loads onl
 
 from typing import TYPE_CHECKING
 
+from oms.lazy_names import lazy_names
+
 if TYPE_CHECKING:
     from oms.config import (
         AccountConfig,
@@ -50,16 +52,4 @@ _NAMES_BY_MODULE = {
     "oms.messages.link": ("Status",),
 }  # fmt: skip
 
-
-def __getattr__(name: str) -> object:
-    module = next((module for module, names in _NAMES_BY_MODULE.items() if name in names), None)
-    if module is None:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    import importlib  # noqa: PLC0415 - see above
-
-    return getattr(importlib.import_module(module), name)
-
-
-def __dir__() -> list[str]:
-    """Notebooks complete names from it."""
-    return sorted({*globals(), *__all__})
+__getattr__, __dir__ = lazy_names(__name__, _NAMES_BY_MODULE)
