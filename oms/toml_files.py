@@ -7,10 +7,12 @@ names its place as the author of the file would, such as "instrument ALDER, symb
 import re
 import tomllib
 from collections.abc import Mapping
+from difflib import get_close_matches
 from pathlib import Path
 from typing import Final, TypeVar
 
 import msgspec
+import msgspec.inspect
 
 _T = TypeVar("_T")
 
@@ -72,9 +74,37 @@ def convert(data: object, kind: type[_T]) -> _T:
             text += f': write it in quotes, "{value}"'
         text = re.sub(r"^Expected `str` of length <= (\d+)", r"the limit is \1 characters", text)
         text = re.sub(r"^Expected `str` of length >= 1$", "the value must not be empty", text)
+        if unknown := re.fullmatch(r"Object contains unknown field `(.*)`", text):
+            similar = get_close_matches(unknown[1], _keys_at(kind, path), n=1)
+            text += "".join(f"; did you mean `{key}`?" for key in similar)
         text = text.replace("Object contains unknown field", "unknown key")
         text = text.replace("Object missing required field", "missing required key")
         raise ValueError(f"{place}: {text}" if place else text) from None
+
+
+def _keys_at(kind: type, path: str) -> list[str]:
+    """Return the valid keys of the table at a path such as `.instruments[0]`."""
+    table = _table_in(msgspec.inspect.type_info(kind))
+    for key in re.findall(r"\.(\w+)", path):
+        fields = table.fields if table else ()
+        table = next((_table_in(one.type) for one in fields if one.encode_name == key), None)
+    return [field.encode_name for field in table.fields] if table else []
+
+
+def _table_in(kind: msgspec.inspect.Type) -> msgspec.inspect.StructType | None:
+    """Return the table that a type describes, either directly, as a list or as an option."""
+    match kind:
+        case msgspec.inspect.StructType():
+            return kind
+        case (
+            msgspec.inspect.CollectionType(item_type=inner)
+            | msgspec.inspect.DictType(value_type=inner)
+            | msgspec.inspect.Metadata(type=inner)
+        ):
+            return _table_in(inner)
+        case msgspec.inspect.UnionType(types=options):
+            return next(filter(None, map(_table_in, options)), None)
+    return None
 
 
 def _place_in_words(data: object, path: str) -> tuple[str, object]:

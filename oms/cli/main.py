@@ -6,12 +6,16 @@ The epilog of `oms --help` lists the exit codes.
 import errno
 import os
 import sys
-from typing import Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
+from typer.core import TyperGroup
 
 from oms.cli.later import add_later
 from oms.errors import StorageError
+
+if TYPE_CHECKING:  # Typer has its own copy of Click.
+    from typer._click.core import Command, Context
 
 _EPILOG: Final = """\
 \b
@@ -30,8 +34,26 @@ Exit codes:
 For every command and option, see docs/reference/cli.md.
 """
 
+# Commands that users expect, but that have another name.
+_HINTS: Final = {
+    "start": "To start a venue, run `oms up --data DIR`.",
+    "stop": "To stop a venue, run `oms down --data DIR`.",
+    "restore": "To restore a backup, run `oms up --from BACKUP --data DIR` (docs/backup.md).",
+}
+
+
+class _GroupWithHints(TyperGroup):
+    def resolve_command(
+        self, ctx: "Context", args: list[str]
+    ) -> tuple[str | None, "Command | None", list[str]]:
+        if args[0] in _HINTS:
+            ctx.fail(f"No such command {args[0]!r}. {_HINTS[args[0]]}")
+        return super().resolve_command(ctx, args)
+
+
 app = typer.Typer(
     name="oms",
+    cls=_GroupWithHints,
     help="Quorate is a stock exchange that you run yourself: a replicated matching engine with"
     " accounts, risk checks and market data.",
     epilog=_EPILOG,

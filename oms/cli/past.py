@@ -55,6 +55,8 @@ def why(
             f"expected at most a user and an order, but got {' '.join(order)!r}",
             "put a client order ID that contains spaces in quotes",
         )
+    if data is None and file is None:
+        raise _usage("no log was specified", "add --data DIR or --file FILE")
     with log_of(ReportPaths(data, None, file)) as log:
         told = explain(log.entries, order[-1], "".join(order[:-1]))
     print("\n".join(map(plain, str(told).splitlines())))

@@ -92,6 +92,22 @@ def test_wrong_usage_is_exit_code_2() -> None:
     assert run("fly").returncode == 2
 
 
+@pytest.mark.parametrize(
+    ("word", "hint"), [("start", "oms up"), ("stop", "oms down"), ("restore", "oms up --from")]
+)
+def test_a_command_with_another_name_gets_a_hint(word: str, hint: str) -> None:
+    done = CliRunner().invoke(command_line.app, [word, "--data", "venue"])
+    assert done.exit_code == 2
+    assert f"`{hint} " in done.output
+
+
+def test_why_without_a_log_asks_for_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("OMS_DATA", raising=False)
+    with pytest.raises(SettingsError, match="no log was specified") as raised:
+        CliRunner().invoke(command_line.app, ["why", "17"], catch_exceptions=False)
+    assert "report" not in str(raised.value)
+
+
 def test_unexpected_failure_is_not_dressed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """A fault of ours must show its trace."""
 

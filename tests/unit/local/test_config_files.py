@@ -90,8 +90,9 @@ def test_file_in_another_encoding_is_refused_by_place(tmp_path: Path) -> None:
         (
             'tick_table = "WIDE"',
             'tick_tabel = "WIDE"',
-            "instrument BIRCH: unknown key `tick_tabel`",
+            "instrument BIRCH: unknown key `tick_tabel`; did you mean `tick_table`?",
         ),
+        ("orders_max = 131072", "order_max = 9", "`order_max`; did you mean `orders_max`?"),
         ('symbol = "BIRCH"\n', "", "instrument 2: missing required key `symbol`"),
         ("orders_max = 131072", "orders_max = 0", "capacity, orders_max: Expected `int` >= 1"),
         ('firm = "STH"', 'firm = "SOUTHERN"', "account SOUTHERN, firm: the limit is 4 characters"),
