@@ -78,8 +78,13 @@ def _made_up_name(signed: bytes) -> str:
 
 
 async def _look(call: Call) -> Answer:
-    """Get an order."""
+    """Get an order by its order ID."""
     return Answer(await _order(call))
+
+
+async def _look_by_name(call: Call) -> Answer:
+    """Get an order by its client order ID."""
+    return await _look(call)
 
 
 async def _life(call: Call) -> Answer:
@@ -104,12 +109,20 @@ async def _change(call: Call) -> Answer:
 
 
 async def _cancel(call: Call) -> Answer:
-    """Cancel an order.
+    """Cancel an order by its order ID.
 
     Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
     """
     order = await _order(call, is_target=True)
     return Answer(await call.venue.cancel(call.asker, order, call.within_ms))
+
+
+async def _cancel_by_name(call: Call) -> Answer:
+    """Cancel an order by its client order ID.
+
+    Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
+    """
+    return await _cancel(call)
 
 
 async def _order(call: Call, *, is_target: bool = False) -> c.Order:
@@ -231,7 +244,8 @@ def _changes(path: str, parameters: type[NoParameters]) -> tuple[Route, Route]:
             needs=Entitlement.ENTER, counts_as="orders", problems=_CHANGE,
         ),
         Route(
-            "DELETE", path, _cancel, c.Order, parameters=parameters,
+            "DELETE", path, _cancel_by_name if path == _BY_NAME else _cancel, c.Order,
+            parameters=parameters,
             needs=Entitlement.CANCEL, counts_as="cancels", problems=_CHANGE,
         ),
     )  # fmt: skip
@@ -252,7 +266,7 @@ ORDER_ROUTES: Final = (
         needs=Entitlement.CANCEL, counts_as="cancels", problems=("OUTCOME_UNKNOWN", "UNAVAILABLE"),
     ),
     Route(
-        "GET", _BY_NAME, _look, c.Order,
+        "GET", _BY_NAME, _look_by_name, c.Order,
         parameters=NamedOrder, problems=("NOT_FOUND", "OUTCOME_UNKNOWN", "UNAVAILABLE"),
     ),
     *_changes(_BY_NAME, NamedOrder),
