@@ -3,6 +3,7 @@
 import asyncio
 import json
 import random
+import re
 
 import pytest
 from typer.testing import CliRunner
@@ -14,6 +15,7 @@ from oms.cli.main import app
 from oms.client.aio import AsyncClient
 from oms.local.decimals import to_units
 from oms.local.samples import SYMBOLS
+from tests.support.page_examples import assert_same_output, shown_command
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -65,6 +67,16 @@ async def play(venue, config, users, histories, seed):
         recorder.close()
 
 
+def assert_the_manual_shows_the_verdict(histories, data):
+    """The totals and the duration vary, but the number of each violation is compared."""
+    arguments, shown = shown_command("docs/proof.md", "Checking client histories")
+    paths = {"histories/": str(histories), "DATA": str(data)}
+    done = CliRunner().invoke(app, [paths.get(word, word) for word in arguments])
+    totals = r"[\d,.]+(?= (histories|sessions|messages|orders|entries|commands|s\n))"
+    printed = re.sub(r"(?m)^[\d,]+ orders? ha(s|ve) no response;.*\n", "", done.stdout)
+    assert_same_output(shown, printed, totals)
+
+
 def test_clients_of_a_venue_under_kills_have_nothing_to_complain_of(
     venue, config, new_user, seed, tmp_path
 ):
@@ -80,6 +92,7 @@ def test_clients_of_a_venue_under_kills_have_nothing_to_complain_of(
     verdict = json.loads(done.stdout)
     assert verdict["acknowledged"] + verdict["unknown_resolved"] > ORDERS
     assert (verdict["histories"], verdict["incomplete"]) == (CLIENTS, 0)
+    assert_the_manual_shows_the_verdict(histories, venue.folder.path)
     log = dict(log_source.entries(log_source.choose(venue.folder.path)))
     third = (max(log) - begun) // 3
     middle = [log_index for log_index in log if begun + third < log_index < begun + 2 * third]

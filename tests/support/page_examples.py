@@ -13,6 +13,7 @@ import io
 import lzma
 import os
 import re
+import shlex
 import subprocess
 import sys
 import textwrap
@@ -27,6 +28,7 @@ DOCS: Final = ROOT / "docs"
 LOBSTER_SAMPLE: Final = "AAPL_2012-06-21_34200000_37800000_message_50.csv"
 _SHARED: Final = Path(os.environ.get("OMS_SHARED", str(ROOT.parent / "shared")))
 _BLOCK: Final = re.compile(r"^ *```(\w+)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
+_HEADING_OR_BLOCK: Final = re.compile(rf"^#+ ([^\n]+)$|{_BLOCK.pattern}", _BLOCK.flags)
 _FILE: Final = re.compile(r"# (\w+\.py)\n")
 _EXIT_CODE: Final = re.compile(r"# exit code (\d)$")
 # The numbers in these places depend on the speed of the host.
@@ -42,6 +44,40 @@ def code_blocks(name: str) -> list[tuple[str, str]]:
 
 def _blocks(text: str) -> list[tuple[str, str]]:
     return [(language, textwrap.dedent(block)) for language, block in _BLOCK.findall(text)]
+
+
+def blocks_by_heading(path: str) -> list[tuple[str, str, str]]:
+    """Return the nearest heading, the language and the text of each block of a page.
+
+    `path` is relative to the repository, as in the two functions below.
+    """
+    found, heading = [], ""
+    for match in _HEADING_OR_BLOCK.finditer((ROOT / path).read_text(encoding="utf-8")):
+        if match[1]:
+            heading = match[1]
+        else:
+            found.append((heading, match[2], textwrap.dedent(match[3])))
+    return found
+
+
+def shown_text(path: str, heading: str, language: str = "text") -> str:
+    """Return the only block of a language under a heading."""
+    [text] = [text for *place, text in blocks_by_heading(path) if place == [heading, language]]
+    return text
+
+
+def shown_command(path: str, heading: str) -> tuple[list[str], str]:
+    """Return the arguments and the output of the only `oms` command under a heading."""
+    command, _, output = shown_text(path, heading, "console").partition("\n")
+    prompt, program, *arguments = shlex.split(command)
+    assert (prompt, program) == ("$", "oms")
+    return arguments, output
+
+
+def assert_same_output(shown: str, printed: str, varying: str) -> None:
+    """Compare two outputs, except for the parts that match the regular expression `varying`."""
+    expected, actual = (re.sub(varying, "#", _normalized(text)) for text in (shown, printed))
+    assert actual == expected, f"the page shows:\n{shown}\nbut the output is:\n{printed}"
 
 
 def python_examples(name: str) -> list[tuple[str, str]]:

@@ -10,6 +10,7 @@ from oms.cli.main import app
 from oms.client import PriceUnits
 from oms.config import SettingsError
 from oms.lab import Market
+from tests.support.page_examples import shown_command
 
 FIRST_DAY = "2026-01-05"
 
@@ -99,3 +100,17 @@ def test_quantities_with_decimals(tmp_path):
 def test_what_is_not_there(log, words, why):
     with pytest.raises(SettingsError, match=why):
         told(log, *words)
+
+
+def test_the_example_of_the_manual(tmp_path):
+    market = Market()
+    client = market.client()
+    for bid, ask, qty in (("107.94", "107.99", 300), ("107.96", "107.98", 200)):
+        client.enter("ALDER", "BUY", qty, bid).outcome()
+        client.enter("ALDER", "SELL", qty + 50, ask).outcome()
+        market.sleep(5.5)
+    client.enter("OAK", "BUY", 1, "99").outcome()  # The report ends with the last log entry.
+    market.save(tmp_path / "day.log")
+    arguments, shown = shown_command("docs/reports.md", "Order book report")
+    done = CliRunner().invoke(app, [*arguments, "--file", str(tmp_path / "day.log")])
+    assert done.stdout == shown

@@ -19,6 +19,7 @@ from oms.node.engine import make_engine
 from oms.replay import recording
 from oms.replay.lobster import Kind
 from tests.support.itch_book import BODIES, ItchBook, messages
+from tests.support.page_examples import shown_text
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/protocols/market_data.md"
 
@@ -228,14 +229,18 @@ def test_the_same_day_as_lobster_has_it(traffic, tmp_path):
     assert (ours.messages == theirs.messages).all()
 
 
-def test_the_manuals_notebook(traffic, tmp_path, monkeypatch, capsys):
+def test_the_manuals_notebook(tmp_path, monkeypatch, capsys):
     pytest.importorskip("itch_book")
-    programs = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
-    (program,) = (one for one in programs if "itch_book" in one)
-    itch(traffic, tmp_path / "day.itch")
+    market = Market()
+    client = market.client()
+    client.enter("ALDER", "BUY", 100, "107.90").outcome()
+    client.enter("ALDER", "SELL", 100, "108.10").outcome()
+    client.enter("ALDER", "BUY", 30, "108.10").outcome()
+    itch(saved(market, tmp_path), tmp_path / "day.itch")
     monkeypatch.chdir(tmp_path)
-    exec(program, {})
-    assert "108." in capsys.readouterr().out
+    place = ("docs/protocols/market_data.md", "Export a day as an ITCH file")
+    exec(shown_text(*place, "python"), {})
+    assert capsys.readouterr().out == shown_text(*place)
 
 
 def test_itchfeed_parses_every_message(story, tmp_path):

@@ -17,6 +17,7 @@ from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import refusal_of
 from tests.support.link_venue import LinkVenue
+from tests.support.page_examples import shown_text
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_orders import answer, logged_on
@@ -124,3 +125,7 @@ def texts_of(wording: Wording) -> dict[str, list[str]]:
 def test_released_texts_do_not_change(name: str, wording: Wording) -> None:
     """A new reason may be added to the golden file. Any other change needs a rule version."""
     assert texts_of(wording) == json.loads(GOLDEN.read_text(encoding="utf-8"))[name]
+
+
+def test_the_manual_shows_a_real_rejection():
+    assert shown_text("docs/protocols/fix.md", "Reject reasons") == f"{NEW[0].decode()}\n"

@@ -4,9 +4,11 @@ import doctest
 
 import pytest
 
+from oms.client import RejectCode
+from oms.lab import Market
 from oms.reference.engine import Engine
 from tests.scenarios.play import Player
-from tests.support.page_examples import code_blocks
+from tests.support.page_examples import code_blocks, shown_text
 
 PAGES = ["../README.md", "accounts.md", "order-lifecycle.md", "prices.md", "trading.md"]
 
@@ -27,3 +29,19 @@ def test_the_examples_print_what_the_page_shows(page):
 def test_the_scenario_of_the_trading_rules_has_the_events_that_it_shows():
     [scenario] = [block for block in blocks("trading.md", "text") if "@ best" in block]
     assert Player(Engine()).play(scenario) == scenario
+
+
+def test_the_rejection_of_the_trading_rules_is_a_real_one():
+    market = Market(
+        {
+            "participants": ["P"],
+            "instruments": [{"symbol": "ALDER", "reference_price": "90.00"}],
+            "accounts": [{"firm": "A", "participant": "P", "cash": "100"}],
+            "users": [{"name": "GUEST", "participant": "P", "password": "X", "accounts": ["A"]}],
+        }
+    )
+    order = market.client().enter("ALDER", "BUY", 1_000, "90.00")
+    order.wait(timeout=5)
+    reason, _, explanation = shown_text("docs/trading.md", "Reject reasons").partition(": ")
+    assert order.reject_reason == RejectCode[reason]
+    assert f"rejected: {explanation}" in str(market.why(order))
