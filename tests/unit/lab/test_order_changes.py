@@ -167,5 +167,5 @@ def test_a_bust_of_the_latest_trade_restores_the_last_price():
         (False, 0), (True, 101_000),
     ]  # fmt: skip
     data = market.market_data("AA")
-    data.wait(1)
-    assert data.book("AA").prices[0] == 101_000
+    data.next(1)
+    assert data["AA"].prices[0] == 101_000

@@ -82,6 +82,7 @@ WHY_CANCELED = {
     CancelReason.COLLAR: "market collars",
     CancelReason.POST_ONLY: "post only, meets a displayed order",
     CancelReason.SUPERVISORY: "supervisory",
+    CancelReason.SPLIT: "supervisory",
     CancelReason.USER: "user requested",
     CancelReason.SYSTEM: "system",
     CancelReason.TIMEOUT: "time in force has expired",
