@@ -130,7 +130,7 @@ def test_no_public_message_prints_a_price_or_money_in_units():
         if not (isinstance(kind, type) and issubclass(kind, msgspec.Struct)):
             continue
         names = kind.__struct_fields__
-        if wanted := [name for name in names if is_amount(name)]:
+        if wanted := [name for name in names if is_amount(name) and not name.startswith("is_")]:
             values = dict.fromkeys(names, 0) | dict.fromkeys(wanted, 900_000)
             values |= {name: None for name in ("order", "stood") if name in names}
             printed = repr(kind(**values))
