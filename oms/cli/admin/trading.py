@@ -82,7 +82,7 @@ def split(
     """Apply a stock split or reverse split to an instrument.
 
     The instrument must be halted or closed. Positions, open orders and prices are adjusted.
-    Fractional shares are paid in cash at the last price.
+    Partly filled orders are canceled. Fractional shares are paid in cash at the last price.
 
     Example: oms admin split ALDER 3:1
     """

@@ -72,8 +72,8 @@ def test_the_last_price_follows_busts_and_the_operator():
         for match_id, expected in ((2, "102"), (3, "100")):
             administer(served.venue, ac.BustTrade, match_id)
             assert await last_price() == expected
-        ticker = await served.call("GET", "/binance/api/v3/ticker/price?symbol=OAK")
-        assert ticker.body["price"] == "100"
+        quoted = await served.call("GET", "/binance/api/v3/ticker/price?symbol=OAK")
+        assert quoted.body["price"] == "100"
         held = await test_alpaca.ask(served, "GET", "/positions/OAK")
         assert held.body["current_price"] == "100"
         await enter(served, "rests")

@@ -182,6 +182,8 @@ def test_the_calls_deadline_is_the_orders() -> None:
         served.venue.is_full = False
         found = await refusal(served.call("GetOrder", pb.OrderWanted(client_order_id="late")))
         assert found.status == "NOT_FOUND"
+        closed = await served.call("ListOrders", pb.OrdersWanted(account="A1", open=False))
+        assert "first" not in [one.client_order_id for one in closed.orders]
         page = await served.call("ListOrders", pb.OrdersWanted(account="A1", open=True))
         assert [one.client_order_id for one in page.orders] == ["first"]
 
