@@ -17,6 +17,7 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.history.store import tables_of
+from oms.local import history_on_demand
 from oms.local.processes import HISTORY
 from tests.support.admin_verbs import admin
 from tests.support.leaders import leader_of
@@ -121,11 +122,20 @@ def test_each_fill_is_told_once_whoever_dies(venue, new_user, venue_client, pric
         assert {name for name in made if made[name] != kept[name]} == set()
 
 
+@pytest.fixture
+def without_database(venue):
+    """The venue has no reporting database, as after `oms up --no-projector`."""
+    shutil.rmtree(tables_of(venue.folder.path).parent, ignore_errors=True)
+    history_on_demand.forbid(venue.folder.path)
+    yield
+    history_on_demand.allow(venue.folder.path)
+
+
+@pytest.mark.usefixtures("without_database")
 def test_days_that_are_over_are_told_by_http(venue, new_user, venue_client, price):
     """The same rows, for a user that may read the account; and why there are none: nobody has made
     a report of this venue yet.
     """
-    shutil.rmtree(tables_of(venue.folder.path).parent, ignore_errors=True)
     user, password, _ = new_user()
     with venue_client(user) as client:
         trade(client, price, 2)
