@@ -6,6 +6,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 
 from typing import Final
 
+from tests.mutants.engine_faults_corrections import CORRECTIONS
 from tests.mutants.engine_faults_money import MONEY
 from tests.mutants.engine_faults_names import NAMES
 from tests.mutants.engine_faults_pegs import PEGS
@@ -193,5 +194,5 @@ QUEUES: Final = [
 ]
 
 CHANGES: Final = [
-    *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS,
+    *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS,
 ]

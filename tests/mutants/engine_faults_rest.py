@@ -126,7 +126,7 @@ CHECKS: Final = [
     Change(
         "lot not checked", "any quantity is a multiple of the lot", "risk.pxd",
         "order_qty % instrument.lot_size", "0",
-        "return UNLIKELY(instrument.lot_size != 1) and order_qty % instrument.lot_size",
+        "UNLIKELY(instrument.lot_size != 1) and order_qty % instrument.lot_size",
     ),
     Change(
         "kill not checked", "a killed account enters orders", "gate.pxd",

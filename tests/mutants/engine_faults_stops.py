@@ -64,8 +64,8 @@ STOPS: Final = [
         "stop.price + 1", "stop.price", "low = stop.price + 1",
     ),
     Change(
-        "limit stays behind", "a trailing stop enters with the limit it had at first", "stops.pxd",
-        "stop.price - stop.first", "0",
+        "limit stays behind", "a trailing stop enters with the limit it had at first",
+        "trailing.pxd", "stop.price - stop.first", "0",
         "cdef int64_t price = <int64_t>order.price + stop.price - stop.first",
     ),
     Change(
