@@ -13,7 +13,7 @@ from typing import Final
 
 import msgspec
 
-from oms.messages.printing import is_numeric_format, price_text
+from oms.messages.printing import price_text
 from oms.wire import ouch_messages as m
 
 Price = int | str | Decimal  # of a user; a float is read as its shortest text
@@ -32,13 +32,18 @@ class PriceUnits(int):
     larger. The client returns prices as this subclass of int, and accepts it without the warning
     that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too.
 
-    It prints as a decimal price, such as 90.00. ``int(price)`` and ``f"{price:d}"`` give the number
-    of units. Convert it with `int()` before you encode it with msgspec.
+    ``price.text`` is the decimal price, such as "90.00", which `repr()` also shows. As for any int,
+    `str()` gives the number of units. Convert it with `int()` before you encode it with msgspec.
     """
 
     __slots__ = ()
 
     def __str__(self) -> str:
+        return str(int(self))  # Programs write units to files and messages with it.
+
+    @property
+    def text(self) -> str:
+        """The decimal price, such as "90.00", or "market" for the price of a market order."""
         return "market" if self in _MARKET_UNITS else price_text(self, self._quantity_scale())
 
     def __repr__(self) -> str:
@@ -46,14 +51,10 @@ class PriceUnits(int):
             return "price_units(None)"
         scale = self._quantity_scale()
         return (
-            f"price_units('{self}', {PRICE_SCALE - scale})" if scale else f"price_units('{self}')"
+            f"price_units('{self.text}', {PRICE_SCALE - scale})"
+            if scale
+            else f"price_units('{self.text}')"
         )
-
-    def __format__(self, spec: str) -> str:
-        """Format the decimal price, or the number of units if `spec` has a numeric type."""
-        if is_numeric_format(spec) or "_" in spec or (spec and self in _MARKET_UNITS):
-            return format(int(self), spec)
-        return format(Decimal(str(self)), spec) if spec else str(self)
 
     def _quantity_scale(self) -> int:
         return getattr(self, "quantity_scale", 0)

@@ -1,19 +1,18 @@
 """OUCH's reject codes: names to compare with, and texts. Reasons that share a code are equal."""
 
+from enum import IntEnum
 from functools import cache
 from typing import Final
 
-from oms.messages.printing import NamedCode
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 
 _CODE: Final = OUCH_REJECT_CODE
 
 
-class RejectCode(NamedCode):
+class RejectCode(IntEnum):
     """The OUCH reject codes, for comparison with `OrderRejected.reason` and `Rejected.reason`.
 
     Some reasons share one OUCH code. Their members compare equal, and `name` is that of the first.
-    A member is an int, and prints as its name.
 
     Attributes:
         NOT_OFFERED: The venue does not support the requested feature.

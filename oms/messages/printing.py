@@ -8,10 +8,9 @@ quantity prints in its smallest unit, and a price prints per such unit.
 from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from enum import IntEnum, IntFlag
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:  # The build imports this module through `enums`, before msgspec is installed.
-    import msgspec
+import msgspec
 
 MONEY_SCALE: Final = 4
 _PRICES: Final = ("price", "trail", "peg_offset")
@@ -28,16 +27,11 @@ class NamedCode(IntEnum):
 
     def __format__(self, spec: str) -> str:
         """Format the name, unless `spec` is valid only for numbers, as in ``f"{state:d}"``."""
-        is_numeric = is_numeric_format(spec) or spec.startswith(("0", "+")) or spec.endswith(",")
+        is_numeric = spec.endswith((*_NUMERIC_FORMATS, ",")) or spec.startswith(("0", "+"))
         return format(self.value if is_numeric else self.name, spec)
 
 
-def is_numeric_format(spec: str) -> bool:
-    """Whether a format specification ends with a numeric type, such as "d"."""
-    return spec.endswith(_NUMERIC_FORMATS)
-
-
-def struct_text(message: "msgspec.Struct") -> str:
+def struct_text(message: msgspec.Struct) -> str:
     """Format all fields of a message."""
     return object_text(message, message.__struct_fields__)
 
@@ -62,6 +56,8 @@ def attribute_text(name: str, value: object, quantity_scale: int) -> str:
 
 def field_text(name: str, value: object, quantity_scale: int) -> str:
     """Format a value. The end of its name shows whether it is a price, a quantity or money."""
+    if isinstance(value, IntEnum):
+        return value.name
     if isinstance(value, int):
         if name.endswith(_PRICES):
             return price_text(value, quantity_scale)

@@ -43,7 +43,7 @@ def test_orders_and_events_show_decimal_prices():
     stop = client.enter("ALDER", "SELL", 100, "90.00", terms=Terms(stop_price="95.00"))
     stop.outcome(timeout=5)
     assert "SELL 100 ALDER @ 90.00, stop_price=95.00, LIVE" in str(stop)
-    assert f"{stop.price}" == "90.00"
+    assert stop.price.text == "90.00"
     client.enter("ALDER", "SELL", 10, "108.00")
     client.enter("ALDER", "BUY", 10, "108.00")
     fill = next(event for event in client.events(timeout=1) if isinstance(event, Executed))
@@ -61,28 +61,18 @@ def test_an_instrument_with_fractional_quantities_is_printed_in_its_own_scale():
         assert [str(one) for one in restarted.open_orders()] == [str(order)]
 
 
-def test_a_side_and_a_reject_code_print_as_names_and_remain_integers():
-    assert (str(Side.SELL), f"{Side.SELL:5}|", f"{RejectCode.HALTED}") == (
-        "SELL",
-        "SELL |",
-        "HALTED",
-    )
-    assert (f"{Side.SELL:d}", f"{Side.SELL:02}", json.dumps(Side.SELL)) == ("2", "02", "2")
+def test_a_side_and_a_reject_code_format_as_the_numbers_that_released_programs_send():
+    assert (f"54={Side.SELL}", str(RejectCode.HALTED), json.dumps(Side.SELL)) == ("54=2", "7", "2")
 
 
 @pytest.mark.parametrize(
     ("arguments", "text"), [(("90.00",), "90.00"), (("12.05", 2), "12.05"), ((None,), "market")]
 )
-def test_a_price_prints_as_a_decimal_and_remains_an_integer(arguments, text):
+def test_a_price_has_a_decimal_text_and_remains_an_integer(arguments, text):
     price = price_units(*arguments)
-    assert (str(price), f"{price}") == (text, text)
+    assert price.text == text
     assert eval(repr(price)) == price
-    assert f"{price:d}" == json.dumps(price) == str(int(price))
-
-
-def test_a_price_can_be_aligned_and_grouped():
-    price = price_units("1234.5")
-    assert (f"{price:>9}", f"{price:,}", f"{price:,d}") == ("  1234.50", "1,234.50", "12,345,000")
+    assert f"{price}" == str(price) == json.dumps(price) == str(int(price))
 
 
 def test_views_print_in_the_scale_of_their_instrument_and_keep_their_values():
