@@ -11,7 +11,7 @@ from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce
 from oms.messages.words import NS_PER_S
 from oms.wire.ouch_messages import PRICE_MARKET
 from tests.readers import own_terms
-from tests.readers.truth import Disagreement
+from tests.readers.truth import Disagreement, agree
 from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 
@@ -112,6 +112,8 @@ class ClientReader:
         truth = self._truth
         shown = {order.order_id: self._fields(order) for order in self._client.open_orders()}
         truth.check_live_orders(NAME, shown, lambda view: view.session_id == SESSION_ID)
+        held = [order.order_id for order in self._orders.values() if order.is_open]
+        agree(NAME, "the open orders that the program holds", sorted(held), sorted(shown))
         for order in self._orders.values():
             if order.order_id and order.replaced_by is None:
                 self._check_fills(order)
@@ -134,7 +136,7 @@ class ClientReader:
             "leaves_qty": truth.shares(order.leaves_qty, of),
             "cum_qty": truth.shares(order.kept_qty, of),
             "cum_qty_with_busts": truth.shares(order.cum_qty, of),
-            "order_qty_with_busts": truth.shares(order.order_qty, of),
+            "ouch_order_qty": truth.shares(order.order_qty, of),
             "is_hidden": terms.is_hidden,
             "public_id": order.public_id,
             "display_qty": truth.shares(terms.display_qty, of),

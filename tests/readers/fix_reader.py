@@ -9,12 +9,12 @@ from fractions import Fraction
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.reports import Reporter
 from oms.messages import words
-from oms.messages.enums import OrdType, Side
+from oms.messages.enums import Side
 
 LIVE = {b"0", b"1", b"5"}  # values of OrdStatus (39)
 PEGS = {b"R": "PEG_PRIMARY", b"P": "PEG_MARKET", b"M": "PEG_MIDPOINT"}
 ORD_TYPES = {b"1": "MARKET", b"2": "LIMIT", b"3": "STOP", b"4": "STOP_LIMIT", b"5": "MARKET"}
-ORD_TYPES |= {b"B": "LIMIT", b"K": OrdType.MARKET_TO_LIMIT.name}
+ORD_TYPES[b"B"] = "LIMIT"  # FIX 4.2 has the types 5 and B for the closing auction.
 TRIGGERED = {b"4", b"8"}  # values of ExecRestatementReason (378)
 COPY_SESSION_ID = 99
 
@@ -73,6 +73,9 @@ def _fields(report, *, is_named):
         "is_hidden": report.get(b"111") == b"0",
         "display_qty": _amount(report, b"111"),
     }
+    if report.get(b"40", b"K") == b"K":  # A market-to-limit order has no price until it trades.
+        del fields["price"]
+        return fields
     peg = PEGS.get(report.get(b"18", b"")[:1])
     if peg:
         offset = _amount(report, b"211")

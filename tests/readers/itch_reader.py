@@ -2,13 +2,12 @@
 
 from oms.client.market_data import MarketData
 from oms.lab.feed import ItchFeed
-from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType, Side, TimeInForce
+from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType, Side
 from oms.messages.queue_places import stands_at
-from tests.readers.truth import agree
+from tests.readers.truth import FOR_AUCTIONS, agree
 from tests.scenarios import world
 
 NAME = "ITCH"
-FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
 SETS_LAST_PRICE = {LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, CommandKind.SET_SCALES}
 
 

@@ -4,7 +4,8 @@ alice trades through the Python client. bob sends numbered orders, as an OUCH ga
 sends orders with client order IDs, as a FIX gateway does, or through REST or gRPC.
 """
 
-from oms.messages.enums import OrdType, Phase, Side, TimeInForce
+from oms.messages.enums import OrdType, Phase, Side
+from tests.readers.truth import FOR_AUCTIONS, WITHOUT_LIMIT
 from tests.scenarios import world
 
 AUCTION_TIMES = {
@@ -13,7 +14,6 @@ AUCTION_TIMES = {
     Phase.CLOSING_AUCTION: "at_the_close",
 }
 ROUTES = ("", "", " by=rest", " by=grpc")
-WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
 
 
 def new_order(dice):
@@ -61,7 +61,7 @@ def _limit(dice, who, sign):
 
 
 def _market(dice, who, _sign):
-    if who != "alice" and dice.chance(0.4):
+    if who == "carol" and dice.chance(0.6):  # OUCH has no market-to-limit order.
         return "best", _lifetime(dice, who)
     return "market", AUCTION_TIMES.get(dice.instrument.phase, "ioc")
 
@@ -156,10 +156,12 @@ def replace(dice, view, who, target):
 @_with_live_order
 def repeat_own_terms(dice, view, who, target):
     number = dice.next_number()
+    if view.ord_type == OrdType.MARKET:  # A replace makes a limit order, and needs a new price.
+        return
     if who == "carol":
         line = f"carol repeats {target} as c{number}{dice.choice(ROUTES[2:])}"
         yield from _renaming(dice, view, line, f"c{number}")
-    elif who == "alice" and view.time_in_force in {TimeInForce.DAY, TimeInForce.GTT}:
+    elif who == "alice" and view.time_in_force not in FOR_AUCTIONS:  # OUCH cannot repeat these.
         yield f"alice repeats {target} as #{number}"
 
 
@@ -204,16 +206,16 @@ def disable_entry(dice):
 def session_request(dice):
     """Requests that must not change any order."""
     number = dice.next_number()
-    yield dice.choice((
-        "bob query",
+    yield "bob query"
+    yield from dice.sample((
+        "bob query seq=1",
         f"bob asks for something else #{number}",
         f"bob cancel #{number}",
         f"bob buy 1 AAPL @ 10.00 #{number} late",
         f"bob buy 1 AAPL @ 10.00 #{number} seq=9999",
-        f"bob buy 1 AAPL @ 10.00 #{number} seq=1",
         f"carol asks about all named c{number} account=carol",
         "carol says 0",
-    ))  # fmt: skip
+    ), 2)  # fmt: skip
 
 
 def reconnect(dice):

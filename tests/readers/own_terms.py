@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from oms.messages.enums import EventKind, OrdType, TimeInForce
 from oms.messages.reasons import RejectReason as Reason
-from tests.readers.truth import Disagreement, agree
+from tests.readers.truth import WITHOUT_LIMIT, Disagreement, agree
 
 CIRCUMSTANCES = {
     Reason.MARKET_CLOSED, Reason.HALTED, Reason.ENTRY_OFF, Reason.ENTRY_DISABLED,
@@ -34,7 +34,7 @@ def replacing(reader, truth, order_id):
     if before is None:
         return
     life, kind = truth.lives[order_id], OrdType(before.ord_type).name
-    has_new_steps = truth.steps_changed_seq > life.first.event_seq
+    has_new_steps = truth.has_new_steps(order_id)
     events = truth.events[start:]
     for event in events:
         reason = event.reject_reason if event.kind == EventKind.ORDER_CANCELED else 0
@@ -52,5 +52,7 @@ def replacing(reader, truth, order_id):
             what = "a replace with its own terms changes the time in force"
             agree(reader, what, after.time_in_force, before.time_in_force, f"order {order_id}")
         for name in KEPT:
+            if name == "price" and before.ord_type in WITHOUT_LIMIT:
+                continue  # The venue computes the collar price again.
             what = f"a replace with its own terms changes the {name} of a {kind} order"
             agree(reader, what, getattr(after, name), getattr(before, name), f"order {order_id}")

@@ -100,12 +100,16 @@ class RestReader:
         await venue.change(asker, order, change)
 
     async def _repeat(self, order, change):
-        with own_terms.replacing(self.name, self._truth, int(order.order_id)):
+        truth, number = self._truth, int(order.order_id)
+        with own_terms.replacing(self.name, truth, number):
+            start = len(truth.events)
             try:
                 await self._venue.change(self._gateway.asker, order, change)
             except Refusal as refusal:
-                if refusal.code == "NOT_OFFERED":  # Other reasons are in the venue's events.
-                    raise Disagreement(self.name, "a change is not offered", refusal) from None
+                is_logged = len(truth.events) > start  # Then `replacing` judges the reason.
+                if not is_logged and not truth.has_new_steps(number):
+                    what = f"the gateway rejects an order's own terms as {refusal.code}"
+                    raise Disagreement(self.name, what, f"order {number}") from None
 
     def _amounts(self, request, instrument_id):
         view = self._truth.instruments[instrument_id]
@@ -156,14 +160,21 @@ class RestReader:
                 else:
                     self._seen[number] = int(order.seq)
                     agree(self.name, "leaves_qty of an ended order", order.leaves_qty, "0")
-                self._filled[truth.lives[number]] = Fraction(order.cum_qty)
-                truth.check_average(self.name, number, Fraction(order.avg_price or 0))
+                self._check_fills(order)
             self._check_account(account_id, await self._venue.account(account_id, 0))
         truth.check_live_orders(self.name, live)
         truth.check_positions(self.name, self._filled, ACCOUNTS)
         views = [self._venue.instrument(symbol) for symbol in world.SYMBOLS]
         for instrument in await self._venue.describe_instruments(views):
             await self._check_instrument(self.carry_answer(instrument))
+
+    def _check_fills(self, order):
+        truth, number = self._truth, int(order.order_id)
+        life = truth.lives[number]
+        if life.first.event_seq < truth.scales_changed_seq.get(life.first.instrument_id, 0):
+            return  # The API shows such an order in the new scales (README.md here, Known gaps).
+        self._filled[life] = Fraction(order.cum_qty)
+        truth.check_average(self.name, number, Fraction(order.avg_price or 0))
 
     def _check_account(self, account_id, answer):
         account, truth = self.carry_answer(answer), self._truth

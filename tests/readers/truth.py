@@ -1,15 +1,26 @@
 """What the readers are compared with: the engine's own views, in shares and units of money.
 
 The engine has no view of an order that has ended, or of a single fill. The events therefore supply
-the prices of each order's fills, which bound its average price, and the busted quantities.
+the prices of each order's fills, which bound its average price, and the quantities that were
+busted or subtracted by self-trade prevention.
 """
 
 from dataclasses import dataclass, field
 from fractions import Fraction
 
-from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType, Side
+from oms.messages.enums import (
+    CommandKind,
+    EventFlag,
+    EventKind,
+    LaterKind,
+    OrdType,
+    Side,
+    TimeInForce,
+)
+from oms.messages.reasons import CancelReason
 
 WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
+FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
 MOVES_POSITIONS = {
     CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER, LaterKind.SPLIT_SHARES,
 }  # fmt: skip
@@ -43,6 +54,7 @@ class Life:
     last: object  # the event of its acceptance or latest replace
     fills: dict = field(default_factory=dict)  # price and quantity by match ID, including busts
     busted: int = 0
+    prevented: int = 0  # the quantity that self-trade prevention has subtracted
 
     @property
     def is_named(self):
@@ -57,6 +69,7 @@ class Truth:
         self.lives = {}  # by every order ID that the order has had
         self.events = []
         self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
+        self.scales_changed_seq = {}  # by instrument ID, the last event that changed its scales
         self._by_number = {}
         self._positions_moved = 0  # counts the commands that move positions without a trade
         self._offsets = {}
@@ -105,16 +118,25 @@ class Truth:
                 )
             elif event.kind == EventKind.TRADE_BUSTED:
                 self.lives[event.order_id].busted += event.qty
+            elif event.kind == EventKind.ORDER_CANCELED and event.reason == CancelReason.SELF_TRADE:
+                self.lives[event.order_id].prevented += event.qty
             elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in CHANGES_STEPS:
                 self.steps_changed_seq = event.event_seq
+            elif event.kind == EventKind.ADMIN_APPLIED and event.qty == CommandKind.SET_SCALES:
+                self.scales_changed_seq[event.order_id] = event.event_seq
             elif event.kind == EventKind.ADMIN_APPLIED and event.qty in MOVES_POSITIONS:
                 self._positions_moved += 1
+
+    def has_new_steps(self, order_id):
+        """Whether the operator has changed a tick size or a lot size since the order's entry."""
+        return self.steps_changed_seq > self.lives[order_id].first.event_seq
 
     def expected(self, view):
         """The fields of a live order that the engine's view determines."""
         life, of = self.lives[view.order_id], view.instrument_id
-        # The engine subtracts a busted trade only from an order with a client order ID.
-        kept = view.cum_qty - (0 if life.is_named else life.busted)
+        # As OUCH requires, the total of a numbered order includes busts and prevented self-trades.
+        filled = view.cum_qty - (0 if life.is_named else life.prevented)
+        kept = filled - (0 if life.is_named else life.busted)
         fields = {
             "symbol": self.instruments[of].symbol,
             "side": Side(view.side).name,
@@ -125,8 +147,8 @@ class Truth:
             "leaves_qty": self.shares(view.leaves_qty, of),
             "cum_qty": self.shares(kept, of),
             "order_qty": self.shares(kept + view.leaves_qty, of),
-            "cum_qty_with_busts": self.shares(view.cum_qty, of),
-            "order_qty_with_busts": self.shares(view.cum_qty + view.leaves_qty, of),
+            "cum_qty_with_busts": self.shares(filled, of),
+            "ouch_order_qty": self.shares(view.cum_qty + view.leaves_qty, of),
             "ord_status": "PARTIALLY_FILLED" if kept else "NEW",
             "is_hidden": view.is_hidden,
             "peg_offset": self.price(view.peg_offset, of),
@@ -145,7 +167,9 @@ class Truth:
         views = {number: view for number, view in self.live.items() if is_shown(view)}
         agree(reader, "the live orders", sorted(shown), sorted(views))
         for number, view in views.items():
-            expected = self.expected(view)
+            expected, life = self.expected(view), self.lives[number]
+            if life.last.ord_type == OrdType.MARKET_TO_LIMIT and not life.fills:
+                del expected["ord_type"]  # Its events have the type LIMIT from the first fill on.
             for name, value in shown[number].items():
                 if name in expected:
                     about = f"{OrdType(view.ord_type).name} order {number}"

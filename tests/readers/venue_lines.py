@@ -106,13 +106,13 @@ def mass_cancel(dice):
 
 def reference_data(dice):
     """Commands that must not change any order."""
-    yield dice.choice((
+    yield from dice.sample((
         "admin adds currency 2 EUR rate=1.10",
         "admin has bob use the names of 0",
         "admin gives bob credential 1 PASSWORD salt=pepper verifier=hash",
         "admin makes room for 2048 ids",
         "admin forgets names",
-    ))  # fmt: skip
+    ), 2)  # fmt: skip
 
 
 def wait(dice):

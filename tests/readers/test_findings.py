@@ -1,0 +1,80 @@
+"""Sequences in which a reader once disagreed with the engine (README.md here, The lines)."""
+
+import pytest
+
+from tests.readers.run import play_lines
+
+FINDINGS = {
+    "a bust restores the last price": """
+        alice buy 3 AAPL @ 9.97 #1
+        bob sell 3 AAPL @ 9.97 #2
+        admin busts 1
+    """,
+    "a replace with its own terms keeps the distance that a trailing stop has gained": """
+        alice sell 2 AAPL @ market #1 stop=9.90 trail=0.10
+        alice sell 2 AAPL @ 9.85 #2 stop=9.90 trail=0.10
+        bob buy 1 AAPL @ 10.08 #3
+        carol sell 1 AAPL @ 10.08 named c4
+        bob buy 1 AAPL @ 10.02 #5
+        carol sell 1 AAPL @ 10.02 named c6
+        alice repeats #1 as #7
+        alice repeats #2 as #8
+        alice repeats #8 as #9
+    """,
+    "a triggered stop order can be replaced with its own terms": """
+        alice sell 12 AAPL @ 9.90 #1 stop=9.90
+        alice sell 12 AAPL @ market #2 stop=9.90
+        bob buy 1 AAPL @ 9.90 #3
+        carol sell 1 AAPL @ 9.90 named c4
+        alice repeats #1 as #5
+        alice repeats #2 as #6
+        alice repeats #5 as #7
+    """,
+    "a replace keeps the quantity that self-trade prevention has subtracted": """
+        alice sell 30 AAPL @ 10.00 #1
+        alice buy 10 AAPL @ 10.00 #2 self=decrement
+        alice repeats #1 as #3
+        alice reduce #3 to 25
+        alice repeats #3 as #4
+    """,
+    "a partial cancel by the venue lowers the total quantity": """
+        alice sell 30 AAPL @ 10.00 #1
+        raw CutOrder session_id=2 user_ref_num=1 order_id=1 left=20
+        alice repeats #1 as #2
+    """,
+    "the client recognizes the replacement of a stop order with a new protection price": """
+        alice sell 10 AAPL @ market #1 stop=9.90
+        alice replace #1 by #2 10 @ 9.41 stop=9.50
+    """,
+    "the rest of a triggered stop order has its protection price": """
+        bob buy 1 AAPL @ 9.90 #1
+        carol sell 12 AAPL @ market stop=9.95 named c2
+        alice sell 1 AAPL @ 9.90 #3
+    """,
+    "an order is explained in the units after a split": """
+        bob sell 6 AAPL @ 9.99 #1
+        admin phase AAPL HALTED
+        admin splits AAPL 3:1
+        admin phase AAPL CONTINUOUS
+        carol buy 10 AAPL @ 3.33 named c2
+    """,
+    "a gateway that starts late follows the replace of an older OUCH order": """
+        bob buy 5 AAPL @ 9.98 #1 gtc
+        admin ends day
+        admin starts day 20260106
+        bob replace #1 by #2 3 @ 9.99 gtc
+        admin ends day
+        admin starts day 20260107
+    """,
+    "a market-to-limit order that rests without a fill has a price": """
+        carol buy 60 AAPL @ 10.02 named c1
+        carol sell 20 AAPL @ best self=oldest named c2
+        carol repeats c2 as c3 by=rest
+    """,
+}
+
+
+@pytest.mark.parametrize("name", FINDINGS)
+def test_the_readers_agree_with_the_engine(name):
+    result = play_lines([line.strip() for line in FINDINGS[name].strip().splitlines()])
+    assert result.message == ""
