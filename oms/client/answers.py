@@ -41,6 +41,7 @@ def _answers_replace(message: m.Replaced, order: Order) -> bool:
         original.order_id == 0
         or _moves_price(order.terms, order.price)
         or _moves_price(original.terms, original.price)
+        or bool(original.terms.stop_price)  # It may have no limit, and a new protection price.
     )
     return is_same_price and message.qty <= order.order_qty
 

@@ -129,7 +129,9 @@ class OrderTable:
         order.kept_qty = original.kept_qty
         order.leaves_qty = message.qty
         if message.state == m.STATE_LIVE:
-            order.order_qty = original.cum_qty + message.qty
+            # The total also includes what self-trade prevention has subtracted.
+            used_qty = max(original.cum_qty, original.order_qty - original.leaves_qty)
+            order.order_qty = used_qty + message.qty
         original.state = OrderState.REPLACED
         original.replaced_by = order
         original.leaves_qty = 0
@@ -208,8 +210,8 @@ class OrderTable:
             order.state, order.leaves_qty = OrderState.CANCELED, 0
         if order.state is OrderState.CANCELED:
             _explain_cancel(order, message)
-        elif is_users and order.order_id:
-            order.order_qty = order.cum_qty + order.leaves_qty  # that is what was asked for
+        elif order.order_id and message.reason != CancelReason.SELF_TRADE:
+            order.order_qty -= message.qty
         return o.Canceled(**place, order=order, qty=message.qty, reason=chr(message.reason))
 
     @staticmethod

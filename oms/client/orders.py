@@ -81,7 +81,8 @@ class Order:
         state: The current `OrderState`.
         symbol: The instrument.
         side: The `Side`.
-        order_qty: The total quantity, including the filled quantity.
+        order_qty: The total quantity, including the filled quantity and any quantity that
+            self-trade prevention has subtracted.
         price: The limit price. For a market order, it equals ``price_units(None)``.
         time_in_force: The time in force, such as "DAY" or "IOC".
         firm: The account, or "" for the session's default account.

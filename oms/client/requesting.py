@@ -100,7 +100,8 @@ class Requesting(ABC, Generic[_Order]):
                 order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
                 rounded.
             terms: The attributes of the replacement. They are not inherited, so pass `order.terms`
-                to keep them. The stop terms of an order that has been triggered are left out.
+                to keep them. The stop terms of an order that has been triggered are left out. A
+                trailing stop keeps its present stop price, unless you pass a different one.
 
         Returns:
             The replacement, which is a new order object. Its state becomes IGNORED if the original

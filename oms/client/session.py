@@ -34,7 +34,7 @@ from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.queries import LOGIN, Queries
-from oms.client.term_fields import without_stop
+from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
@@ -178,7 +178,8 @@ class Session(Generic[OrderT]):
         replacement.price = self._read_limit(order.symbol, price)
         replacement.firm = order.firm
         replacement.cl_ord_id = cl_ord_id
-        replacement.terms = without_stop(terms, order.terms) if order.is_triggered else terms
+        adjusted = without_stop if order.is_triggered else with_present_stop
+        replacement.terms = terms if terms is NO_TERMS else adjusted(terms, order.terms)
         replacement.original = order
         packet = requests.replace_packet(replacement, order)
         if not order.is_open:

@@ -63,8 +63,18 @@ def without_stop(terms: Terms, triggered: Terms) -> Terms:
     return replace(terms, stop_price=0, trail=0, is_stop_on_best=False)
 
 
+def with_present_stop(terms: Terms, waiting: Terms) -> Terms:
+    """Remove a stop price that only repeats that of a trailing stop, which may have moved since.
+
+    The venue then keeps the present stop price.
+    """
+    if not (terms.trail and waiting.trail) or _stop_of(terms)[0] != _stop_of(waiting)[0]:
+        return terms
+    return replace(terms, stop_price=0)
+
+
 def _stop_of(terms: Terms) -> tuple[int, int]:
-    return price_units(terms.stop_price), price_units(terms.trail)
+    return price_units(terms.stop_price or "0"), price_units(terms.trail or "0")
 
 
 def _price_type_code(peg: str) -> int:

@@ -76,6 +76,8 @@ def explain(entries: Entries, name: str, user: str = "") -> "Why":
     why = Why(engine, order)
     if refusal:
         why.became = f"rejected: {refusal}"
+    elif order.is_over and order.order_qty <= order.traded:
+        why.became = "ended by a replace whose total quantity was already filled"
     else:
         why.follow_order(entries(found_at))
     return why

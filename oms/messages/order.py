@@ -66,6 +66,7 @@ _PROTECTED: Final = int(RestatedReason.PROTECTED)
 SPLIT: Final = int(RestatedReason.SPLIT)
 _BY_VENUE: Final = CancelReason.SUPERVISORY.name
 _LIMIT: Final = int(OrdType.LIMIT)
+_MARKET_TO_LIMIT: Final = int(OrdType.MARKET_TO_LIMIT)
 _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
 _HAS_TERMS: Final = int(EventFlag.HAS_TERMS)  # arithmetic on flag enums costs more than the rest
@@ -203,6 +204,9 @@ class Orders:
             old = self._by_ref.get((event.session_id, event.orig_user_ref_num))
         if old is None:
             order = new_state(event)
+            if event.kind not in ENTERS and event.leaves_qty and event.user_ref_num:
+                # Its entry was not seen, but a later replace must find it.
+                self._by_ref[event.session_id, event.user_ref_num] = order
         else:
             self.by_id.pop(old.order_id, None)
             if old.traded:
@@ -394,7 +398,9 @@ def _set_as_named(order: OrderState, name: OrderName) -> None:
     order.status = name.ord_status
     order.traded, order.value = name.traded, name.value
     order.order_qty = name.order_qty
-    order.price, order.ord_type = name.price, name.ord_type
+    if name.ord_type != _MARKET_TO_LIMIT:  # Only the event of its entry has such an order's price.
+        order.price = name.price
+    order.ord_type = name.ord_type
     order.time_in_force = name.time_in_force
 
 

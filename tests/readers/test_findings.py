@@ -58,6 +58,11 @@ FINDINGS = {
         admin phase AAPL CONTINUOUS
         carol buy 10 AAPL @ 3.33 named c2
     """,
+    "an order that a replace has ended is not explained as filled": """
+        bob sell 10 AAPL @ 10.00 #1
+        carol buy 6 AAPL @ 10.00 named c2
+        bob replace #1 by #3 5 @ 10.00
+    """,
     "a gateway that starts late follows the replace of an older OUCH order": """
         bob buy 5 AAPL @ 9.98 #1 gtc
         admin ends day
