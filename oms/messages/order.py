@@ -320,6 +320,8 @@ def change(
         _apply_entry(order, event, name, data, offset)
     elif kind == CANCELED:
         _apply_cancel(order, event)
+        if order.has_terms and not order.is_named:
+            name = None  # It belongs to another protocol's cancel, and lacks this order's sums.
     elif kind == BUSTED:
         _apply_bust(order, event)
     elif event.reason == SPLIT:

@@ -126,7 +126,8 @@ class ClientReader:
         of, state = life.first.instrument_id, (order.cum_qty, order.kept_qty, order.cum_value)
         if order.is_open or self._filled.get(life, (None,))[0] != state:
             self._filled[life] = state, truth.shares(order.kept_qty, of)
-            truth.check_average(NAME, order.order_id, truth.price(Fraction(order.avg_price), of))
+            average = truth.price(Fraction(order.avg_price), of)
+            truth.check_average(NAME, order.order_id, order.cum_qty, average)
 
     def _fields(self, order):
         truth, terms = self._truth, order.terms

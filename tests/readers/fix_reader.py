@@ -47,7 +47,7 @@ class FixReader:
                 live[number] = _fields(report, is_named=life.is_named)
             if life.is_named:
                 filled[life] = _amount(report, b"14")
-                truth.check_average(self._name, number, _amount(report, b"6"))
+                truth.check_average(self._name, number, filled[life], _amount(report, b"6"))
         truth.check_live_orders(self._name, live)
         truth.check_positions(self._name, filled, {3})
 

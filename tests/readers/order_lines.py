@@ -168,6 +168,8 @@ def repeat_own_terms(dice, view, who, target):
 @_with_live_order
 def reduce(dice, view, who, target):
     qty = max(view.cum_qty + view.leaves_qty - dice.choice((1, dice.instrument.lot_size)), 0)
+    if who != "carol" and dice.chance(0.2):
+        who, target = "carol", _by_numbers(view)
     name = f" named c{dice.next_number()}" if who == "carol" else ""
     yield f"{who} reduce {target} to {qty}{name}"
 
@@ -176,10 +178,15 @@ def reduce(dice, view, who, target):
 def cancel(dice, view, who, target):
     if who == "carol":
         yield f"carol cancel {target} named c{dice.next_number()}{dice.choice(ROUTES)}"
-    elif who == "bob" and dice.chance(0.3):
-        yield f"carol cancel bob:{view.user_ref_num}:{view.order_id} named c{dice.next_number()}"
+    elif dice.chance(0.5):
+        yield f"carol cancel {_by_numbers(view)} named c{dice.next_number()}{dice.choice(ROUTES)}"
     else:
         yield f"{who} cancel {target}"
+
+
+def _by_numbers(view):
+    """Refer to the order of another session."""
+    return f"{world.PEOPLE[view.account_id]}:{view.user_ref_num}:{view.order_id}"
 
 
 @_with_live_order

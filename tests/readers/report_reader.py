@@ -57,7 +57,7 @@ def _check_orders(db, truth):
             continue
         number, filled = row["order_id"], row["filled"] - row["busted"]
         agree(NAME, "the sum of an order's fills", kept[truth.lives[number]], filled)
-        truth.check_average(NAME, number, _amount(row["average_price"]))
+        truth.check_average(NAME, number, row["filled"], _amount(row["average_price"]))
         if row["status"] not in {"NEW", "PARTIALLY_FILLED"}:
             continue
         fields = live[number] = {name: _amount(row[column]) for name, column in FIELDS.items()}

@@ -91,7 +91,10 @@ class RestReader:
             entry = self.carry_request(contract.OrderEntry, self._entry_fields(request))
             await venue.enter(asker, entry, name)
             return
-        order = await venue.order_by_name(asker, named.meant.client_order_id.decode())
+        if named.meant.order_id:
+            order = await venue.order(asker, named.meant.order_id)
+        else:
+            order = await venue.order_by_name(asker, named.meant.client_order_id.decode())
         if isinstance(request, c.CancelOrder):
             await venue.cancel(asker, order, contract.ENTER_WITHIN_MS)
             return
@@ -174,7 +177,7 @@ class RestReader:
         if life.first.event_seq < truth.scales_changed_seq.get(life.first.instrument_id, 0):
             return  # The API shows such an order in the new scales (README.md here, Known gaps).
         self._filled[life] = Fraction(order.cum_qty)
-        truth.check_average(self.name, number, Fraction(order.avg_price or 0))
+        truth.check_average(self.name, number, self._filled[life], Fraction(order.avg_price or 0))
 
     def _check_account(self, account_id, answer):
         account, truth = self.carry_answer(answer), self._truth

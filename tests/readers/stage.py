@@ -25,7 +25,7 @@ OPENING = (
     f"admin rules {RULES_KNOWN}",
     "admin opens session 5 for carol protocol=HTTP account=carol",
     f"admin opens session 6 for admin protocol=HTTP options=4 name={GATEWAY_NAME}",
-    "admin grants carol for alice READ",
+    "admin grants carol for alice READ CANCEL",
     "admin grants carol for bob READ CANCEL",
     "admin grants carol for carol READ ENTER CANCEL",
     "admin fees 1 to=bob maker=-200 taker=3000",

@@ -63,6 +63,15 @@ FINDINGS = {
         carol buy 6 AAPL @ 10.00 named c2
         bob replace #1 by #3 5 @ 10.00
     """,
+    "an OUCH order keeps its average price when another protocol cancels it": """
+        bob sell 30 AAPL @ 10.00 #1
+        bob sell 30 AAPL @ 10.01 #2
+        alice buy 10 AAPL @ 10.00 #3
+        carol cancel bob:1:1 named - by=rest
+        alice buy 10 AAPL @ 10.01 #4
+        carol reduce bob:2:2 to 25 named c5
+        carol cancel bob:2:2 named c6
+    """,
     "a gateway that starts late follows the replace of an older OUCH order": """
         bob buy 5 AAPL @ 9.98 #1 gtc
         admin ends day

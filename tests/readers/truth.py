@@ -175,9 +175,9 @@ class Truth:
                     about = f"{OrdType(view.ord_type).name} order {number}"
                     agree(reader, name, value, expected[name], about)
 
-    def check_average(self, reader, order_id, average):
+    def check_average(self, reader, order_id, filled, average):
         """An average price must be one at which the order could have traded."""
-        if not average:
+        if not filled:
             return
         life, view = self.lives[order_id], self.live.get(order_id)
         prices = [price for price, _ in life.fills.values()]
