@@ -48,7 +48,8 @@ class Minutes:
     def __init__(self) -> None:
         self.bars: dict[int, Bar] = {}  # by start
         self.seq = 0  # the topic's number of the last event that was read
-        self._busted: set[int] = set()  # match_id
+        self._busted: dict[int, int] = {}  # quantities by match_id
+        self._last_match_id = 0  # of the last trade or auction that was read
         self._turn = asyncio.Lock()
 
     async def read_on(self, channel: Channel) -> None:
@@ -66,16 +67,23 @@ class Minutes:
             kind, seq, topic_seq, time_ns, price, qty, match_id = _FIELDS.unpack_from(data, offset)
             self.seq = max(self.seq, topic_seq)
             if kind == _BUST and match_id not in self._busted:
-                self._busted.add(match_id)
-                self.bars, self.seq = {}, 0
+                self._busted[match_id] = qty
+                self.bars, self.seq, self._last_match_id = {}, 0, 0
                 return
             if kind == _CALL_TRADE:
                 qty, price, _, match_id = unpack_auction(data, offset)
+                qty -= self._busted_in_auction(match_id)
             elif kind != _TRADE:
                 continue
-            if match_id not in self._busted:
+            self._last_match_id = match_id
+            if qty and match_id not in self._busted:
                 start_ns = time_ns - time_ns % MINUTE_NS
                 trade = Bar(start_ns, price, price, price, price, qty, seq, price * qty)
                 self.bars[start_ns] = join(self.bars.get(start_ns), trade)
                 if len(self.bars) > MINUTES_MAX:
                     del self.bars[next(iter(self.bars))]
+
+    def _busted_in_auction(self, match_id: int) -> int:
+        """An auction is published as one total, whose match_id follows those of its trades."""
+        busted = self._busted.items()
+        return sum(qty for one, qty in busted if self._last_match_id < one < match_id)

@@ -204,15 +204,30 @@ cdef class ItchBook:
         cdef const int64_t* record
         cdef Py_ssize_t at = len(self.trades)
         prices = [price for price, qty in self.traded.items() if qty > 0]
-        busted = set()  # match IDs
+        busted = {}  # quantities by match ID
         while at and prices:
             at -= TRADE_WORDS * sizeof(int64_t)
             record = <const int64_t*>(PyByteArray_AS_STRING(self.trades) + at)
             if record[4] < 0:
-                busted.add(record[2])
-            elif record[4] > 0 and record[2] not in busted and record[3] in prices:
+                busted[record[2]] = -record[4]
+            elif record[4] > self.busted_of(at, busted) and record[3] in prices:
                 return record[3], min(prices), max(prices)
         return 0, 0, 0
+
+    cdef object busted_of(self, Py_ssize_t at, dict busted):
+        """The busted part of the record at `at`. An auction has one record for all its trades,
+        whose match IDs lie between that of the record before and its own.
+        """
+        cdef const char* trades = PyByteArray_AS_STRING(self.trades)
+        cdef const int64_t* record = <const int64_t*>(trades + at)
+        match_id, before = record[2], 0
+        if record[5] or not busted:  # Only an auction has no side.
+            return busted.get(match_id, 0)
+        while at and not before:
+            at -= TRADE_WORDS * sizeof(int64_t)
+            record = <const int64_t*>(trades + at)
+            before = record[2] if record[4] > 0 else 0
+        return sum([qty for one, qty in busted.items() if before < one <= match_id])
 
     def trades_since(self, uint64_t number):
         cdef Py_ssize_t at = PyByteArray_GET_SIZE(self.trades), step = TRADE_WORDS * sizeof(int64_t)

@@ -2,49 +2,41 @@
 
 from oms.client.market_data import MarketData
 from oms.lab.feed import ItchFeed
-from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType, Side
+from oms.messages.enums import OrdType, Side
 from oms.messages.queue_places import stands_at
 from tests.readers.truth import FOR_AUCTIONS, agree
 from tests.scenarios import world
 
 NAME = "ITCH"
-SETS_LAST_PRICE = {LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, CommandKind.SET_SCALES}
 
 
 class ItchReader:
     def __init__(self, stage, truth):
         self._truth = truth
         self._market = MarketData(ItchFeed(stage, 0), world.SYMBOLS)
-        self._read = 0
-        self._set_by_operator = set()  # instruments whose last price is not that of a trade
-        self._ever_set = set()  # A bust can restore such a price.
 
     def check(self):
         truth = self._truth
         while self._market.next(0) is not None:
             pass
-        self._note_last_prices()
         if not truth.is_day_open:  # The stream has ended with the day.
             return
         for of, symbol in enumerate(world.SYMBOLS, 1):
             book = self._market[symbol]
             views = [view for view in truth.live.values() if view.instrument_id == of]
             self._check_orders(book, [view for view in views if _is_displayed(view)])
-            if book.prices[0] and of not in self._set_by_operator:
+            if book.prices[0] and truth.is_priced_by_trade(of) and self._knows_every_bust(of):
                 last_price = truth.instruments[of].last_price
                 agree(NAME, "the last price", book.prices[0], last_price, symbol)
 
-    def _note_last_prices(self):
-        """ITCH has the prices of trades, and no message for a last price from another source."""
-        for event in self._truth.events[self._read :]:
-            if event.kind in {EventKind.TRADE, EventKind.AUCTION_TRADE}:
-                self._set_by_operator.discard(event.instrument_id)
-            elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in SETS_LAST_PRICE:
-                self._set_by_operator.add(event.order_id)
-                self._ever_set.add(event.order_id)
-            elif event.kind == EventKind.TRADE_BUST and event.instrument_id in self._ever_set:
-                self._set_by_operator.add(event.instrument_id)
-        self._read = len(self._truth.events)
+    def _knows_every_bust(self, of):
+        """ITCH has no quantity for an auction trade between two orders that are not displayed."""
+        truth = self._truth
+        shown = self._market[world.SYMBOLS[of - 1]].trades
+        known = set(shown["match_id"][shown["qty"] < 0].tolist())
+        return all(
+            one in known or one not in truth.auction_matches for one in truth.busts_today[of]
+        )
 
     def _check_orders(self, book, views):
         shown = {number: (side, price, qty) for number, price, qty, side in book.orders.tolist()}

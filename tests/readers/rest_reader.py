@@ -170,6 +170,16 @@ class RestReader:
         views = [self._venue.instrument(symbol) for symbol in world.SYMBOLS]
         for instrument in await self._venue.describe_instruments(views):
             await self._check_instrument(self.carry_answer(instrument))
+            await self._check_bars(instrument.symbol)
+
+    async def _check_bars(self, symbol):
+        """The routes of bars and statistics add up these minutes."""
+        truth, of = self._truth, world.instrument_id(symbol)
+        bars = [*(await self._venue.minutes(symbol)).bars.values()]
+        agree(self.name, "the volume of bars", sum(one.qty for one in bars), truth.volumes[of])
+        if bars and truth.is_priced_by_trade(of):
+            last_price = truth.instruments[of].last_price
+            agree(self.name, "the last price of bars", bars[-1].close, last_price, symbol)
 
     def _check_fills(self, order):
         truth, number = self._truth, int(order.order_id)

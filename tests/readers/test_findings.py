@@ -72,6 +72,19 @@ FINDINGS = {
         carol reduce bob:2:2 to 25 named c5
         carol cancel bob:2:2 named c6
     """,
+    "a busted auction trade leaves the bars and the last price": """
+        bob sell 1 AAPL @ 10.00 #1
+        carol buy 1 AAPL @ 10.00 named c2
+        bob sell 1 AAPL @ 10.02 #3
+        carol buy 1 AAPL @ 10.02 named c4
+        admin phase AAPL OPENING_AUCTION
+        alice sell 2 AAPL @ 10.00 #5
+        bob sell 3 AAPL @ 10.00 #6
+        carol buy 5 AAPL @ 10.00 named c7
+        admin phase AAPL CONTINUOUS
+        admin busts 3
+        admin busts 4
+    """,
     "a gateway that starts late follows the replace of an older OUCH order": """
         bob buy 5 AAPL @ 9.98 #1 gtc
         admin ends day

@@ -5,6 +5,7 @@ the prices of each order's fills, which bound its average price, and the quantit
 busted or subtracted by self-trade prevention.
 """
 
+from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from fractions import Fraction
 
@@ -13,6 +14,7 @@ from oms.messages.enums import (
     EventFlag,
     EventKind,
     LaterKind,
+    Liquidity,
     OrdType,
     Side,
     TimeInForce,
@@ -24,6 +26,8 @@ FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
 MOVES_POSITIONS = {
     CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER, LaterKind.SPLIT_SHARES,
 }  # fmt: skip
+SETS_LAST_PRICE = {LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, CommandKind.SET_SCALES}
+IN_AUCTION = {Liquidity.OPENING, Liquidity.CLOSING, Liquidity.HALT}
 CHANGES_STEPS = {CommandKind.SET_INSTRUMENT, CommandKind.SET_TICKS}
 ROUNDING = Fraction(1, 10_000)  # Reports round an average price to four decimals.
 
@@ -70,6 +74,11 @@ class Truth:
         self.events = []
         self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
         self.scales_changed_seq = {}  # by instrument ID, the last event that changed its scales
+        self.auction_matches = set()
+        self.busts_today = defaultdict(list)  # match IDs by instrument ID
+        self.volumes = Counter()  # by instrument ID, without busted trades
+        self._repriced = set()  # instruments whose last price the operator has ever changed
+        self._traded_since = set()  # those of them whose last price is that of a later trade
         self._by_number = {}
         self._positions_moved = 0  # counts the commands that move positions without a trade
         self._offsets = {}
@@ -103,6 +112,7 @@ class Truth:
     def _hear(self, _data, events):
         for event in events:
             self.events.append(event)
+            self._follow_trades(event)
             number = event.session_id, event.user_ref_num
             if event.kind == EventKind.ORDER_ACCEPTED:
                 self.lives[event.order_id] = self._by_number[number] = Life(event, event)
@@ -126,6 +136,27 @@ class Truth:
                 self.scales_changed_seq[event.order_id] = event.event_seq
             elif event.kind == EventKind.ADMIN_APPLIED and event.qty in MOVES_POSITIONS:
                 self._positions_moved += 1
+
+    def _follow_trades(self, event):
+        of = event.instrument_id
+        if event.kind == EventKind.ORDER_EXECUTED and event.side == Side.BUY:
+            self.volumes[of] += event.qty
+            self._traded_since.add(of)
+            if event.reason in IN_AUCTION:
+                self.auction_matches.add(event.match_id)
+        elif event.kind == EventKind.TRADE_BUST:
+            self.volumes[of] -= event.qty
+            self.busts_today[of].append(event.match_id)
+            self._traded_since.discard(of)  # It may have restored the operator's price.
+        elif event.kind == EventKind.ADMIN_APPLIED and event.qty in SETS_LAST_PRICE:
+            self._repriced.add(event.order_id)
+            self._traded_since.discard(event.order_id)
+        elif event.kind == EventKind.DAY_STARTED:
+            self.busts_today.clear()
+
+    def is_priced_by_trade(self, instrument_id):
+        """Whether the last price must be that of the latest trade that was not busted."""
+        return instrument_id not in self._repriced or instrument_id in self._traded_since
 
     def has_new_steps(self, order_id):
         """Whether the operator has changed a tick size or a lot size since the order's entry."""

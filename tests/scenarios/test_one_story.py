@@ -20,8 +20,8 @@ from oms.history.order_rows import Kinds, OrderRow, OrderRows, bust
 from oms.history.standings import standing_of
 from oms.link.directory import DirectoryIndex
 from oms.messages import words
-from oms.messages.enums import EventKind
-from oms.messages.event_records import Event, unpack_event
+from oms.messages.enums import EventFlag, EventKind
+from oms.messages.event_records import Event, names_at, unpack_event
 from oms.messages.order import ENTERS, REFUSALS, Happened, happened
 from tests.scenarios.play import SCENARIOS, Player
 
@@ -139,7 +139,10 @@ def compare_log(
     else:
         assert line.side == today.side
         is_told = now.order.is_named or event.kind in ENTERS  # OUCH's own ids come only once
-        assert line.client_order_id == (today.client_order_id or "" if is_told else "")
+        name = today.client_order_id or "" if is_told else ""
+        if event.flags & EventFlag.HAS_NAME and not now.order.is_named:
+            name = words.text(names_at(data, offset)[0].client_order_id)  # of a cancel request
+        assert line.client_order_id == name
         is_bust = event.kind == EventKind.TRADE_BUSTED  # without an id it has no other fields
         assert line.open_quantity == today.leaves_qty or (is_bust and not now.order.is_named)
 
