@@ -176,7 +176,10 @@ class RestReader:
         """The routes of bars and statistics add up these minutes."""
         truth, of = self._truth, world.instrument_id(symbol)
         bars = [*(await self._venue.minutes(symbol)).bars.values()]
-        agree(self.name, "the volume of bars", sum(one.qty for one in bars), truth.volumes[of])
+        volume, days = sum(one.qty for one in bars), [day[of] for day in truth.volumes]
+        older = {sum(days[first:-2]) for first in range(len(days))}  # A gateway may have these.
+        if volume - sum(days[-2:]) not in older:
+            raise Disagreement(self.name, "the volume of bars", f"shows {volume} for {days}")
         if bars and truth.is_priced_by_trade(of):
             last_price = truth.instruments[of].last_price
             agree(self.name, "the last price of bars", bars[-1].close, last_price, symbol)

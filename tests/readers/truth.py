@@ -16,6 +16,7 @@ from oms.messages.enums import (
     LaterKind,
     Liquidity,
     OrdType,
+    Phase,
     Side,
     TimeInForce,
 )
@@ -76,7 +77,7 @@ class Truth:
         self.scales_changed_seq = {}  # by instrument ID, the last event that changed its scales
         self.auction_matches = set()
         self.busts_today = defaultdict(list)  # match IDs by instrument ID
-        self.volumes = Counter()  # by instrument ID, without busted trades
+        self.volumes = [Counter()]  # for each day, by instrument ID, without busted trades
         self._repriced = set()  # instruments whose last price the operator has ever changed
         self._traded_since = set()  # those of them whose last price is that of a later trade
         self._by_number = {}
@@ -140,12 +141,12 @@ class Truth:
     def _follow_trades(self, event):
         of = event.instrument_id
         if event.kind == EventKind.ORDER_EXECUTED and event.side == Side.BUY:
-            self.volumes[of] += event.qty
+            self.volumes[-1][of] += event.qty
             self._traded_since.add(of)
             if event.reason in IN_AUCTION:
                 self.auction_matches.add(event.match_id)
         elif event.kind == EventKind.TRADE_BUST:
-            self.volumes[of] -= event.qty
+            self.volumes[-1][of] -= event.qty
             self.busts_today[of].append(event.match_id)
             self._traded_since.discard(of)  # It may have restored the operator's price.
         elif event.kind == EventKind.ADMIN_APPLIED and event.qty in SETS_LAST_PRICE:
@@ -153,6 +154,7 @@ class Truth:
             self._traded_since.discard(event.order_id)
         elif event.kind == EventKind.DAY_STARTED:
             self.busts_today.clear()
+            self.volumes.append(Counter())
 
     def is_priced_by_trade(self, instrument_id):
         """Whether the last price must be that of the latest trade that was not busted."""
@@ -185,6 +187,9 @@ class Truth:
             "peg_offset": self.price(view.peg_offset, of),
             "public_id": view.public_id or view.order_id,
         }
+        if view.ord_type in WITHOUT_LIMIT and self.instruments[of].phase != Phase.CONTINUOUS:
+            # A triggered stop sale has a new protection price, which is reported when it enters.
+            del fields["worst_price"]
         if view.display_qty:
             fields["display_qty"] = self.shares(view.display_qty, of)
         if view.stop_price:

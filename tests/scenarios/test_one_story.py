@@ -5,6 +5,7 @@ The API's present answer is compared with its later answer for a past day, with 
 """
 
 from collections import defaultdict
+from fractions import Fraction
 
 import pytest
 
@@ -17,12 +18,14 @@ from oms.gateways.api.order_states import OrderStates
 from oms.gateways.fix.reports import Reporter
 from oms.gateways.grpc.messages import to_message
 from oms.history.order_rows import Kinds, OrderRow, OrderRows, bust
+from oms.history.splits import Ratio
 from oms.history.standings import standing_of
 from oms.link.directory import DirectoryIndex
 from oms.messages import words
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import Event, names_at, unpack_event
 from oms.messages.order import ENTERS, REFUSALS, Happened, happened
+from oms.messages.reasons import RestatedReason
 from tests.scenarios.play import SCENARIOS, Player
 
 
@@ -36,10 +39,17 @@ class Story(Player):
         self.made = defaultdict(list)
         self.kinds = Kinds(0, self.made)
         self.kept: dict[int, OrderRow] = {}  # by first_seq
+        self.ratios: dict[int, Fraction] = {}  # of the present entry's splits, by instrument
         self.compared = 0
 
+    def all_splits(self) -> dict[int, Fraction]:
+        instruments = self.engine.directory().instruments
+        return {one.instrument_id: Fraction(one.new_shares, one.old_shares) for one in instruments}
+
     def _apply(self, entry: bytes) -> None:
+        before = self.all_splits()
         super()._apply(entry)
+        self.ratios = {of: now / before.get(of, 1) for of, now in self.all_splits().items()}
         data = self.engine.events()
         directory = self.engine.directory()
         for at, kind in enumerate(data[::EVENT_BYTES]):
@@ -74,6 +84,8 @@ class Story(Player):
                 assert not event.ord_type  # a mass cancel was refused
                 return
             row = self.kept[found.order.first_seq] = found
+            if event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.SPLIT:
+                row.split(Ratio(*self.ratios[event.instrument_id].as_integer_ratio()))
         (
             first_seq, order_id, _, _, account_id, instrument_id, session_id, user_ref_num,
             client_order_id, kind, price, filled, canceled, still_open, busted, value, fee, _,
