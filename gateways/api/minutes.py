@@ -48,7 +48,7 @@ class Minutes:
     def __init__(self) -> None:
         self.bars: dict[int, Bar] = {}  # by start
         self.seq = 0  # the topic's number of the last event that was read
-        self._busted: dict[int, int] = {}  # quantities by match_id
+        self._busted: dict[int, tuple[int, int]] = {}  # event_seq and quantity, by match_id
         self._last_match_id = 0  # of the last trade or auction that was read
         self._turn = asyncio.Lock()
 
@@ -67,12 +67,12 @@ class Minutes:
             kind, seq, topic_seq, time_ns, price, qty, match_id = _FIELDS.unpack_from(data, offset)
             self.seq = max(self.seq, topic_seq)
             if kind == _BUST and match_id not in self._busted:
-                self._busted[match_id] = qty
+                self._busted[match_id] = seq, qty
                 self.bars, self.seq, self._last_match_id = {}, 0, 0
                 return
             if kind == _CALL_TRADE:
                 qty, price, _, match_id = unpack_auction(data, offset)
-                qty -= self._busted_in_auction(match_id)
+                qty -= self._busted_in_auction(match_id=match_id, event_seq=seq)
             elif kind != _TRADE:
                 continue
             self._last_match_id = match_id
@@ -83,7 +83,10 @@ class Minutes:
                 if len(self.bars) > MINUTES_MAX:
                     del self.bars[next(iter(self.bars))]
 
-    def _busted_in_auction(self, match_id: int) -> int:
+    def _busted_in_auction(self, *, match_id: int, event_seq: int) -> int:
         """An auction is published as one total, whose match_id follows those of its trades."""
-        busted = self._busted.items()
-        return sum(qty for one, qty in busted if self._last_match_id < one < match_id)
+        return sum(
+            qty
+            for busted_id, (bust_seq, qty) in self._busted.items()
+            if self._last_match_id < busted_id < match_id and bust_seq > event_seq
+        )

@@ -85,6 +85,19 @@ FINDINGS = {
         admin busts 3
         admin busts 4
     """,
+    "the bust of an earlier day is not subtracted from an auction": """
+        alice sell 1 AAPL @ 10.00 #1
+        bob buy 1 AAPL @ 10.00 #2
+        admin busts 1
+        admin ends day
+        admin starts day 20260106
+        admin ends day
+        admin starts day 20260107
+        alice sell 3 AAPL @ 10.00 #3
+        bob buy 3 AAPL @ 10.00 #4
+        admin phase AAPL CONTINUOUS
+        admin busts 2
+    """,
     "a gateway that starts late follows the replace of an older OUCH order": """
         bob buy 5 AAPL @ 9.98 #1 gtc
         admin ends day
