@@ -87,7 +87,10 @@ def test_every_price_of_the_feeds_reads_in_units(message) -> None:
     fields = {field.name: field.type for field in msgspec.structs.fields(message)}
     made = message(**{name: kind() for name, kind in fields.items()})
     for name in fields:
-        is_price = "price" in name or name in {"trail", "peg_offset"}
+        is_price = (name.endswith("price") and not name.startswith("is_")) or name in {
+            "trail",
+            "peg_offset",
+        }
         assert isinstance(getattr(made, name), PriceUnits) == is_price, name
 
 
