@@ -12,6 +12,7 @@ import msgspec
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
+from oms.messages.link import Orders
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):
@@ -42,6 +43,16 @@ class Replay(msgspec.Struct, frozen=True, gc=False):
     began_ns: int = 0
 
 
+class ListOrders(msgspec.Struct, frozen=True, gc=False):
+    """Fetch the session's live orders from a node that has applied this login and this message of
+    its stream, then call `orders_listed`.
+    """
+
+    session_id: int
+    conn_epoch: int
+    out_seq: int
+
+
 class PauseReading(msgspec.Struct, frozen=True, gc=False):
     """Stop reading until `ResumeReading`. Meanwhile the end of the connection is not noticed."""
 
@@ -63,6 +74,7 @@ Action = (
     | CheckPassword
     | StartLogin
     | Replay
+    | ListOrders
     | PauseReading
     | ResumeReading
     | Close
@@ -92,6 +104,11 @@ class Session(Protocol):
 
     def replayed(self, records: bytes) -> list[Action]:
         """The answer to Replay: at least one record, from the requested number on."""
+
+    def orders_listed(self, found: Orders) -> list[Action]:
+        """The answer to ListOrders, which most protocols never return."""
+        del found
+        return []
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> list[Action]:
         """Take the new event at `offset`, number `out_seq` of this session's stream."""

@@ -19,6 +19,7 @@ from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, parse_appendage
+from oms.wire.open_orders import ListedOrder
 
 
 class _Place(TypedDict):
@@ -36,18 +37,45 @@ class OrderTable:
         self._orders: dict[int, Order] = {}
         # Orders that have traded, while the program holds them: a trade may still be taken back.
         self._traded: WeakValueDictionary[int, Order] = WeakValueDictionary()
+        # By UserRefNum, the state of an order of unknown size if its last message has ended it.
+        self._if_ended: dict[int, OrderState] = {}
 
     def add(self, order: Order) -> None:
         self._orders[order.urn] = order
 
     def remove(self, urn: int) -> None:
         self._orders.pop(urn, None)
+        self._if_ended.pop(urn, None)
 
     def get(self, urn: int) -> Order | None:
         return self._orders.get(urn)
 
     def open_orders(self) -> list[Order]:
         return list(self._orders.values())
+
+    def complete(self, listed: list[ListedOrder]) -> None:
+        """Take what the stream lacks about orders of earlier days from the list of open orders."""
+        for used_qty, public_id, accepted in listed:
+            if not accepted.user_ref_num:  # Another order has taken its number.
+                continue
+            order = first = self._find_or_make(accepted.user_ref_num)
+            while first.original is not None:
+                first = first.original
+            if not order.order_id:
+                self._set_terms(order, accepted)
+                order.public_id, order.is_from_earlier_day = public_id, True
+            elif first.order_id:
+                continue
+            earlier_qty = used_qty - order.cum_qty
+            order.cum_qty += earlier_qty
+            order.kept_qty += earlier_qty
+            order.unpriced_qty += earlier_qty
+            order.order_qty = used_qty + accepted.qty
+        for order in self.open_orders():
+            if not order.symbol and order.original is None:  # It is not listed, so it has ended.
+                order.state = self._if_ended.get(order.urn, OrderState.CANCELED)
+                self.remove(order.urn)
+        self._orders = dict(sorted(self._orders.items()))
 
     def apply(self, message: m.Outbound, seq: int) -> o.AnyEvent:
         """Update the order that a message is about; returns the message as an event."""
@@ -100,6 +128,10 @@ class OrderTable:
         if order.order_id not in (0, message.order_id):  # the number is reused for another order
             self.remove(order.urn)
             order = self._find_or_make(message.user_ref_num)
+        self._set_terms(order, message)
+        return o.Accepted(**place, order=order)
+
+    def _set_terms(self, order: Order, message: m.Accepted) -> None:
         order.symbol = message.symbol.decode("ascii", "replace")
         order.side = SIDE_OF_CODE.get(message.side, Side.BUY)
         order.order_qty = order.leaves_qty = message.qty
@@ -113,7 +145,6 @@ class OrderTable:
                 order.firm = value.decode("ascii", "replace")
         order.terms = terms_of_message(message.display, message.appendage)
         self._set_live_or_canceled(order, message.state)
-        return o.Accepted(**place, order=order)
 
     def _replaced(self, message: m.Replaced, place: _Place) -> o.Replaced:
         original = self._find_or_make(message.orig_user_ref_num)
@@ -126,7 +157,8 @@ class OrderTable:
         order.terms = terms_of_message(message.display, message.appendage)
         order.original = original
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value
-        order.kept_qty = original.kept_qty
+        order.kept_qty, order.kept_value = original.kept_qty, original.kept_value
+        order.unpriced_qty = original.unpriced_qty
         order.leaves_qty = message.qty
         if message.state == m.STATE_LIVE:
             # The total also includes what self-trade prevention has subtracted.
@@ -177,6 +209,8 @@ class OrderTable:
         order.fills[message.match_id] = message.qty
         self._traded[order.urn] = order
         order.cum_value += message.qty * message.price
+        order.kept_value += message.qty * message.price
+        order.fill_prices[message.match_id] = message.price
         self._reduce_leaves(order, message.qty, OrderState.FILLED)
         return o.Executed(
             **place,
@@ -188,15 +222,17 @@ class OrderTable:
         )
 
     def _trade_broken(self, message: m.BrokenTrade, place: _Place) -> o.TradeBroken:
-        order = self._traded.get(message.user_ref_num)
+        order = traded = self._traded.get(message.user_ref_num)
         qty = order.fills.pop(message.match_id, 0) if order else 0
+        price = order.fill_prices.pop(message.match_id, 0) if order else 0
         while order is not None:
             order.kept_qty -= qty
+            order.kept_value -= qty * price
             order = order.replaced_by
         return o.TradeBroken(
             **place,
             urn=message.user_ref_num,
-            order=self._orders.get(message.user_ref_num),
+            order=traded or self._orders.get(message.user_ref_num),
             match_id=message.match_id,
             reason=chr(message.reason),
         )
@@ -214,11 +250,10 @@ class OrderTable:
             order.order_qty -= message.qty
         return o.Canceled(**place, order=order, qty=message.qty, reason=chr(message.reason))
 
-    @staticmethod
-    def _reduce_leaves(order: Order, qty: int, state: OrderState) -> None:
+    def _reduce_leaves(self, order: Order, qty: int, state: OrderState) -> None:
         """Without its acceptance the order's size is unknown."""
         if order.order_id == 0:
-            order.state = OrderState.LIVE
+            order.state, self._if_ended[order.urn] = OrderState.LIVE, state
             return
         order.leaves_qty -= qty
         if order.leaves_qty <= 0:

@@ -14,6 +14,7 @@ from typing import Final
 
 from oms.bounds import CLIENT_HEARTBEAT_NS, SERVER_SILENT_NS, SOUP_PASSWORD_BYTES, SOUP_USER_BYTES
 from oms.client.errors import LoginRejected, VenueRestored
+from oms.client.listing import Listing
 from oms.messages.history import DATE_DIGITS
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
@@ -71,6 +72,8 @@ class Connection:
         self._ended_session = b""  # the session before this one, whose trading day is over
         self.link = Link.DOWN
         self.goes_on = goes_on
+        self.listing = Listing()
+        self._held: list[bytes] = []  # sequenced frames that wait for the list of open orders
         self._splitter = soupbin.FrameSplitter()
         self._silent_ns = silent_ns
         self._sent_ns = 0
@@ -79,6 +82,7 @@ class Connection:
     def login(self, now_ns: int) -> bytes:
         """A TCP connection was made: returns the login, which asks for the next message."""
         self.wants_past = False
+        self.listing, self._held = Listing(), []
         self._splitter = soupbin.FrameSplitter()
         self.link = Link.LOGIN_SENT
         self._sent_ns = self._heard_ns = now_ns
@@ -113,13 +117,16 @@ class Connection:
     def receive(self, data: bytes, now_ns: int) -> list[bytes]:
         """The sequenced frames in `data`, with their `S`. Raises: ProtocolError, LoginRejected."""
         self._heard_ns = now_ns
-        frames = []
+        frames = self._held
         for frame in self._splitter.feed(data):
             if frame[0] == _SEQUENCED and self.link is Link.UP:
                 if not self.wants_past:
                     frames.append(frame)
             else:
                 self._receive_unsequenced(frame)
+        if self.link is Link.UP and self.listing.holds_back(self.next_seq + len(frames) - 1):
+            return []
+        self._held = []
         self.next_seq += len(frames)
         return frames
 
@@ -144,6 +151,7 @@ class Connection:
         if packet_type == soupbin.SERVER_HEARTBEAT:
             return
         if packet_type == soupbin.DEBUG:
+            self.listing.receive(frame)
             past_end = soupbin.parse_live_from(frame)
             self.live_seq = max(self.live_seq, past_end)
             self._says_past_end = self._says_past_end or past_end > 0

@@ -30,7 +30,8 @@ class Midnight:
         if self.has_day_end:
             return
         for order in self._orders.open_orders():
-            if order.state is OrderState.LIVE and not order.terms.lives_s:
+            is_lasting = order.terms.lives_s or order.is_from_earlier_day
+            if order.state is OrderState.LIVE and not is_lasting:
                 self._unacknowledged.give_up(order, events, AWAY)
 
     def begin_day(self, events: list[AnyEvent]) -> None:

@@ -83,7 +83,8 @@ class Order:
         side: The `Side`.
         order_qty: The total quantity, including the filled quantity and any quantity that
             self-trade prevention has subtracted.
-        price: The limit price. For a market order, it equals ``price_units(None)``.
+        price: The limit price. For a market order, it equals ``price_units(None)``. For a stop
+            order without a limit, it is the protection price.
         time_in_force: The time in force, such as "DAY" or "IOC".
         firm: The account, or "" for the session's default account.
         terms: The optional attributes, as `Terms`.
@@ -92,7 +93,8 @@ class Order:
         public_id: The order's ID in market data, or 0 until the order is accepted.
         cum_qty: The filled quantity, including busted trades.
         kept_qty: The filled quantity, excluding busted trades.
-        cum_value: The sum of quantity times price over all fills, in 0.0001 of the currency.
+        cum_value: The sum of quantity times price over all fills, including busted trades, in
+            0.0001 of the currency.
         leaves_qty: The open quantity.
         reject_reason: The OUCH reject code, or 0 if the order was not rejected.
         why: A description of why the order ended without being filled, or "".
@@ -100,6 +102,8 @@ class Order:
         replaced_by: The order that has replaced this order, or None.
         answer: The event that ended the state PENDING, or None.
         is_triggered: Whether the order is a stop order that has been triggered.
+        is_from_earlier_day: Whether an earlier client entered the order on an earlier trading day.
+            Its lifetime and the prices of its fills on those days are then unknown.
         fills: The quantity of each fill that has not been busted, by match ID.
     """
 
@@ -126,7 +130,11 @@ class Order:
     answer: "AnyEvent | None" = None
     fills: dict[int, int] = field(default_factory=dict)
     is_triggered: bool = field(default=False, kw_only=True)
+    is_from_earlier_day: bool = field(default=False, kw_only=True)
     # for the session's own use
+    fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
+    kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
+    unpriced_qty: int = field(default=0, kw_only=True)  # filled on days that the client has missed
     request_number: int = 0  # of the request that entered it, until it is answered
     cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
     replacements: "list[Order]" = field(default_factory=list)  # replaces of it without an answer
@@ -145,8 +153,12 @@ class Order:
 
     @property
     def avg_price(self) -> float:
-        """The average fill price in price units (0.0001), or 0.0 if there is no fill."""
-        return self.cum_value / self.cum_qty if self.cum_qty else 0.0
+        """The average price of the fills that the client has received, excluding busted trades.
+
+        It is in price units (0.0001), or 0.0 if there is no such fill.
+        """
+        qty = self.kept_qty - self.unpriced_qty
+        return self.kept_value / qty if qty else 0.0
 
     def result(self) -> "Accepted | Replaced | None":
         """Return the venue's response to the order, without waiting.
@@ -263,7 +275,7 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
     def _code_name(self, field_name: str) -> str:
         """The name of the OUCH code in a field, or "" if the field has no code."""
         match self, field_name:
-            case Rejected(reason=code), "reason":
+            case Rejected(reason=code) | CancelRejected(reason=code), "reason":
                 return reject_names(code)
             case Canceled(reason=letter), "reason" if letter:
                 return code_text(CancelReason, ord(letter))
@@ -325,12 +337,13 @@ class Executed(EventOfKnownOrder, frozen=True, kw_only=True):
 class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
     """The venue busted a trade, which reverses its shares, cash and fees.
 
-    The order is not reopened. Its `kept_qty` is reduced, even if the order is done, and its
-    `cum_qty` is unchanged.
+    The order is not reopened. Its `kept_qty` is reduced and its `avg_price` is corrected, even if
+    the order is done. Its `cum_qty` and its state are unchanged.
 
     Attributes:
         urn: The UserRefNum of the order.
-        order: The order, or None if it is already done.
+        order: The order, or None if the order is done and neither the program nor an unread event
+            refers to it any more.
         match_id: The ID of the trade, as in the `Executed` event.
         reason: The OUCH reason code of the bust, as one character.
     """

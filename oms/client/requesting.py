@@ -156,8 +156,8 @@ class Requesting(ABC, Generic[_Order]):
     def open_orders(self) -> list[_Order]:
         """List the orders that can still be filled, according to the events received so far.
 
-        Orders of an earlier client of the same user are included if this client has replayed their
-        events, as it does with `from_seq=1`.
+        Orders of an earlier client of the same user are included if this client has replayed the
+        trading day, as it does with `from_seq=1`. That includes orders of earlier trading days.
 
         Returns:
             The orders in state PENDING or LIVE, oldest first.

@@ -15,6 +15,9 @@ the number of the login; with others a second login finds it (`connection.py`).
 its first message. Requests of the old day never become orders of the new one. UserRefNums continue,
 so an order that lives for several days keeps its number.
 
+**Orders of earlier days.** The day's stream lacks their acceptance. A client that replays the day
+therefore requests the gateway's list of open orders with its login's query (`listing.py`).
+
 **Requests without an answer.** The venue ignores a cancel or replace that comes too late. It counts
 as done when a later request is answered; if there is none, the session sends a query.
 """
@@ -38,7 +41,7 @@ from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
-from oms.wire import ouch, soupbin
+from oms.wire import open_orders, ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
 
@@ -87,6 +90,7 @@ class Session(Generic[OrderT]):
         self.why_down = self.why_closed = ""
         self._make_order = make_order
         self._next_urn = 0  # 0: not known before the first login
+        self._wants_listing = from_seq == 1
         self.queries = Queries()
         self._out: list[bytes] = []
         self._oldest = 0
@@ -170,6 +174,12 @@ class Session(Generic[OrderT]):
     ) -> OrderT:  # fmt: skip
         self._check_ready()
         _require_order(order)
+        if order.is_from_earlier_day and terms is order.terms and terms is not NO_TERMS:
+            msg = (
+                f"the terms of order {order.urn} lack its lifetime, because it is from an earlier"
+                " day; pass a new Terms with lives_s, or without it for a DAY order"
+            )
+            raise ValueError(msg)
         replacement = self._new_order(self._next_urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
@@ -267,6 +277,7 @@ class Session(Generic[OrderT]):
             self.state = SessionState.DOWN
         elif self.state is SessionState.LOGIN and connection.link is not Link.LOGIN_SENT:
             self._query_end_of_past(events)
+        self._apply_listing(seq - 1)
         for frame in frames:
             try:
                 message = ouch.decode_outbound(frame, 1)
@@ -274,14 +285,24 @@ class Session(Generic[OrderT]):
                 connection.next_seq = seq  # this message and later ones were not processed
                 raise
             self._process(message, seq, events)
+            self._apply_listing(seq)
             seq += 1
         if connection.link is Link.ENDED:
             self._begin_next_day_or_close(events)
         return events
 
+    def _apply_listing(self, last_seq: int) -> None:
+        """Apply the list of open orders, if it is valid after the message `last_seq`."""
+        listing = self.connection.listing
+        if self._wants_listing and 0 < listing.as_of == last_seq:
+            self._wants_listing = False
+            self.orders.complete(listing.orders)
+
     def _query_end_of_past(self, events: list[AnyEvent]) -> None:
         """The login was accepted: send the query whose answer proves that the past was read."""
         self.state = SessionState.CATCHING_UP
+        if self._wants_listing:
+            self._out.append(open_orders.packet(open_orders.REQUEST))
         self._out.append(requests.QUERY_PACKET)
         self.queries.write(LOGIN)
         if self.midnight.is_now:

@@ -10,12 +10,12 @@ from typing import Final, NamedTuple
 from oms.bounds import COMMAND_TTL_NS
 from oms.faults import Passed, Way, Wishes
 from oms.gateways.binary.session import Session
-from oms.gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
+from oms.gateways.tcp.actions import Action, CheckPassword, Close, ListOrders, Replay, StartLogin
 from oms.lab.venue import Member, Venue
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
-from oms.messages.link import Records, ReplaySession
+from oms.messages.link import GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
 from oms.transport.keys import Role
 from oms.wire.event_runs import numbered
@@ -126,6 +126,8 @@ class Wire(Way, Member):
                 self._venue.log_in(action.session_id, self)
             elif isinstance(action, Replay):
                 self._replay(action)
+            elif isinstance(action, ListOrders):
+                self._list_orders(action)
             elif isinstance(action, Close):
                 self._venue.submit(commands)
                 commands = []
@@ -142,6 +144,12 @@ class Wire(Way, Member):
         records = self._venue.queries.answer(request, Role.GATEWAY)
         assert isinstance(records, Records), "that is the answer to it"
         self._carry_out(self._session.replayed(records.data))
+
+    def _list_orders(self, wanted: ListOrders) -> None:
+        request = GetOpenOrders(wanted.session_id, with_session=True)
+        found = self._venue.queries.answer(request, Role.GATEWAY)
+        assert isinstance(found, Orders), "that is the answer to it"
+        self._carry_out(self._session.orders_listed(found))
 
     def _write_to_client(self, data: bytes) -> None:
         self._session.sent(self._venue.now_ns)

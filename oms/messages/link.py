@@ -11,7 +11,7 @@ import msgspec
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login
 from oms.messages.signed import U64
-from oms.messages.views import OrderView
+from oms.messages.views import OrderView, SessionView
 
 # The kind of a reply; it follows the request's number.
 ANSWER: Final = b"1"
@@ -185,6 +185,7 @@ class GetOpenOrders(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     session_id: int
     min_index: int = 0
     linearizable: bool = False
+    with_session: bool = False
 
 
 class GetBook(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=8):
@@ -319,6 +320,7 @@ class Orders(msgspec.Struct, frozen=True, array_like=True):
 
     applied_index: int
     orders: list[OrderView]
+    session: SessionView | None = None  # if it was requested, and the node's release supports it
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):

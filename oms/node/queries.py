@@ -106,8 +106,8 @@ class Queries:
             case link.GetAccount(account_id):
                 account = _require(self.engine.account(account_id), f"account {account_id}")
                 return msgspec.structs.replace(account, applied_index=self.applied_index)
-            case link.GetOpenOrders(session_id):
-                return link.Orders(self.applied_index, self.engine.session_orders(session_id))
+            case link.GetOpenOrders():
+                return self._open_orders(request)
             case link.GetBook(instrument_id, depth):
                 book = self.engine.book(instrument_id, max(0, min(depth, DEPTH_MAX)))
                 book = _require(book, f"instrument {instrument_id}")
@@ -195,6 +195,12 @@ class Queries:
                 size += len(data)
             at += count
         return link.Entries(found, self.log.first_index, at - 1)
+
+    def _open_orders(self, asked: link.GetOpenOrders) -> link.Orders:
+        sessions = self.engine.directory().sessions if asked.with_session else []
+        session = next((one for one in sessions if one.session_id == asked.session_id), None)
+        orders = self.engine.session_orders(asked.session_id)
+        return link.Orders(self.applied_index, orders, session)
 
     def _replay_session(self, asked: link.ReplaySession) -> link.Records:
         if asked.from_out_seq < 1:

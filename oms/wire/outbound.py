@@ -128,16 +128,17 @@ def _order_opened(data: bytes, offset: int, symbols: Symbols, midnight_ns: int) 
         terms = terms._replace(min_qty=0)  # Replaced has no field for it
     elif tif == _FOK and terms is NO_TERMS:
         terms = terms._replace(min_qty=qty)
+    appendage = terms_appendage(firm, tif, ord_type, terms)
     return _packet(
         kind, timestamp_ns - midnight_ns, *numbers, SIDES[side], qty, symbols[instrument_id],
         m.PRICE_MARKET if ord_type == _MARKET else price, TIFS[tif], display, order_id, capacity,
         iso, cross_type, m.STATE_LIVE if flags & _LIVE else m.STATE_DEAD,
-        cl_ord_id.replace(b"\0", b" "), appendage=_appendage(firm, tif, ord_type, terms),
+        cl_ord_id.replace(b"\0", b" "), appendage=_LENGTH.pack(len(appendage)) + appendage,
     )  # fmt: skip
 
 
-def _appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> bytes:
-    """The order's terms as an appendage with its length, in the order of the tags."""
+def terms_appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> bytes:
+    """The order's terms as an appendage without its length, in the order of the tags."""
     found: dict[int, int | bytes] = {}
     if firm not in _BLANK_FIRMS:
         found[Tag.FIRM] = firm.replace(b"\0", b" ")
@@ -150,7 +151,7 @@ def _appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> bytes
     found.pop(Tag.EXPIRE_TIME, None)
     if tif == _GTT and terms.expire_ns:
         found[Tag.EXPIRE_TIME] = min(terms.expire_ns // NS_PER_S, _U32_MAX)
-    return _with_length(*(Option(tag, found[tag]) for tag in sorted(found)))
+    return build_appendage([Option(tag, found[tag]) for tag in sorted(found)])
 
 
 def _with_length(*options: Option) -> bytes:

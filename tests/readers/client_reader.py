@@ -120,6 +120,23 @@ class ClientReader:
         filled = {life: qty for life, (_, qty) in self._filled.items()}
         truth.check_positions(NAME, filled, {ACCOUNT_ID})
 
+    def check_restarted(self):
+        """Replace the client with a new one, which must find the same open orders."""
+        before = {order.order_id: order for order in self._client.open_orders()}
+        self._client.close()
+        self._client = Client.connect(("memory", 1), "alice", "", outside=self._network)
+        self._truth.look()
+        name, orders = f"{NAME} after a restart", self._client.open_orders()
+        shown = {order.order_id: self._fields(order) for order in orders}
+        for order in orders:
+            life, fields = self._truth.lives[order.order_id], shown[order.order_id]
+            fields["symbol"] = order.symbol
+            agree(name, "the state", order.state, before[order.order_id].state)
+            if order.unpriced_qty and (life.busted or life.prevented):
+                # The engine's view counts these quantities as filled (README.md here, Known gaps).
+                del fields["cum_qty"], fields["cum_qty_with_busts"]
+        self._truth.check_live_orders(name, shown, lambda view: view.session_id == SESSION_ID)
+
     def _check_fills(self, order):
         """OUCH has no scales, so an order keeps the units in which it was last changed."""
         truth, life = self._truth, self._truth.lives[order.order_id]
@@ -127,7 +144,7 @@ class ClientReader:
         if order.is_open or self._filled.get(life, (None,))[0] != state:
             self._filled[life] = state, truth.shares(order.kept_qty, of)
             average = truth.price(Fraction(order.avg_price), of)
-            truth.check_average(NAME, order.order_id, order.cum_qty, average)
+            truth.check_average(NAME, order.order_id, order.kept_qty, average)
 
     def _fields(self, order):
         truth, terms = self._truth, order.terms

@@ -78,6 +78,7 @@ class Readers:
         restarted = RestReader(Gateway(self.stage, self._tables, self._run), self.truth)
         restarted.name = "REST after a restart"
         restarted.check()
+        self.client.check_restarted()
 
 
 def play_seed(seed):

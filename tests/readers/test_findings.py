@@ -106,6 +106,23 @@ FINDINGS = {
         admin ends day
         admin starts day 20260107
     """,
+    "a client that starts on a later day finds the open orders of earlier days": """
+        alice sell 10 AAPL @ market #1 stop=9.50 gtt for=900000000
+        alice sell 10 AAPL @ 9.40 #2 stop=9.50 trail=0.60 gtt for=900000000
+        alice sell 30 AAPL @ 10.05 #3 show=10 gtt for=900000000
+        alice buy 10 AAPL @ 9.90 #4 hidden=1 gtt for=900000000
+        alice buy 10 AAPL @ 9.91 #5 gtt for=900000000
+        alice buy 10 AAPL @ 9.80 #6 gtt for=900000000
+        alice buy 10 MSFT @ 9.80 #7 gtt for=900000000
+        bob buy 4 AAPL @ 10.05 #8
+        bob sell 4 MSFT @ 9.80 #9
+        admin ends day
+        admin starts day 20260106
+        admin phase AAPL CONTINUOUS
+        bob sell 12 AAPL @ 9.90 #10
+        alice cancel #6
+        alice replace #7 by #11 12 @ 9.70 gtt for=900000000
+    """,
     "a market-to-limit order that rests without a fill has a price": """
         carol buy 60 AAPL @ 10.02 named c1
         carol sell 20 AAPL @ best self=oldest named c2

@@ -34,7 +34,11 @@ def test_a_broken_trade_changes_no_order() -> None:
     table.remove(7)
     other = table.apply(m.BrokenTrade(6, 7, 3, ord("S"), b""), 3)
     assert isinstance(other, TradeBroken)
-    assert other.order is None
+    assert other.order is order, "the program still holds the order"
+    assert order.avg_price == 0.0
+    unknown = table.apply(m.BrokenTrade(6, 8, 4, ord("S"), b""), 4)
+    assert isinstance(unknown, TradeBroken)
+    assert unknown.order is None
     assert table.open_orders() == [], "and none is made up"
 
 

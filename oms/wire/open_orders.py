@@ -1,0 +1,87 @@
+"""The list of a session's open orders, a Quorate extension in SoupBinTCP Debug packets.
+
+Called by the OUCH gateway, which writes the list, and by the client, which reads it. Pure. A day's
+stream lacks the Accepted messages of earlier days, and Debug packets take no sequence numbers, so
+the list leaves the stream unchanged (docs/protocols/ouch.md, List the open orders).
+"""
+
+from collections.abc import Iterable
+from typing import Final, NamedTuple
+
+from oms.messages.enums import OrdType
+from oms.messages.terms import NO_TERMS, TERMS
+from oms.messages.views import OrderView
+from oms.wire import ouch, outbound, soupbin
+from oms.wire import ouch_messages as m
+from oms.wire.errors import ProtocolError
+
+REQUEST: Final = b"+list orders"  # This and the next three are frames, or their first words.
+BEGIN: Final = b"+orders follow"
+ROW: Final = b"+order "
+END: Final = b"+orders as of "
+_AGENCY: Final = ord("A")
+_NO: Final = ord("N")
+
+
+class ListedOrder(NamedTuple):
+    """An open order. The quantity of `accepted` is the open quantity."""
+
+    used_qty: int  # executed, or subtracted by self-trade prevention
+    public_id: int
+    accepted: m.Accepted
+
+
+def packet(frame: bytes) -> bytes:
+    """The Debug packet of a frame."""
+    return soupbin.pack(soupbin.DEBUG, frame[1:])
+
+
+def write_end(out_seq: int) -> bytes:
+    """The last packet of a list that includes the effect of the messages up to `out_seq`."""
+    return packet(END + b"%d" % out_seq)
+
+
+def write_rows(
+    views: Iterable[OrderView], symbols: outbound.Symbols, firms: dict[int, bytes]
+) -> bytes:
+    """One packet for each order. `firms` has the Firm field by account ID, where one is needed."""
+    rows = []
+    for view in views:
+        accepted = _accepted(view, symbols[view.instrument_id], firms.get(view.account_id, b"    "))
+        numbers = b"%d %d " % (view.cum_qty, view.public_id or view.order_id)
+        rows.append(packet(ROW + numbers + ouch.encode(accepted).hex().encode()))
+    return b"".join(rows)
+
+
+def _accepted(view: OrderView, symbol: bytes, firm: bytes) -> m.Accepted:
+    terms = NO_TERMS._replace(**{term.name: getattr(view, term.name, 0) for term in TERMS})
+    return m.Accepted(
+        timestamp_ns=0, user_ref_num=view.user_ref_num, side=outbound.SIDES[view.side],
+        qty=view.leaves_qty, symbol=symbol,
+        price=m.PRICE_MARKET if view.ord_type == OrdType.MARKET else view.price,
+        time_in_force=outbound.TIFS[view.time_in_force],
+        display=m.DISPLAY_HIDDEN if view.is_hidden else m.DISPLAY_VISIBLE, order_id=view.order_id,
+        capacity=_AGENCY, iso=_NO, cross_type=_NO, state=m.STATE_LIVE, cl_ord_id=b"",
+        appendage=outbound.terms_appendage(firm, view.time_in_force, view.ord_type, terms),
+    )  # fmt: skip
+
+
+def parse_row(frame: bytes) -> ListedOrder:
+    """Read a frame that begins with ROW. Raises: ProtocolError."""
+    try:
+        used_qty, public_id, text = frame[len(ROW) :].split()
+        numbers, message = (int(used_qty), int(public_id)), bytes.fromhex(text.decode("ascii"))
+    except ValueError as error:
+        raise ProtocolError(len(ROW), f"invalid row in the list of open orders: {error}") from None
+    accepted = ouch.decode_outbound(message)
+    if not isinstance(accepted, m.Accepted):
+        raise ProtocolError(len(ROW), "a row in the list of open orders is not an Accepted message")
+    return ListedOrder(*numbers, accepted)
+
+
+def parse_end(frame: bytes) -> int:
+    """Read the sequence number of a frame that begins with END. Raises: ProtocolError."""
+    number = frame[len(END) :]
+    if not number.isdigit() or len(number) > soupbin.SEQUENCE_DIGITS:
+        raise ProtocolError(len(END), "the list of open orders ends without a sequence number")
+    return int(number)
