@@ -57,6 +57,8 @@ async def statistics(call: Call) -> Answer:
     since_ns = until_ns - _DAY * MINUTE_NS
     minutes = (await venue.minutes(symbol)).bars.values()
     whole = functools.reduce(join, (one for one in minutes if one.start_ns > since_ns), None)
+    if whole is not None:  # A split or an operator can set the last price without a trade.
+        whole = whole._replace(close=venue.last_price(symbol) or whole.close)
     prices = [None] * 4 if whole is None else [write_decimal(one, scales[0]) for one in whole[1:5]]
     names = ("open_price", "high_price", "low_price", "last_price")
     return Answer(

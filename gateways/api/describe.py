@@ -10,7 +10,7 @@ from msgspec import convert
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import fields
+from oms.gateways.api import fields, ticks
 from oms.gateways.api import stream_messages as m
 from oms.gateways.api.names import Label, Names
 from oms.gateways.api.order_states import Fill
@@ -54,7 +54,7 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         account=names.accounts.get(state.account_id, ""), symbol=symbol,
         side=_SIDES.get(state.side, "BUY"), ord_type=_ORD_TYPES.get(state.ord_type, "LIMIT"),
         time_in_force=_TIMES.get(state.time_in_force, "DAY"),
-        price=_unless_0(state.limit, price_scale),
+        price=_unless_0(state.limit and ticks.present_price(state, names), price_scale),
         order_qty=write_decimal(state.order_qty, quantity_scale),
         cum_qty=write_decimal(state.traded, quantity_scale),
         leaves_qty=write_decimal(state.leaves, quantity_scale),

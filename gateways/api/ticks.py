@@ -1,6 +1,7 @@
 """Refuses prices and quantities off an instrument's tick or lot, and suggests the next ones.
 
 Called by `venue.py` before the log, which would refuse them, too, but use up the client order id.
+It also rounds the moving limit of a trailing stop-limit order to the tick.
 """
 
 from typing import Final
@@ -9,7 +10,8 @@ from oms.gateways.api.names import Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_decimal
 from oms.messages.commands import NewOrder, ReplaceOrder
-from oms.messages.enums import OrdType
+from oms.messages.enums import OrdType, Side
+from oms.messages.order import OrderState
 from oms.messages.views import InstrumentView
 
 _LIMITS: Final = (OrdType.LIMIT, OrdType.STOP_LIMIT)
@@ -19,6 +21,18 @@ _STEPS: Final = {"price": ("tick", "BAD_PRICE"), "order_qty": ("lot", "BAD_QUANT
 def tick_at(view: InstrumentView, names: Names, price: int) -> int:
     table = names.ticks.get(view.tick_table)
     return view.tick_size if table is None else table.tick_at(price)
+
+
+def present_price(order: OrderState, names: Names) -> int:
+    """The order's price. That of a trailing stop-limit order has moved as far as its stop price,
+    and is rounded away from the market, as the engine does when the order is triggered.
+    """
+    if not order.trailed_by:
+        return order.price
+    price = order.price + order.trailed_by
+    tick = tick_at(names.instruments[order.instrument_id], names, price)
+    rounded = price - price % tick if order.side == Side.BUY else price + -price % tick
+    return rounded if rounded > 0 else price
 
 
 def check(
@@ -53,4 +67,6 @@ def _refuse_step(field: str, sent: int, step: int, scale: int) -> Refusal:
     others = " or ".join(write_decimal(one, scale) for one in (below, below + step) if one > 0)
     value, size = write_decimal(sent, scale), write_decimal(step, scale)
     detail = f"{value} is not a multiple of the {name} size {size}; use {others}"
+    if field == "order_qty":
+        detail += ". Another quantity is allowed only to close the odd part of a position"
     return wrong_field(field, detail, code)

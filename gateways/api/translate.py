@@ -8,9 +8,10 @@ every other. Fields that contradict each other are refused here, by name.
 from typing import Final
 
 from oms.bounds import ORDER_QTY_MAX
+from oms.gateways.api import ticks
 from oms.gateways.api.contract import MassCancel as MassCancelRequest
 from oms.gateways.api.contract import Order, OrderChange, OrderEntry
-from oms.gateways.api.names import NO_INSTRUMENT
+from oms.gateways.api.names import NO_INSTRUMENT, Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_decimal, read_time
 from oms.messages import kept_terms, words
@@ -124,9 +125,9 @@ def check_changeable(order: OrderState, described: Order | None = None) -> None:
     raise Refusal("NOT_OFFERED", text, order=described)
 
 
-def replace_order(change: OrderChange, order: OrderState, view: InstrumentView) -> ReplaceOrder:
+def replace_order(change: OrderChange, order: OrderState, names: Names) -> ReplaceOrder:
     """A change; fields that are not named stay as they are. Raises: Refusal, naming the field."""
-    units = _Units(view)
+    units = _Units(names.instruments[order.instrument_id])
     time_in_force = change.time_in_force or TimeInForce(order.time_in_force).name
     expire_ns = order.terms.expire_ns
     if time_in_force == "GTT" and not change.time_in_force:  # the time that it has left
@@ -134,9 +135,18 @@ def replace_order(change: OrderChange, order: OrderState, view: InstrumentView) 
     if change.time_in_force or change.expire_at:
         expire_ns = _expiry(time_in_force, change.expire_at, None)
     order_qty = units.quantity(change.order_qty) if change.order_qty else order.order_qty
-    price = units.price(change.price) if change.price else order.price
+    shown = ticks.present_price(order, names)
+    price = units.price(change.price) if change.price else shown
     terms = asked_by(order.terms) | dict.fromkeys((*STAYING, _AT_ENTRY), 0)
+    if order.terms.display_qty > order.order_qty:  # The order was reduced below that quantity.
+        terms["display_qty"] = min(order.terms.display_qty, order_qty)
     terms |= units.terms(change) | {"expire_ns": expire_ns}
+    if order.trailed_by and not terms["stop_price"]:
+        # Without a stop price, the engine would read the limit against the entry's stop price.
+        if price == shown and not order.has_others_text:
+            price = order.price
+        else:
+            terms["stop_price"] = order.terms.stop_price
     return ReplaceOrder(
         0, 0, 0, 0,
         policy=_KEEPS_PRIORITY,
@@ -157,7 +167,10 @@ def echo_of(request: ReplaceOrder, name: str, order: OrderState) -> bytes:
     """The changed order's terms, for the log to repeat; `name`: its new id, if it gets one."""
     if order.has_others_text:
         return b""
-    return kept_terms.text_of(request, name or order.client_order_id, order.terms)
+    before = order.terms
+    if order.ord_type == OrdType.TRAILING_STOP_LIMIT:  # The text shows if the request has none.
+        before = before._replace(stop_price=0)
+    return kept_terms.text_of(request, name or order.client_order_id, before)
 
 
 def is_entry_of(request: NewOrder, then: OrderState) -> bool:
@@ -176,7 +189,7 @@ def is_as_wanted(change: OrderChange, then: OrderState, instrument: InstrumentVi
     is_price_kept = not terms.post_only  # else the venue may have moved it
     named = (
         (change.order_qty, lambda text: max(units.quantity(text), then.traded), then.order_qty),
-        (change.price if is_price_kept else None, units.price, then.price),
+        (change.price if is_price_kept else None, units.price, then.price + then.trailed_by),
         (change.expire_at, read_time, terms.expire_ns),
         (change.time_in_force, TimeInForce.__getitem__, then.time_in_force),
     )

@@ -36,7 +36,7 @@ from oms.link.events import Clock
 from oms.link.leader_view import LeaderView
 from oms.messages import kept_terms
 from oms.messages.commands import NewOrder, OrderStatusQuery, ReplaceOrder
-from oms.messages.enums import EventKind, OrdStatus, Phase
+from oms.messages.enums import EventKind, OrdStatus, OrdType, Phase
 from oms.messages.event_records import pick
 from oms.messages.link import GetAccount, GetBook
 from oms.messages.order import OrderState, StoredOrder
@@ -170,7 +170,9 @@ class Venue:
         translate.check_changeable(state, order)
         if not change.client_order_id and await self._changes_nothing(asker, state, change, view):
             return describe.order(state, self.names), False
-        request = translate.replace_order(change, state, view)
+        if state.ord_type == OrdType.TRAILING_STOP_LIMIT:  # Its limit has moved without an event.
+            await self._live_orders.follow(states, [state])
+        request = translate.replace_order(change, state, self.names)
         problem = await self.check_steps(request, state.account_id, view, state)
         if problem is not None:
             problem.order = order
@@ -393,6 +395,11 @@ class Venue:
     def instrument_id(self, symbol: str | None) -> int:
         """The id of an instrument; 0, for all, without a symbol."""
         return 0 if symbol is None else self.instrument(symbol).instrument_id
+
+    def last_price(self, symbol: str) -> int:
+        """An instrument's last price; 0: it has none."""
+        view = self.instrument(symbol)
+        return self.reader.last_prices.get(view.instrument_id, view.last_price)
 
     async def describe_instruments(self, views: list[InstrumentView]) -> list[c.Instrument]:
         reader = self.reader

@@ -81,8 +81,7 @@ class Translator:
             if order is None:
                 raise Refusal("UNKNOWN_ID", f"order {order_name!r} has no event on this stream yet")
             translate.check_changeable(order)
-            view = names.instruments[order.instrument_id]
-            request = translate.replace_order(change, order, view)
+            request = translate.replace_order(change, order, names)
             meant = translate.refer_by_name(order_name)
             echo = translate.echo_of(request, name, order)
         elif "cancel" in said:

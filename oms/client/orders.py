@@ -343,7 +343,7 @@ class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
     Attributes:
         urn: The UserRefNum of the order.
         order: The order, or None if the order is done and neither the program nor an unread event
-            refers to it any more.
+            refers to it.
         match_id: The ID of the trade, as in the `Executed` event.
         reason: The OUCH reason code of the bust, as one character.
     """

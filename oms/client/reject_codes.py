@@ -91,7 +91,10 @@ _WHERE: Final = {
         "a price must be a multiple of the tick size, which `oms admin show directory` shows; "
         "a stop price must not have been reached already"
     ),
-    RejectCode.BAD_QUANTITY: "a quantity must be positive and a multiple of the lot size",
+    RejectCode.BAD_QUANTITY: (
+        "a quantity must be positive and a multiple of the lot size, unless it closes the odd part"
+        " of a position"
+    ),
     RejectCode.INSUFFICIENT_CASH: (
         "the order exceeds the account's available cash or its exposure limit, counting open "
         "orders; `oms admin show account` shows both"

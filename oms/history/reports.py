@@ -83,15 +83,20 @@ ORDERS: Final = Report(
         "user": _T, "symbol": _T, "side": _W, "ord_type": _W, "time_in_force": _W, "price": _A,
         "ordered": _A, "filled": _A, "canceled": _A, "open": _A, "busted": _A, "average_price": _A,
         "value": _A, "fee": _A, "status": _W, "reason": _W, "order_id": _N, "client_order_id": _T,
-        "stop_price": _A, "shown": _A,
+        "stop_price": _A, "shown": _A, "entry_stop_price": _A,
     },
     f"""
     SELECT o.trading_date, o.entered_ns, o.changed_ns, a.account, s.user_name, i.symbol, o.side,
       o.ord_type, o.time_in_force, o.price_e4, o.ordered_e4, o.filled_e4, o.canceled_e4, o.open_e4,
       o.busted_e4,
-      CASE WHEN o.filled_e4 > 0 THEN (o.value_e4 * 20000 + o.filled_e4) / (2 * o.filled_e4) END,
+      CASE WHEN o.filled_e4 > o.busted_e4 THEN (
+        iif(o.busted_e4, kept_value_e4(o.standing, o.value_e4), o.value_e4) * 20000
+        + o.filled_e4 - o.busted_e4
+      ) / (2 * (o.filled_e4 - o.busted_e4)) END,
       o.value_e4, o.fee_e4, o.status, o.reason, o.order_id, o.client_order_id,
-      term_e4(o.standing, 'stop_price'), term_e4(o.standing, 'display_qty')
+      iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
+      term_e4(o.standing, 'display_qty'),
+      iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL)
     FROM orders AS o
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
@@ -280,6 +285,8 @@ UNION SELECT first_seq FROM order_rows WHERE client_order_id = :client_order_id
 def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator[tuple[Value, ...]]:
     """Run a report; its rows come one by one, in the log's order."""
     db.create_function("term_e4", 2, _term_e4, deterministic=True)
+    db.create_function("entry_stop_price_e4", 1, _entry_stop_price_e4, deterministic=True)
+    db.create_function("kept_value_e4", 2, _kept_value_e4, deterministic=True)
     query, values = report.query, wanted._asdict()
     for name, value in values.items():
         if value:  # lets SQLite use an index
@@ -289,6 +296,20 @@ def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator
         return
     for (first_seq,) in db.execute(_CALLED, values).fetchall():
         yield from db.execute(query, {"first_seq": first_seq})
+
+
+def _kept_value_e4(standing: bytes, value_e4: int) -> int:
+    """The value of an order's fills without busted trades. `standing` stores the difference."""
+    return value_e4 + read_standing(standing).order.value
+
+
+def _entry_stop_price_e4(standing: bytes | None) -> int | None:
+    """The stop price of a trailing stop at its entry. Older rows have only that of their terms."""
+    if standing is None:
+        return None
+    price_scale, quantity_scale, order = read_standing(standing)
+    factor, _ = factors_of((price_scale, quantity_scale))
+    return e4(order.entry_stop_price or order.terms.stop_price, factor) or None
 
 
 def _term_e4(standing: bytes | None, name: str) -> int | None:

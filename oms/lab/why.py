@@ -26,6 +26,7 @@ from oms.messages.enums import CommandKind, EventKind, OrdType, Side
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import (
+    BUSTED,
     CANCELED,
     ENTERS,
     EXECUTED,
@@ -56,6 +57,7 @@ _FOREVER_NS: Final = 1 << 62
 _IOC_CANCELED: Final = f"canceled ({cancel_text(CancelReason.IOC_REMAINDER)})"  # It needs no time.
 _EVENT: Final = pick("kind", "session_id", "user_ref_num", "leaves_qty", "orig_user_ref_num")
 _CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED}
+_DAY_STARTED: Final = int(EventKind.DAY_STARTED)
 _COMMAND: Final = LAYOUTS[CommandKind.NEW_ORDER]
 _NUMBERS: Final = compiled(_COMMAND, ("session_id", "user_ref_num"))
 _PRICE_AT: Final = _COMMAND["price"][0]
@@ -157,6 +159,8 @@ class Why:
         self._quantity_scale = _quantity_scale(engine, order.instrument_id)
         self._terms = copy(order)  # Its prices follow a split.
         self._is_split = False
+        self._fill_lines: dict[int, int] = {}  # the index of each fill's line, by match ID
+        self._busted = 0
         self._own = order.session_id, order.user_ref_num
         self._qty = self._left = order.leaves or order.order_qty
         self._ahead: int | None = -1
@@ -180,9 +184,13 @@ class Why:
         order, instruments = self._terms, self._directory.instruments
         symbols = {one.instrument_id: one.symbol.strip(_BLANKS) for one in instruments}
         at = self._price(order.limit) if order.limit else "market"
-        stop = (
-            f", stop price {self._price(order.terms.stop_price)}" if order.terms.stop_price else ""
-        )
+        stop, stop_price = "", self._price(order.terms.stop_price)
+        if order.terms.trail and order.terms.stop_price:
+            stop = f", trail {self._price(order.terms.trail)}, initial stop price {stop_price}"
+        elif order.terms.trail:
+            stop = f", trail {self._price(order.terms.trail)}"
+        elif order.terms.stop_price:
+            stop = f", stop price {stop_price}"
         what = f"{self._quantity(self._qty)} {symbols.get(order.instrument_id, '(unknown symbol)')}"
         return f"{words.SIDES[order.side]} {what} at {at}{stop}"
 
@@ -213,6 +221,8 @@ class Why:
             for nth, (kind, session_id, number, left, before) in enumerate(
                 _EVENT.iter_unpack(events)
             ):
+                if kind == BUSTED:
+                    self._note_bust(unpack_event(events, nth * EVENT_BYTES))
                 if kind not in _CHANGES:
                     continue
                 touched |= {(session_id, number), (session_id, before)}
@@ -233,6 +243,7 @@ class Why:
             end, took = "still open", "at the end of the log"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
+        self._find_later_busts(engine, entries)
         if len(self.lines) > LINES_MAX:
             half, more = LINES_MAX // 2, len(self.lines) - LINES_MAX
             self.lines[half:-half] = [("...", f"{more:,} more events")]
@@ -244,11 +255,37 @@ class Why:
             for ticks in TICKS:
                 price = self._price_moved_by(ticks if order.side == Side.BUY else -ticks)
                 self._try_price(Tape(self._log_with_price(log[: alone.end], price), others), price)
+        if self._busted:
+            self.became += f"; {self._quantity(self._busted)} of the filled quantity busted"
+
+    def _find_later_busts(self, engine: Engine, entries: Iterator[tuple[int, bytes]]) -> None:
+        """The fills of an order that has ended can be busted until the next day starts."""
+        for log_index, entry in entries if self._fill_lines else ():
+            engine.apply(log_index, entry)
+            events = engine.events()
+            kinds = events[::EVENT_BYTES]
+            if _DAY_STARTED in kinds:
+                return
+            for nth, kind in enumerate(kinds if BUSTED in kinds else b""):
+                if kind == BUSTED:
+                    self._note_bust(unpack_event(events, nth * EVENT_BYTES))
+
+    def _note_bust(self, event: Event) -> None:
+        """Add a line if the busted trade is one of the order's fills, and mark that fill."""
+        index = self._fill_lines.pop(event.match_id, None)
+        if index is None:
+            return
+        clock, text = self.lines[index]
+        self.lines[index] = clock, f"{text} (busted later)"
+        self._busted += event.qty
+        fill = f"{self._quantity(event.qty)} at {self._price(event.price)}"
+        self._add_line(event.timestamp_ns, f"the fill of {fill} was busted, and is not reopened")
 
     def _note_event(self, event: Event, end: str) -> str:
         """Add an event of the order to the lines; returns how it ended so far."""
         if event.kind == EXECUTED:
             self._left -= event.qty
+            self._fill_lines[event.match_id] = len(self.lines)
             text = f"filled {self._quantity(event.qty)} at {self._price(event.price)}"
             self._add_line(event.timestamp_ns, f"{text}, {self._quantity(self._left)} open")
         elif event.kind == CANCELED and event.leaves_qty:
@@ -263,7 +300,7 @@ class Why:
         return end
 
     def _note_restatement(self, events: bytes, offset: int) -> None:
-        """Add a line if the venue has changed the order's quantity or limit."""
+        """Add a line if the venue has triggered the order, or changed its quantity or limit."""
         event, name = read_event(events, offset)
         if event.reason == RestatedReason.SPLIT:
             has_traded = self._left < self._qty
@@ -272,8 +309,11 @@ class Why:
             self._is_split, self._ahead, self._level = True, -1, set()
             change(self._terms, event, name, events, offset)
             self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
+        elif event.reason == RestatedReason.ELECTED:
+            text = f"triggered, and can trade at {self._price(event.price)} or better"
+            self._add_line(event.timestamp_ns, text)
         elif event.reason == RestatedReason.PROTECTED:
-            text = f"triggered; {self._quantity(event.leaves_qty)} stay open as a limit order"
+            text = f"{self._quantity(event.leaves_qty)} stay open as a limit order"
             price = self._price(event.price)
             self._add_line(event.timestamp_ns, f"{text} at the protection price {price}")
 

@@ -31,8 +31,8 @@ _GENERAL: Final = {
     " transfer; use a new key",
     RejectReason.ALREADY_BUSTED: "the trade is already busted",
     RejectReason.NOT_IN_PHASE: (
-        "the instrument must not accept orders or have auction orders; run `oms admin phase"
-        " SYMBOL HALTED` or end the day, and cancel the auction orders"
+        "halt the instrument first with `oms admin phase SYMBOL HALTED`, or end the day; if it has"
+        " auction orders, cancel them too"
     ),
     RejectReason.NO_REFERENCE_PRICE: (
         "a last price is required to pay for fractional shares; set one with `oms admin"
@@ -184,6 +184,7 @@ def _other_complaints(
             f"match {match_id} is not among the current day's recent trades; list them with `oms"
             " log events --fills`"
         )
+        yield "trades from before a stock split or a change of scales cannot be busted"
         if directory.restored_ns:
             yield "trades from before a restore cannot be busted"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:

@@ -35,13 +35,14 @@ def text_of(
     before: OrderTerms = NO_TERMS,
     log_ns: Callable[[], int] | None = None,
 ) -> bytes:
-    """The text to send along; empty: the order ends with its day, or its id is not known.
+    """The text to send along; empty: the order ends with its day, or its id is not known. The
+    replace of a trailing stop always has a text, because its event is ambiguous (`order.py`).
 
     `called`: the order's id once the request has succeeded. `before`: the terms that a replace
     leaves as they are where it gives none. `log_ns`: returns the log's time, from which on a GTT
     order lives.
     """
-    if not called or request.time_in_force not in _LAST:
+    if not called or not (request.time_in_force in _LAST or before.trail):
         return b""
     terms = asked_by(request) | {
         name: getattr(request, name) or getattr(before, name) for name in STAYING

@@ -50,6 +50,7 @@ _SAYS_TERMS: Final = ENTERS | _BEGINS
 _SAYS_AGAIN: Final = frozenset((CANCELED, EXECUTED, RESTATED, BUSTED, int(_K.ORDER_STATUS)))
 _HIDES_AT: Final = place_of("hides")
 _TRAILING: Final = frozenset((int(OrdType.TRAILING_STOP), int(OrdType.TRAILING_STOP_LIMIT)))
+_TRAILING_LIMIT: Final = int(OrdType.TRAILING_STOP_LIMIT)
 # What a stop order enters as when its time has come.
 _ELECTED_AS: Final = {
     int(OrdType.STOP): int(OrdType.MARKET),
@@ -104,6 +105,7 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     terms: OrderTerms = NO_TERMS
     has_terms: bool = False  # `terms` and `is_hidden` are known
     has_others_text: bool = False  # another protocol's text precedes its events
+    entry_stop_price: int = 0  # of a trailing stop: the one that `price` belongs to; 0: unknown
 
     @property
     def is_over(self) -> bool:
@@ -114,6 +116,12 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     def is_trailing(self) -> bool:
         """Whether its stop price moves without an event."""
         return self.ord_type in _TRAILING and not self.is_over
+
+    @property
+    def trailed_by(self) -> int:
+        """How far the limit of a trailing stop-limit order has moved from `price`."""
+        has_moving_limit = self.ord_type == _TRAILING_LIMIT and self.entry_stop_price
+        return self.terms.stop_price - self.entry_stop_price if has_moving_limit else 0
 
     @property
     def limit(self) -> int:
@@ -340,10 +348,26 @@ def change(
             order.leaves = order.order_qty - order.traded
     if event.flags & _HAS_TERMS or (name is not None and lead_of(data, offset) > 1):
         _recall_terms(order, event, data, offset)
+    if order.ord_type in _TRAILING and _sets_stop_price(order, event, data, offset):
+        order.entry_stop_price = order.terms.stop_price
     if kind == RESTATED and event.reason == _ELECTED:  # its terms still have the type before
         order.ord_type = _ELECTED_AS.get(order.ord_type, order.ord_type)
     settle(order)
     order.updated_ns, order.event_seq = event.timestamp_ns, event.event_seq
+
+
+def _sets_stop_price(order: OrderState, event: Event, data: bytes, offset: int) -> bool:
+    """Whether a trailing stop's price belongs to the stop price of this event from now on.
+
+    The event of a replace has the present stop price, even if the request had none and the limit
+    still belongs to an older one. Only the text that the API sends along shows the difference.
+    """
+    if event.kind == RESTATED:
+        return event.reason == SPLIT
+    if event.kind != REPLACED:
+        return event.kind in ENTERS
+    kept = kept_terms.read(echo_of(data, offset), order.client_order_id)
+    return kept is None or bool(kept.terms.stop_price)
 
 
 def settle(order: OrderState) -> None:

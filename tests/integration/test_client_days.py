@@ -9,6 +9,7 @@ from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import LoginShared, OrderRejected
 from oms.client.orders import OrderState, Terms
+from oms.client.prices import PriceUnits, price_units
 from oms.client.reject_codes import RejectCode
 from tests.support.days import roll
 
@@ -76,6 +77,25 @@ def test_a_process_of_the_next_day_is_not_passed_over(venue, config, price):
         left = client.cancel_all()
         client.settle()
         assert len(left) >= 3
+        assert client.open_orders() == []
+
+
+def test_a_client_of_the_next_day_finds_an_overnight_stop_order(venue, config, price):
+    addresses, secret = venue.gateway_addresses, password(config, "MAKE2")
+    terms = Terms(stop_price=PriceUnits(price_units(price) - 10_000), lives_s=HOURS)
+    with Client.connect(addresses, "MAKE2", secret) as client:
+        entered = client.enter(SYMBOL, "SELL", 20, None, terms=terms)
+        entered.outcome(timeout=60)
+    roll(venue)
+    with Client.connect(addresses, "MAKE2", secret) as client:
+        (found,) = client.open_orders()
+        assert (found.order_id, found.symbol, found.leaves_qty) == (entered.order_id, SYMBOL, 20)
+        assert (found.state, found.terms.stop_price) == (OrderState.LIVE, terms.stop_price)
+        with pytest.raises(ValueError, match="lack its lifetime"):
+            client.replace(found, 30, None, terms=found.terms)
+        client.replace(found, 30, found.price, terms=terms).outcome(timeout=60)
+        assert [one.leaves_qty for one in client.cancel_all()] == [30]
+        client.settle()
         assert client.open_orders() == []
 
 

@@ -57,7 +57,7 @@ def _check_orders(db, truth):
             continue
         number, filled = row["order_id"], row["filled"] - row["busted"]
         agree(NAME, "the sum of an order's fills", kept[truth.lives[number]], filled)
-        truth.check_average(NAME, number, row["filled"], _amount(row["average_price"]))
+        truth.check_average(NAME, number, filled, _amount(row["average_price"]))
         if row["status"] not in {"NEW", "PARTIALLY_FILLED"}:
             continue
         fields = live[number] = {name: _amount(row[column]) for name, column in FIELDS.items()}
@@ -65,6 +65,8 @@ def _check_orders(db, truth):
         fields |= {"cum_qty": _amount(filled), "ord_status": row["status"]}
         fields["time_in_force"] = TimeInForce[row["time_in_force"]]
         if "TRAILING" in row["ord_type"]:  # Its stop price moves without an event.
+            agree(NAME, "the stop price of an open trailing stop", row["stop_price"], None)
+            agree(NAME, "whether it has an entry stop price", bool(row["entry_stop_price"]), True)
             del fields["stop_price"]
     truth.check_live_orders(NAME, live)
 

@@ -5,17 +5,19 @@ It reads all accounts, and sends those of carol's requests that end with `by=res
 
 import io
 from fractions import Fraction
+from types import SimpleNamespace
 
 import msgspec
 
 from oms.gateways.api import contract
+from oms.gateways.api.bars import statistics
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.api.venue import Venue
 from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import words
-from oms.messages.enums import Phase, TimeInForce, Trigger
+from oms.messages.enums import OrdType, Phase, TimeInForce, Trigger
 from oms.messages.terms import TERMS, Unit
 from oms.process_log import Log
 from tests.readers import own_terms
@@ -31,6 +33,7 @@ AMOUNTS = (
     "peg_offset",
 )  # fmt: skip
 DEPTH = 100
+SESSION_ID = 5  # carol's session for the API (stage.py)
 MONEY = 10**words.MONEY_DIGITS
 
 
@@ -61,6 +64,7 @@ class RestReader:
         self._gateway, self._venue, self._truth = gateway, gateway.venue, truth
         self._seen = {}  # by order ID, the last event of an ended order that was compared
         self._filled = {}
+        self._limits_seen = set()
 
     def carry_request(self, kind, fields):
         """Return the request as the gateway receives it."""
@@ -160,6 +164,7 @@ class RestReader:
                 number = int(order.order_id)
                 if order.ord_status in {"NEW", "PARTIALLY_FILLED"}:
                     live[number] = fields_of(order)
+                    self._check_moving_limit(number, live[number])
                 else:
                     self._seen[number] = int(order.seq)
                     agree(self.name, "leaves_qty of an ended order", order.leaves_qty, "0")
@@ -171,6 +176,27 @@ class RestReader:
         for instrument in await self._venue.describe_instruments(views):
             await self._check_instrument(self.carry_answer(instrument))
             await self._check_bars(instrument.symbol)
+            await self._check_statistics(instrument)
+
+    def _check_moving_limit(self, number, fields):
+        """The limit of a trailing stop-limit order must belong to the stop price that is shown."""
+        truth = self._truth
+        view, life = truth.live.get(number), truth.lives[number]
+        if view is None or view.ord_type != OrdType.TRAILING_STOP_LIMIT:
+            return
+        price = fields.pop("price")
+        state = number, price, view.price, view.stop_price
+        # The replace of another protocol is ambiguous (README.md here, Known gaps).
+        if life.replaced_by <= {SESSION_ID} and state not in self._limits_seen:
+            self._limits_seen.add(state)
+            expected = truth.limit_when_triggered(number)
+            agree(self.name, "the limit of a trailing stop", price, expected, f"order {number}")
+
+    async def _check_statistics(self, shown):
+        call = SimpleNamespace(venue=self._venue, path={"symbol": shown.symbol})
+        found = (await statistics(call)).said
+        if found.last_price and shown.last_price:
+            agree(self.name, "the last price of statistics", found.last_price, shown.last_price)
 
     async def _check_bars(self, symbol):
         """The routes of bars and statistics add up these minutes."""

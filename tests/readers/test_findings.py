@@ -123,6 +123,39 @@ FINDINGS = {
         alice cancel #6
         alice replace #7 by #11 12 @ 9.70 gtt for=900000000
     """,
+    "the limit of a trailing stop moves with its stop price, also after changes": """
+        carol sell 10 AAPL @ 9.80 stop=9.90 trail=0.10 named c1 by=rest
+        bob buy 1 AAPL @ 10.08 #2
+        alice sell 1 AAPL @ 10.08 #3
+        carol repeats c1 as c4 by=rest
+        carol replace c4 10 @ 9.95 named c5 by=rest
+        bob buy 1 AAPL @ 10.10 #6
+        alice sell 1 AAPL @ 10.10 #7
+        carol repeats c5 as c8 by=grpc
+    """,
+    "a busted fill leaves the average price and is explained": """
+        bob sell 4 AAPL @ 10.00 #1
+        bob sell 6 AAPL @ 10.05 #2
+        alice buy 10 AAPL @ 10.05 #3
+        admin busts 2
+    """,
+    "a stop order is explained as triggered before its fills": """
+        bob buy 12 AAPL @ 9.90 #1
+        alice sell 5 AAPL @ market #2 stop=9.90
+        alice sell 9 AAPL @ market #3 stop=9.90
+        carol sell 1 AAPL @ 9.90 named c4
+    """,
+    "the last price of statistics follows a split": """
+        bob sell 6 AAPL @ 9.99 #1
+        alice buy 6 AAPL @ 9.99 #2
+        admin phase AAPL HALTED
+        admin splits AAPL 3:1
+    """,
+    "an iceberg that was reduced below its display quantity can be changed": """
+        carol buy 20 AAPL @ 9.90 show=9 named c1 by=rest
+        carol reduce c1 to 8 named c2
+        carol repeats c1 as c3 by=grpc
+    """,
     "a market-to-limit order that rests without a fill has a price": """
         carol buy 60 AAPL @ 10.02 named c1
         carol sell 20 AAPL @ best self=oldest named c2

@@ -75,7 +75,7 @@ def skip_trades(self, events):
 
 def overlook_fills(_end, why, event, _before):
     if event.kind == EventKind.ORDER_EXECUTED:
-        why.lines.pop()
+        why.lines[-1] = "", ""
 
 
 FAULTS = {

@@ -21,6 +21,8 @@ from oms.messages.enums import (
     TimeInForce,
 )
 from oms.messages.reasons import CancelReason
+from oms.reference import engine as reference
+from oms.reference import stop_terms
 
 WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
 FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
@@ -58,8 +60,18 @@ class Life:
     first: object  # the event of its acceptance
     last: object  # the event of its acceptance or latest replace
     fills: dict = field(default_factory=dict)  # price and quantity by match ID, including busts
+    replaced_by: set = field(default_factory=set)  # session IDs
     busted: int = 0
+    busts: set = field(default_factory=set)  # match IDs
     prevented: int = 0  # the quantity that self-trade prevention has subtracted
+
+    @property
+    def average(self):
+        """The average price of the fills that were not busted; 0: there are none."""
+        kept = [fill for match_id, fill in self.fills.items() if match_id not in self.busts]
+        return sum(price * qty for price, qty in kept) / (
+            sum(qty for _, qty in kept) or Fraction(1)
+        )
 
     @property
     def is_named(self):
@@ -121,6 +133,7 @@ class Truth:
                 before = event.session_id, event.orig_user_ref_num
                 life = self.lives.get(event.order_id) or self._by_number[before]
                 life.last = event
+                life.replaced_by.add(event.session_id)
                 self.lives[event.order_id] = self._by_number[number] = life
             elif event.kind == EventKind.ORDER_EXECUTED:
                 self.lives[event.order_id].fills[event.match_id] = (
@@ -129,6 +142,7 @@ class Truth:
                 )
             elif event.kind == EventKind.TRADE_BUSTED:
                 self.lives[event.order_id].busted += event.qty
+                self.lives[event.order_id].busts.add(event.match_id)
             elif event.kind == EventKind.ORDER_CANCELED and event.reason == CancelReason.SELF_TRADE:
                 self.lives[event.order_id].prevented += event.qty
             elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in CHANGES_STEPS:
@@ -159,6 +173,20 @@ class Truth:
     def is_priced_by_trade(self, instrument_id):
         """Whether the last price must be that of the latest trade that was not busted."""
         return instrument_id not in self._repriced or instrument_id in self._traded_since
+
+    def limit_when_triggered(self, order_id):
+        """The limit with which a trailing stop-limit order would enter at its present stop price.
+
+        The engine's view lacks the stop price that its limit belongs to, so the reference engine
+        replays the log.
+        """
+        engine = reference.Engine()
+        for log_index, entry in self.stage.entries():
+            engine.apply(log_index, entry)
+        venue = engine._venue
+        order = next(one for one in venue.live.values() if one.known_id == order_id)
+        units = stop_terms.moved_along(venue.instruments[order.instrument_id - 1], order)
+        return self.price(units, order.instrument_id)
 
     def has_new_steps(self, order_id):
         """Whether the operator has changed a tick size or a lot size since the order's entry."""
@@ -212,12 +240,12 @@ class Truth:
                     agree(reader, name, value, expected[name], about)
 
     def check_average(self, reader, order_id, filled, average):
-        """An average price must be one at which the order could have traded."""
+        """An average price must be that of the fills that were not busted, and within the limit."""
         if not filled:
             return
         life, view = self.lives[order_id], self.live.get(order_id)
         prices = [price for price, _ in life.fills.values()]
-        is_possible = bool(prices) and min(prices) - ROUNDING <= average <= max(prices) + ROUNDING
+        is_possible = bool(prices) and abs(average - life.average) <= ROUNDING
         if view is not None and life.first is life.last:
             better = self.price(view.price, view.instrument_id) - average
             is_possible &= (better if view.side == Side.BUY else -better) >= -ROUNDING

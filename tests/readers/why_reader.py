@@ -8,12 +8,15 @@ import re
 from fractions import Fraction
 
 from oms.lab.why import explain
-from oms.messages.enums import EventKind
+from oms.messages.enums import EventKind, OrdType
+from oms.messages.reasons import RestatedReason
 from tests.readers.truth import agree
 
 NAME = "oms why"
 ORDERS_MAX = 4
 FILLED = re.compile(r"filled ([\d,.]+) at ([\d,.]+), ([\d,.]+) open")
+BUSTED = re.compile(r"([\d,.]+) of the filled quantity busted")
+STEP = re.compile(r"triggered|filled")
 OUTCOME = re.compile(r"([\d,.]+) filled")
 
 
@@ -34,6 +37,10 @@ def _amount(text):
     return Fraction(text.replace(",", ""))
 
 
+def _is_trigger(event):
+    return event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.ELECTED
+
+
 def _check_order(why, life, truth):
     number = life.last.order_id
     view, about = truth.live.get(number), f"order {number} ({why.order}: {why.became})"
@@ -49,10 +56,22 @@ def _check_order(why, life, truth):
         said = OUTCOME.match(why.became)
         total = sum(life.fills[event.match_id][1] for event in fills)
         agree(NAME, "the filled quantity", _amount(said[1]) if said else 0, total, about)
+    busted = sum(life.fills[one.match_id][1] for one in fills if one.match_id in life.busts)
+    said = BUSTED.search(why.became)
+    agree(NAME, "the busted quantity", _amount(said[1]) if said else 0, busted, about)
+    if "TRAILING" in OrdType(life.last.ord_type).name:
+        agree(NAME, "the label of a stop price", "initial stop price" in why.order, True, about)
     if any(label == "..." for label, _ in why.lines):
         return
+    steps = [
+        "triggered" if event.kind == EventKind.ORDER_RESTATED else "filled"
+        for event in truth.events[life.last.event_seq - truth.events[0].event_seq :]
+        if event in fills or (event.order_id == number and _is_trigger(event))
+    ]
+    shown = [found[0] for _, text in why.lines if (found := STEP.match(text))]
     lines = [found.groups() for _, text in why.lines if (found := FILLED.match(text))]
     agree(NAME, "the number of fills", len(lines), len(fills), about)
+    agree(NAME, "the trigger and the fills", shown, steps, about)
     for (qty, price, left), event in zip(lines, fills, strict=True):
         expected = life.fills[event.match_id]
         agree(NAME, "a fill", (_amount(price), _amount(qty)), expected, about)

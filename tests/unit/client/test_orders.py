@@ -1,7 +1,7 @@
 """What the client reports of an order: why it was rejected, and that its trade was broken."""
 
 from oms.client.book import OrderTable
-from oms.client.orders import Order, OrderState, TradeBroken, reject_text
+from oms.client.orders import CancelRejected, Order, OrderState, TradeBroken, reject_text
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.wire import ouch_messages as m
 
@@ -18,6 +18,11 @@ def test_a_reject_names_every_reason_of_its_code() -> None:
 def test_a_code_of_another_venue_is_shown_as_it_came() -> None:
     """A client may be newer or older than its venue."""
     assert reject_text(0xEE) == "unknown reason (code 0xEE)"
+
+
+def test_a_rejected_cancel_prints_the_name_of_its_reason() -> None:
+    event = CancelRejected(seq=1, timestamp_ns=0, order=Order(1), reason=19)
+    assert "reason=BAD_QUANTITY" in repr(event)
 
 
 def test_a_broken_trade_changes_no_order() -> None:

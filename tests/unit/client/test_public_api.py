@@ -25,7 +25,16 @@ INTERNAL = {
     "EventOfOrder": {"stood"},
     "ItchBook": {"day_number", "levels_since", "standing", "trades_since"},
     "LocalVenue": {"enter", "node_module", "provoked"},
-    "Order": {"cancel_numbers", "fill_prices", "kept_value", "unpriced_qty", "is_leaving", "quantity_scales", "replacements", "request_number"},
+    "Order": {
+        "cancel_numbers",
+        "fill_prices",
+        "kept_value",
+        "unpriced_qty",
+        "is_leaving",
+        "quantity_scales",
+        "replacements",
+        "request_number",
+    },
     "Requesting": {"session"},
 }
 

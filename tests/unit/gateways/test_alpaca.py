@@ -3,8 +3,10 @@
 import json
 
 from oms.messages.admin_commands import DepositCash
-from tests.unit.gateways.served_api import HttpAnswer, ServedApi, play, secret_of
+from oms.messages.enums import Phase
+from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order, play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, with_others
+from tests.unit.gateways.test_http_instruments import Administrator
 
 ORDER = {"symbol": "OAK", "side": "buy", "type": "limit", "time_in_force": "day"}
 
@@ -36,6 +38,38 @@ def test_an_order_is_entered_found_and_canceled_and_what_is_held_is_sold() -> No
         market = ORDER | {"type": "market", "side": "sell", "time_in_force": "gtc"}
         await ask(served, "POST", "/orders", **market | {"qty": "2"})
         assert int((await ask(served, "GET", "/positions/OAK")).body["qty"]) == int(held["qty"]) - 2
+
+    play(scenario)
+
+
+def test_a_busted_auction_leaves_the_market_data_of_both_dialects() -> None:
+    async def check(served: ServedApi, *, has_bars: bool) -> None:
+        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        assert (day["volume"], day["lowPrice"], day["lastPrice"]) == ("2", "101", "101")
+        if has_bars:
+            rows = (await served.call("GET", "/binance/api/v3/klines?symbol=OAK&interval=1d")).body
+            assert [row[1:6] for row in rows] == [["101", "101", "101", "101", "2"]]
+            bars = (await ask(served, "GET", "/stocks/OAK/bars?timeframe=1Day")).body["bars"]
+            assert [(one["l"], one["c"], one["v"]) for one in bars] == [(101, 101, 2)]
+
+    async def scenario(served: ServedApi) -> None:
+        await with_others(served)
+        await ask(served, "POST", "/orders", **ORDER | {"qty": "2", "limit_price": "101"})
+        Administrator(served).set_phase(Phase.OPENING_AUCTION)
+        await ask(served, "POST", "/orders", **ORDER | {"qty": "5", "limit_price": "100.5"})
+        await served.log_in()
+        await served.call(
+            "POST", "/v1/orders", order("a", side="SELL", price="100.5", order_qty="5")
+        )
+        served.token = ""
+        Administrator(served).set_phase(Phase.CONTINUOUS)
+        await ask(served, "GET", "/orders")
+        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        assert day["volume"] == "7"
+        Administrator(served).bust(2)
+        await check(served, has_bars=True)
+        served.new_day()
+        await check(served, has_bars=False)
 
     play(scenario)
 

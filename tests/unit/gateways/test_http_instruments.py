@@ -30,6 +30,34 @@ class Administrator:
         self.venue.apply([BustTrade(*next(self.signs), match_id)])
 
 
+def test_a_change_of_a_trailing_stop_limit_order_starts_from_its_current_prices() -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+
+        async def trade(price: str) -> None:
+            for side in ("SELL", "BUY"):
+                await api.call("POST", "/v1/orders", order(side + price, side=side, price=price))
+
+        async def prices(method: str, body: object = None) -> tuple[str, str]:
+            found = (await api.call(method, path, body)).body
+            return found["stop_price"], found["price"]
+
+        await trade("100")
+        terms = {"ord_type": "TRAILING_STOP_LIMIT", "trail": "2", "stop_price": "98", "price": "97"}
+        entered = await api.call("POST", "/v1/orders", order("t", side="SELL", **terms))
+        path = f"/v1/orders/{entered.body['order_id']}"
+        await trade("103")
+        assert await prices("GET") == ("101", "100")
+        assert await prices("PATCH", {"time_in_force": "GTC"}) == ("101", "100")
+        await api.restart()
+        assert await prices("GET") == ("101", "100")
+        assert await prices("PATCH", {"price": "100.5"}) == ("101", "100.5")
+        await trade("104")
+        assert await prices("PATCH", {"stop_price": "103"}) == ("103", "101.5")
+
+    play(scenario)
+
+
 def test_instruments_are_told_as_they_stand() -> None:
     """Phase, last price, best prices and trades, without those of other days or taken back."""
 

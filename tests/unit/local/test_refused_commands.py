@@ -142,6 +142,7 @@ def test_what_is_not_there_is_named() -> None:
     """A trade that cannot be taken back, and a fee schedule that does not exist."""
     venue = FakeVenue()
     assert "match 77 is not among the current day's" in refusal_of(venue, ac.BustTrade(*U, 77))
+    assert "before a stock split" in refusal_of(venue, ac.BustTrade(*U, 77))
     assert "the next number is 1" in refusal_of(venue, ac.SetFees(*U, 5, 0, 0, 0, 1))
     assert "no fee schedule 5; the venue has 0" in refusal_of(venue, ac.SetFees(*U, 5, 1))
 
