@@ -309,6 +309,17 @@ class SplitShares(Signed, frozen=True, tag=65):
     old_shares: U32
 
 
+class SetDayLimits(Signed, frozen=True, tag=67):
+    """Set daily limits of an account, or the defaults (account 0). A limit of 0 means none."""
+
+    account_id: U32
+    fields: U8  # The DayLimit bits of the limits that this command sets.
+    defaults: U8 = 0  # The DayLimit bits of those that follow the defaults from now on.
+    max_day_loss: I64 = 0  # Realized loss plus fees, in the venue's first currency.
+    max_day_value: I64 = 0  # The value of all fills, likewise.
+    max_day_fills: I64 = 0
+
+
 class AddCurrency(Signed, frozen=True, tag=51):
     """Add a currency, or set the rate of an existing one, and its code if it has none."""
 
@@ -384,6 +395,7 @@ AdminCommand = (
     | SetLastPrice
     | ForgetNames
     | SplitShares
+    | SetDayLimits
     | Transfer
     | BustTrade
     | SetRisk

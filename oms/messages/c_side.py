@@ -29,7 +29,8 @@ _CODES: Final[tuple[tuple[str, type[IntEnum | IntFlag]], ...]] = (
     ("STATUS", enums.StatusFlag), ("CREDENTIAL", enums.CredentialKind), ("FLAG", enums.EventFlag),
     ("LIQUIDITY", enums.Liquidity), ("CANCELED", reasons.CancelReason),
     ("RESTATED", reasons.RestatedReason), ("REJECT", reasons.RejectReason),
-    ("NAME_REJECT", reasons.NameReject),
+    ("NAME_REJECT", reasons.NameReject), ("LINK_FAULT", reasons.LinkFault),
+    ("DAY_LIMIT", enums.DayLimit),
 )  # fmt: skip
 _BOUNDS: Final = """
 COMMAND_BYTES EVENT_BYTES BATCH_HEADER_BYTES MATCHES_MAX WORK_STEPS_MAX SCAN_SLOTS_MAX
@@ -39,7 +40,7 @@ INSTRUMENTS_MAX PARTICIPANTS_MAX ACCOUNTS_MAX USERS_MAX SESSIONS_MAX POSITIONS_M
 HARD_ORDERS_MAX STOPS_MAX TRAILING_STOPS_MAX PEGS_MAX SHOWN_PEGS_MAX HARD_STOPS_MAX
 HARD_TRAILING_STOPS_MAX HARD_PEGS_MAX HARD_SHOWN_PEGS_MAX PRICE_MAX ORDER_QTY_MAX TIMESTAMP_MAX
 MONEY_MAX SPLIT_SHARES_MAX ALL_SPLITS_MAX ORDER_RATE_MAX LIMIT_WINDOW_MAX_NS OUTCOME_WINDOW
-HISTORY_MIN HISTORY_MAX RESTORED_ID_MAX
+HISTORY_MIN HISTORY_MAX RESTORED_ID_MAX LINK_ORDERS_MAX LINKED_MATCH_COST
 """
 _OF_THE_LOG: Final = "BATCH_MARKER BATCH_VERSION RULES_OLDEST RULES_KNOWN"
 # The command kind whose fields a struct has; of several that share it, the one with the most.
@@ -70,6 +71,7 @@ RECORDS: Final[dict[str, int]] = {
     "LastPriceRecord": LaterKind.SET_LAST_PRICE,
     "SplitRecord": LaterKind.SPLIT_SHARES,
     "RestoreRecord": LaterKind.RESTORE,
+    "DayLimitsRecord": LaterKind.SET_DAY_LIMITS,
     "RulesRecord": CommandKind.SET_RULES,
     "DayRecord": CommandKind.START_DAY,
     "SelfTradeRecord": CommandKind.SET_SELF_TRADE,

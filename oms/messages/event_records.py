@@ -55,6 +55,8 @@ PLACES: Final[Places] = {
     "expire_ns": (96, "q"),  # before a GTT order's entry its duration, later its end in log time
     "peg_offset": (104, "i"),
     "asked_type": (108, "B"), "asked_time": (109, "B"),  # its type and time in force as sent
+    "link_bits": (110, "B"),  # The order's place in its link, and the link's shape (links.py).
+    "link_id": (120, "Q"),  # The order_id with which the link's first order was accepted.
     "asked": (72, "40s"),  # all fields of the terms
     # ORDER_TERMS before a refusal: what the check measured, in the units of refusals.py
     "needed": (64, "q"), "had": (112, "q"), "limit": (120, "q"),
@@ -71,6 +73,8 @@ PLACES: Final[Places] = {
     "limit_type": (124, "B"), "limit_time": (125, "B"),
     # ANSWERED: price is event_seq of the command's first event, qty the session that asked.
     # COPIES: price is that of the entry's first event, qty how many numbers end with out_seq.
+    # ACCOUNT_TRIPPED: reason is the DayLimit that was reached.
+    "day_limit": (64, "q"), "day_used": (72, "q"),
     # DAY_STARTED
     "trading_date": (64, "Q"), "midnight_ns": (72, "q"),
     # SESSION_MESSAGE

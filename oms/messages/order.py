@@ -25,6 +25,7 @@ from oms.messages.event_records import (
     unpack_terms,
 )
 from oms.messages.kept_terms import KeptTerms
+from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.terms import NO_TERMS, keeping
 
@@ -63,6 +64,7 @@ _WITHOUT_LIMIT: Final = frozenset(
     (int(OrdType.MARKET), int(OrdType.STOP), int(OrdType.TRAILING_STOP))
 )
 _ELECTED: Final = int(RestatedReason.ELECTED)
+_RELEASED: Final = int(RestatedReason.RELEASED)
 _PROTECTED: Final = int(RestatedReason.PROTECTED)
 SPLIT: Final = int(RestatedReason.SPLIT)
 _BY_VENUE: Final = CancelReason.SUPERVISORY.name
@@ -72,6 +74,7 @@ _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
 _HAS_TERMS: Final = int(EventFlag.HAS_TERMS)  # arithmetic on flag enums costs more than the rest
 _HAS_NAME: Final = int(EventFlag.HAS_NAME)
+_DORMANT: Final = int(EventFlag.DORMANT)
 _LIVE: Final = int(EventFlag.LIVE)
 
 
@@ -106,6 +109,13 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     has_terms: bool = False  # `terms` and `is_hidden` are known
     has_others_text: bool = False  # another protocol's text precedes its events
     entry_stop_price: int = 0  # of a trailing stop: the one that `price` belongs to; 0: unknown
+    link_id: int = 0  # This and `link_bits` are the fields of `link`.
+    link_bits: int = 0
+    is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
+
+    @property
+    def link(self) -> Membership:
+        return Membership(self.link_id, self.link_bits)
 
     @property
     def is_over(self) -> bool:
@@ -271,6 +281,7 @@ def refused(event: Event, name: OrderName | None, data: bytes, offset: int) -> O
     order.is_hidden = event.display == _HIDES
     order.terms = terms_at(event, data, offset)
     order.has_terms = order.terms is not NO_TERMS
+    order.link_id, order.link_bits = membership_at(data, offset)
     if name is not None and not order.has_terms:
         _recall_terms(order, event, data, offset)
     return order
@@ -295,7 +306,7 @@ def named_order(data: bytes, offset: int) -> OrderState | None:
     order = new_state(event)
     order.session_id = 0
     order.updated_ns, order.event_seq = event.timestamp_ns, event.event_seq
-    order.leaves = event.leaves_qty
+    order.leaves, order.is_dormant = event.leaves_qty, bool(event.flags & _DORMANT)
     _set_as_named(order, name)
     settle(order)
     if order.status == _REJECTED_STATUS:
@@ -341,7 +352,8 @@ def change(
     else:  # restated
         order.leaves = event.leaves_qty
         order.order_qty = max(order.order_qty, order.traded + event.leaves_qty)
-        order.price = event.price if event.reason == _ELECTED else order.price or event.price
+        has_new_price = event.reason in (_ELECTED, _RELEASED)
+        order.price = event.price if has_new_price else order.price or event.price
     if name is not None:
         _set_as_named(order, name)
         if kind == BUSTED:
@@ -352,6 +364,8 @@ def change(
         order.entry_stop_price = order.terms.stop_price
     if kind == RESTATED and event.reason == _ELECTED:  # its terms still have the type before
         order.ord_type = _ELECTED_AS.get(order.ord_type, order.ord_type)
+    if kind != BUSTED:
+        order.is_dormant = bool(event.flags & _DORMANT)
     settle(order)
     order.updated_ns, order.event_seq = event.timestamp_ns, event.event_seq
 
@@ -376,7 +390,7 @@ def settle(order: OrderState) -> None:
     """
     if order.status not in OVER:
         return
-    order.leaves = 0
+    order.leaves, order.is_dormant = 0, False
     if order.status == _FILLED and order.traded < order.order_qty:
         order.status, order.reason = _CANCELED_STATUS, _BY_VENUE
 
@@ -432,6 +446,9 @@ def _set_as_named(order: OrderState, name: OrderName) -> None:
 
 def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> None:
     """Take the terms from the records before an event, where the order's entry was not seen."""
+    link = membership_at(data, offset)
+    if link.bits:
+        order.link_id, order.link_bits = link
     text = echo_of(data, offset)
     order.has_others_text = kept_terms.is_of_others(text)
     kept = kept_terms.read(text, order.client_order_id)

@@ -8,8 +8,8 @@ from bisect import bisect_right
 
 import msgspec
 
-from oms.messages.enums import Restriction, RiskField, ShortSale
-from oms.messages.printing import code_text, object_text, struct_text
+from oms.messages.enums import DayLimit, Restriction, RiskField, ShortSale
+from oms.messages.printing import code_text, object_text, price_text, struct_text
 
 
 class LimitsView(msgspec.Struct, frozen=True, array_like=True):
@@ -44,6 +44,47 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
             "short_sale": code_text(ShortSale, self.short_sale),
         }
         return object_text(self, self.__struct_fields__, codes)
+
+
+class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
+    """The daily limits of an account, and how much of them it has used.
+
+    A limit of 0 means that there is no limit. The usage is counted only while the account has at
+    least one of the limits. Money is in units of 0.0001 of the venue's first currency.
+
+    Attributes:
+        max_day_loss: The limit on the day's realized loss plus fees.
+        max_day_value: The limit on the value of the day's fills, purchases and sales added.
+        max_day_fills: The limit on the number of the day's fills.
+        own: A bit mask of the limits that do not follow the venue's defaults: 1 (loss), 2 (value)
+            and 4 (fills).
+        day_loss: The realized loss plus fees so far. A profit is negative.
+        day_value: The value of the fills so far.
+        day_fills: The number of fills so far.
+        tripped_by: The limit that has tripped the account to close-only, as one of those bits, or
+            0 if the account has not been tripped.
+        tripped_used: The amount or number that had been used when the account was tripped.
+        tripped_limit: The limit at that moment.
+    """
+
+    max_day_loss: int = 0
+    max_day_value: int = 0
+    max_day_fills: int = 0
+    own: int = 0
+    day_loss: int = 0
+    day_value: int = 0
+    day_fills: int = 0
+    tripped_by: int = 0
+    tripped_used: int = 0
+    tripped_limit: int = 0
+
+    def __repr__(self) -> str:
+        texts = {name: code_text(DayLimit, getattr(self, name)) for name in ("own", "tripped_by")}
+        money = ["max_day_loss", "day_loss"]
+        if self.tripped_by != DayLimit.FILLS:
+            money += ["tripped_used", "tripped_limit"]
+        texts |= {name: price_text(getattr(self, name)) for name in money}
+        return object_text(self, self.__struct_fields__, texts)
 
 
 class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
@@ -181,6 +222,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     restored_ns: int = 0
     first_restored_ns: int = 0
     rules_9_since_ns: int = 0  # The time of the entry that began rule version 9, or 0 before it.
+    day_limit_defaults: DayLimitsView = DayLimitsView()
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):
@@ -258,6 +300,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
         fee_schedule: The number of the fee schedule for new orders, or 0 if there are no fees.
         is_overdrawn: Whether fees or a bust have taken the cash of a currency below its hold.
         balances: The cash in every currency, as a list of `BalanceView` ordered by currency number.
+        day_limits: The daily limits and their usage, as a `DayLimitsView`.
     """
 
     account_id: int
@@ -276,6 +319,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     fee_schedule: int = 0
     is_overdrawn: bool = False
     balances: list[BalanceView] = []
+    day_limits: DayLimitsView = DayLimitsView()
 
     def __repr__(self) -> str:
         return struct_text(self)
@@ -303,6 +347,9 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
     pegged_price: int = 0  # a peg's present price; 0: it is suspended
     trail: int = 0  # the distance between a trailing stop's stop price and the market
     trigger: int = 0  # Trigger of a stop order
+    link_id: int = 0  # This and `link_bits` are the fields of `links.Membership`.
+    link_bits: int = 0
+    is_dormant: bool = False  # It waits for its link's entry or for its auction.
 
 
 class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):

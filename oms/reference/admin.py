@@ -16,6 +16,7 @@ from oms.reference import (
     bust,
     currencies,
     day,
+    day_limits,
     fees,
     identity,
     kill,
@@ -218,6 +219,7 @@ def _forget_names(venue: Venue, _record: bytes) -> Answer:
     numbers.names_forgotten += 1
     numbers.name_date = _ABOVE_DATES + numbers.names_forgotten
     day.forget_trades(venue)
+    day_limits.clear_all(venue)
     return RejectReason.NONE, numbers.names_forgotten
 
 
@@ -247,6 +249,7 @@ _HANDLERS: dict[int, Callable[[Venue, bytes], Answer]] = {
     _K.SET_RULES: _set_rules,
     _K.ADD_CURRENCY: currencies.add_currency,
     LaterKind.FORGET_NAMES: _forget_names,
+    LaterKind.SET_DAY_LIMITS: day_limits.set_day_limits,
 }
 _WITH_SESSION: dict[int, Callable[[Venue, Session | None, bytes], Answer]] = {
     _K.ADMIN_MASS_CANCEL: mass_cancel.admin_mass_cancel,
@@ -269,6 +272,7 @@ _SINCE: dict[int, int] = {
     LaterKind.SET_LAST_PRICE: 6,
     LaterKind.FORGET_NAMES: 6,
     LaterKind.SPLIT_SHARES: 8,
+    LaterKind.SET_DAY_LIMITS: records.RULES_OF_LINKS,
 }
 
 

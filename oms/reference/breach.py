@@ -11,12 +11,13 @@ more right to stay.
 
 from oms.messages.enums import ShortSale, Side
 from oms.reference import currencies
-from oms.reference.order import Order
+from oms.reference.order import STOP_TYPES, Order
 from oms.reference.restriction import check_restrictions
 from oms.reference.state import CancelTask, Venue
 
 OF_RESTRICTION = 1
 OF_LIMIT = 2
+OF_TRIP = 3
 
 
 def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
@@ -25,6 +26,23 @@ def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
         qty, ids = order.leaves, (order.account_id, order.instrument_id)
         return bool(check_restrictions(venue, *ids, side=order.side, qty=qty, freed=qty))
     return not task.breach or _is_beyond(venue, order)
+
+
+def is_against_trip(venue: Venue, order: Order) -> bool:
+    """Whether a trip cancels the order. Stop orders and legs that fit the position stay.
+
+    A dormant leg follows its entry, and is checked again when it is released.
+    """
+    if not venue.account_limits[order.account_id].day.tripped_by:
+        return False
+    position = venue.position(order.account_id, order.instrument_id)
+    held, on_offer = position.qty, position.open_sell_qty
+    if order.side == Side.BUY:
+        held, on_offer = -position.qty, position.open_buy_qty
+    if order.link.is_leg and order.is_dormant:
+        return False
+    protects = order.link.is_leg or order.ord_type in STOP_TYPES
+    return (order.leaves if protects else max(on_offer, order.leaves)) > held
 
 
 def _is_beyond(venue: Venue, order: Order) -> bool:

@@ -88,14 +88,15 @@ class ClientOrderIds(msgspec.Struct):
             return 0
         return slot
 
-    def make_room(self, owner: int, ids_max: int, now: Now) -> bool:
-        """Expire a few old ids. Returns whether the owner may add one: at most half of all."""
-        for _ in range(_LOOKS):
+    def make_room(self, owner: int, ids_max: int, now: Now, count: int = 1) -> bool:
+        """Expire a few old ids. Returns whether the owner may add so many: at most half of all."""
+        for _ in range(_LOOKS * count):
             if self.highest:
                 self.looked_at = self.looked_at % self.highest + 1
                 if self.looked_at in self.names and not self._is_known(self.looked_at, now):
                     self._forget(self.looked_at)
-        return len(self.names) < ids_max and 2 * self.held.get(owner, 0) < ids_max
+        more = count - 1
+        return len(self.names) + more < ids_max and 2 * (self.held.get(owner, 0) + more) < ids_max
 
     def add(self, owner: int, key: Key, now: Now, *, fingerprint: int, enter_before_ns: int) -> int:
         """Add an id, for which there is room. Returns its slot."""

@@ -8,9 +8,10 @@ from oms.bounds import WORK_STEPS_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventFlag, EventKind, Phase, Protocol, TimeInForce
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
-from oms.reference import matcher, numbering, phase_change
+from oms.reference import day_limits, matcher, numbering, phase_change
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
+from oms.reference.order import Order
 from oms.reference.order_events import Events
 from oms.reference.state import Answer, Venue
 
@@ -30,6 +31,7 @@ def start(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer
         numbers.next_order_id += len(venue.live)
     numbers.trading_date, numbers.name_date = trading_date, 0
     forget_trades(venue)
+    day_limits.clear_all(venue)
     numbers.midnight_ns = midnight_ns
     for session in venue.sessions:
         session.begin_anew(numbers.last_timestamp)
@@ -71,7 +73,7 @@ def sweep_step(venue: Venue, events: Events) -> None:
     end_slot = min(numbers.sweep_slot + WORK_STEPS_MAX, numbers.highest_slot + 1)
     for slot in range(numbers.sweep_slot, end_slot):
         order = venue.slots.get(slot)
-        if order is not None and (order.time_in_force in ENDED_TIMES or order.is_for_call()):
+        if order is not None and _ends_with_the_day(order):
             matcher.take_away(venue, events, order, CancelReason.CLOSED, EventFlag(0))
     numbers.sweep_slot = end_slot
     if end_slot <= numbers.highest_slot:
@@ -79,6 +81,12 @@ def sweep_step(venue: Venue, events: Events) -> None:
     numbers.sweep_slot = 0
     _write_system_event(venue, events, ord("E"))
     events.emit(Draft(kind=EventKind.DAY_ENDED, order_id=numbers.trading_date))
+
+
+def _ends_with_the_day(order: Order) -> bool:
+    if order.is_dormant and order.time_in_force == TimeInForce.AT_THE_OPEN:
+        return False  # It waits for the next day.
+    return order.time_in_force in ENDED_TIMES or order.is_for_call()
 
 
 def restate_step(venue: Venue, events: Events) -> None:

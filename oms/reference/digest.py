@@ -6,6 +6,8 @@ the same order.
 
 from collections.abc import Iterator
 
+import msgspec
+
 from oms.bounds import OUTCOME_WINDOW
 from oms.messages.enums import CredentialKind, OrdType, Side
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
@@ -19,6 +21,7 @@ from oms.reference.users import Participant, User
 
 COLLAR_IN_TICKS = 1 << 30  # bit of a collar in ticks, not basis points
 _NAME_BYTES = 32
+_WORD = (1 << 64) - 1
 
 
 def state_digest(venue: Venue) -> int:
@@ -138,6 +141,8 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
                 s.order_id, s.fee, s.fee_account_id, s.account_id, s.user_ref_num, s.session_id,
                 s.side,
             )  # fmt: skip
+            if s.entry_of in venue.instruments[t.instrument_id - 1].dormant.links:
+                yield s.entry_of
             if s.name_root:
                 yield s.name_root
                 yield from _ended_words(venue.client_order_ids, s.name_root, match_id)
@@ -170,6 +175,9 @@ def limits_words(x: Limits) -> Iterator[int]:
         yield from (r.at_ns, r.instrument_id, r.side, r.price, r.qty)
         if r.ord_type:
             yield from (r.ord_type, r.stop_price, r.trail)
+    day = msgspec.structs.astuple(x.day)
+    if any(day):
+        yield from day
 
 
 def id_counter_words(ids: ClientOrderIds) -> Iterator[int]:
@@ -238,6 +246,8 @@ def instrument_words(i: Instrument) -> Iterator[int]:
         yield from (i.quantity_scale, i.scaled_match_id)
     if i.new_shares != i.old_shares:
         yield i.new_shares << 32 | i.old_shares
+    if i.dormant.released:
+        yield from (len(i.dormant.released), next(iter(i.dormant.released)))
 
 
 def _collar_word(bps: int, ticks: int) -> int:
@@ -270,6 +280,10 @@ def account_words(a: Account) -> Iterator[int]:
         yield from (balance.cash, balance.hold)
     if a.name.strip(b"\0"):
         yield from words_of(a.name)
+    for balance in a.balances:
+        if balance.day_loss or balance.day_value:
+            loss, value = balance.day_loss, balance.day_value
+            yield from (loss & _WORD, loss >> 64, value & _WORD, value >> 64)
 
 
 def position_words(key: tuple[int, int], position: Position) -> Iterator[int]:
@@ -311,14 +325,17 @@ def _order_words(venue: Venue) -> Iterator[int]:
     yield len(venue.live)
     for book in venue.books:
         for o in book.orders():
-            yield from order_words(o)
+            yield from order_words(venue, o)
     for stops in venue.stops:
         for o in in_their_places(stops):
-            yield from order_words(o)
+            yield from order_words(venue, o)
     for pegs in venue.pegs:
         for o in pegs.orders.values():
             if not o.pegged_price:
-                yield from order_words(o)
+                yield from order_words(venue, o)
+    for instrument in venue.instruments:
+        for o in instrument.dormant.orders():
+            yield from order_words(venue, o)
 
 
 def in_their_places(stops: Stops) -> list[Order]:
@@ -326,13 +343,13 @@ def in_their_places(stops: Stops) -> list[Order]:
     return [*sorted(stops.parked.values(), key=_place_of_stop), *stops.queue]
 
 
-def _place_of_stop(o: Order) -> tuple[bool, int, bool, int, int]:
+def _place_of_stop(o: Order) -> tuple[bool, int, bool, int]:
     is_buy = o.side == Side.BUY
     price = o.stop_price if is_buy else -o.stop_price
-    return (o.trail > 0, o.trigger, not is_buy, 0 if o.trail else price, o.order_id)
+    return (o.trail > 0, o.trigger, not is_buy, 0 if o.trail else price)
 
 
-def order_words(o: Order) -> Iterator[int]:
+def order_words(venue: Venue, o: Order) -> Iterator[int]:
     yield from (
         o.order_id, o.slot, o.session_id, o.user_ref_num, o.account_id, o.instrument_id, o.side,
         o.time_in_force, o.price, o.leaves, o.cum, o.capacity, o.cross_type, *words_of(o.firm),
@@ -357,3 +374,7 @@ def order_words(o: Order) -> Iterator[int]:
         )  # fmt: skip
     if o.is_peg():
         yield from (o.ord_type, o.peg_offset, o.self_trade, o.pegged_price)
+    if o.link_id:
+        yield from (o.link_id, venue.link_of(o).closes)
+    if o.is_dormant:
+        yield 1

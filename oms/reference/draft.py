@@ -6,13 +6,14 @@ Called by `Events` and by every file of this folder that writes events of its ow
 import msgspec
 
 from oms.messages.enums import EventKind
-from oms.messages.event_records import ASKED, EVENT, pick_within
+from oms.messages.event_records import ASKED, EVENT, pick_within, place_of
 from oms.reference.codes import HIDES
 from oms.reference.order import Order
 from oms.reference.records import OrderRecord
 
-_TERMS_END = pick_within("cl_ord_id", "expire_ns", "peg_offset", "public_id")
+_TERMS_END = pick_within("cl_ord_id", "expire_ns", "peg_offset", "link_bits", "public_id")
 _EXECUTED = pick_within("cl_ord_id", "match_id", "fee", "public_id")
+_LINK_BITS_AT = place_of("link_bits") - place_of("asked")
 _pack, _values = EVENT.pack, msgspec.structs.astuple
 
 
@@ -73,22 +74,34 @@ def terms_of(order: Order, record: OrderRecord) -> Draft:
         ord_type=record.self_trade,
         time_in_force=record.post_only,
         display=record.trigger,
-        cl_ord_id=_TERMS_END.pack(record.expire_ns, record.peg_offset, order.other_id),
+        cl_ord_id=_TERMS_END.pack(
+            record.expire_ns, record.peg_offset, order.link_bits, order.other_id
+        ),
     )
 
 
 def asked_by(
-    record: OrderRecord, expires_ns: int, *, is_later: bool = True, is_peg: bool = False
+    record: OrderRecord, expires_ns: int, *, is_later: bool = True, is_kept: bool = False
 ) -> bytes:
     """Pack an order's terms for its later events; empty: it has none. `is_later`: False for an
-    event that has the field `display`. A peg always has terms: its type is one.
+    event that has the field `display`. `is_kept`: for a peg or a linked order, which always have
+    terms.
     """
     hides = is_later and record.display == HIDES
     asked = ASKED.pack(
         record.stop_price, record.min_qty, record.display_qty, record.trail, record.self_trade,
         record.post_only, record.trigger, hides, expires_ns, record.peg_offset,
     )  # fmt: skip
-    return asked if any(asked) or is_peg else b""
+    return asked if any(asked) or is_kept else b""
+
+
+def with_link_bits(asked: bytes, bits: int) -> bytes:
+    """Add its place in a link to the packed terms of a rejected order."""
+    return asked.ljust(_LINK_BITS_AT, b"\0") + bytes((bits,)) if bits else asked
+
+
+def link_bits_of(asked: bytes) -> int:
+    return asked[_LINK_BITS_AT] if len(asked) > _LINK_BITS_AT else 0
 
 
 def has_terms(order: Order, record: OrderRecord) -> bool:
@@ -101,4 +114,5 @@ def has_terms(order: Order, record: OrderRecord) -> bool:
         or record.stop_price
         or record.peg_offset
         or order.other_id
+        or order.link_id
     )

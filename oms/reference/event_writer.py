@@ -15,10 +15,11 @@ from oms.messages.event_records import (
     SESSION_MESSAGE_EVENT,
     Figures,
 )
+from oms.messages.links import Membership
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference.client_order_ids import Name
-from oms.reference.codes import HAS_NAME, HAS_TERMS
-from oms.reference.draft import Draft
+from oms.reference.codes import HAS_NAME, HAS_TERMS, IS_DORMANT
+from oms.reference.draft import Draft, link_bits_of
 from oms.reference.order import Order, OrderSummary
 from oms.reference.state import Session, Venue
 
@@ -33,6 +34,7 @@ ACCOUNT_KINDS = frozenset(
     )
 )
 _PART_BYTES = CLIENT_ORDER_ID_BYTES_MAX  # of a text to echo, in each record
+_LINK_ID_BYTES = 8  # They are the last ones of ORDER_TERMS.
 _NOTHING = OrderSummary(status=0)
 _ENTRIES = frozenset((EventKind.ORDER_ACCEPTED, EventKind.ORDER_REPLACED))
 _INSTRUMENT_KINDS = frozenset(range(EventKind.TRADE, EventKind.TRADE_BUST + 1))
@@ -51,6 +53,7 @@ class Asked(NamedTuple):
     echo: bytes
     asked: bytes
     called: bytes
+    order: Order | None  # The order whose terms `asked` are, if it is live or has just ended.
 
 
 class EventWriter:
@@ -66,14 +69,15 @@ class EventWriter:
     def ask(
         self, ids: Iterable[bytes], summary: OrderSummary, *, echo: bytes, asked: bytes = b"",
         called: bytes = b"", plain_kind: int = CommandKind.ACCOUNT_QUERY,
+        order: Order | None = None,
     ) -> None:  # fmt: skip
         """Set the ids for the next event, an answer: each non-empty one once, or one empty id."""
         names = tuple(dict.fromkeys(name for name in ids if name)) or (b"",)
-        self._asked = Asked(names, summary, plain_kind, echo, asked, called)
+        self._asked = Asked(names, summary, plain_kind, echo, asked, called, order)
 
     def emit(
         self, event: Draft, *, on_topic: bool = True, led_by: int = 0, terms: Draft | None = None,
-        figures: Figures | None = None, asked: bytes = b"",
+        figures: Figures | None = None, asked: bytes = b"", link_id: int = 0,
     ) -> None:  # fmt: skip
         """Number and write one event, after its ids and terms. `on_topic=False`: not on the
         account's topic. `led_by`: number of records written for it already. `terms`, or `figures`
@@ -82,6 +86,9 @@ class EventWriter:
         if self._asked is not None:
             answered = self._asked
             asked = asked or answered.asked
+            if answered.order is not None:
+                link_id = answered.order.link_id
+                event.flags |= IS_DORMANT if answered.order.is_dormant else 0
             led_by = self._write_names(
                 event.session_id, answered.ids, answered.summary, answered.echo
             )
@@ -90,8 +97,9 @@ class EventWriter:
                 led_by += 1
         if terms is not None:
             self.emit(terms)
+            self.data[-_LINK_ID_BYTES:] = link_id.to_bytes(_LINK_ID_BYTES, "little")
         if figures is not None or asked:
-            self._write_terms(event, figures, asked)
+            self._write_terms(event, figures, asked, link_id)
         if terms is not None or figures is not None or asked:
             event.flags |= HAS_TERMS
             led_by += led_by > 0
@@ -131,7 +139,9 @@ class EventWriter:
             if order.leaves == 0:
                 self._store_last_state(order, summary)
         asked = b"" if event.kind in _ENTRIES else order.present_terms()
-        self.emit(event, led_by=led_by, terms=terms, figures=figures, asked=asked)
+        self.emit(
+            event, led_by=led_by, terms=terms, figures=figures, asked=asked, link_id=order.link_id
+        )
 
     def of_ended(self, event: Draft, name: Name) -> None:
         """Write an event of an order that has ended; `name`: the entry of its first id."""
@@ -152,9 +162,14 @@ class EventWriter:
             ref_tag, session.client_seq, session.conn_epoch, ref_msg_type, text,
         )  # fmt: skip
 
-    def _write_terms(self, event: Draft, figures: Figures | None, asked: bytes) -> None:
+    def _write_terms(
+        self, event: Draft, figures: Figures | None, asked: bytes, link_id: int
+    ) -> None:
         self._venue.numbers.event_seq += 1
-        needed, had, limit = figures or (0, 0, 0)
+        link = Membership(link_id, link_bits_of(asked))
+        if link.bits and event.order_id and not link_id:  # A named order keeps its first order_id.
+            link_id = event.order_id - link.place
+        needed, had, limit = figures or (0, 0, link_id)
         self.data += ORDER_TERMS_EVENT.pack(
             EventKind.ORDER_TERMS, 0 if figures else HAS_TERMS, event.session_id,
             self._venue.numbers.event_seq, self._timestamp_ns,

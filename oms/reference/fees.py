@@ -49,6 +49,7 @@ def charge(venue: Venue, order: Order, *, is_maker: bool, amount: int) -> int:
     order.fee_carry = fee * _SCALE - due
     venue.balance(order.account_id, order.instrument_id).cash -= fee
     venue.balance(order.fees.fee_account_id, order.instrument_id).cash += fee
+    venue.count_for_day(order.account_id, order.instrument_id, loss=fee)
     return fee
 
 

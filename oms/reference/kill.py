@@ -60,4 +60,6 @@ def set_kill(venue: Venue, record: bytes) -> Answer:
     if venue.refuses(is_killed=is_killed > 1):
         return RejectReason.BAD_VALUE, named_id
     target.is_killed = bool(is_killed)
+    if scope == KillScope.ACCOUNT and not is_killed:
+        venue.account_limits[named_id].day.clear_trip()
     return RejectReason.NONE, named_id

@@ -119,12 +119,17 @@ def disconnected(venue: Venue, session: Session) -> None:
     wants = session.options & SessionOption.CANCEL_ON_DISCONNECT
     if not wants or session.live_orders == 0:
         return
-    for task in venue.tasks:
-        if task.is_disconnect and task.next_slot == 1:  # not begun: it can include these orders
-            task.last_slot = venue.numbers.highest_slot
-            return
+    search_all(venue, 0)
+
+
+def search_all(venue: Venue, kind: int) -> None:
+    """Queue the venue's own search: for a disconnect (0), or for the breach OF_TRIP."""
     last_slot = venue.numbers.highest_slot
-    venue.tasks.append(CancelTask(last_slot=last_slot, is_disconnect=True))
+    for task in venue.tasks:
+        if task.is_disconnect and task.breach == kind and task.next_slot == 1:
+            task.last_slot = last_slot  # It has not begun, so it can include these orders.
+            return
+    venue.tasks.append(CancelTask(last_slot=last_slot, is_disconnect=True, breach=kind))
 
 
 def _why_refused(venue: Venue, session: Session, record: OrderRecord) -> int:
@@ -170,7 +175,8 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
                 task.canceled += 1
                 if task.is_question:
                     summary, ids = order.summary(), (task.client_order_id, order.client_order_id)
-                    events.ask(ids, summary, echo=order.echo, asked=order.present_terms())
+                    asked = order.present_terms()
+                    events.ask(ids, summary, echo=order.echo, asked=asked, order=order)
                     _report_state(events, task, summary)
                 else:
                     _cancel_order(venue, events, task, order)
@@ -182,12 +188,18 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
 def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:
     if not task.is_disconnect:
         return task.covers(order) and breach.is_meant(venue, task, order)
+    if task.breach:
+        return breach.is_against_trip(venue, order)
     session = venue.sessions[order.session_id - 1]
     wants = session.options & SessionOption.CANCEL_ON_DISCONNECT
     return bool(wants) and not session.is_logged_in
 
 
 def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) -> None:
+    if task.breach == breach.OF_TRIP:
+        why = RejectReason.DAY_LIMIT
+        matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), why)
+        return
     reason, flag = CancelReason.SUPERVISORY, EventFlag.MASS_CANCELED
     if task.is_disconnect:
         reason, flag = CancelReason.SYSTEM, EventFlag.DISCONNECTED

@@ -103,9 +103,16 @@ def perform(
     """Handle an admitted named command, with ANSWERED for a session that asks for others."""
     first_event = venue.numbers.event_seq + 1
     session.hear(names.own.msg_seq)
-    asker = _asker(venue, session, names.own.asker_session_id)
+    asker = asker_for(venue, session, names.own.asker_session_id)
     request = Request(venue, events, session, asker or session, names, record, data)
     outcome = request.decide() if asker else request.refuse(RejectReason.NOT_ENTITLED)
+    answer_gateway(events, session, asker, outcome, first_event)
+
+
+def answer_gateway(
+    events: Events, session: Session, asker: Session | None, outcome: Outcome, first_event: int
+) -> None:
+    """Write ANSWERED, if the session has sent the request for another one."""
     if asker is None or asker is session:
         return
     events.answer(
@@ -114,7 +121,7 @@ def perform(
     )  # fmt: skip
 
 
-def _asker(venue: Venue, session: Session, asker_session_id: int) -> Session | None:
+def asker_for(venue: Venue, session: Session, asker_session_id: int) -> Session | None:
     """The session for which this one asks; None: it may not ask for that one."""
     if not session.options & ASKS_FOR_OTHERS:
         return session if asker_session_id in (0, session.session_id) else None
@@ -145,9 +152,7 @@ class Request:
             user_ref_num=0,
             orig_user_ref_num=0,
         )
-        as_asked = data[:_REFUSE_REASON] + b"\0" + data[_REFUSE_REASON + 1 :]
-        said, meant = hashing.words_of(as_asked), hashing.words_of(names.meant_record)[_BODY]
-        self._fingerprint = _hash((1, 2, 3, 4), (said[0], *said[_BODY], *(meant or _NO_BODY)))
+        self._fingerprint = fingerprint_of(data, names.meant_record)
         self._order: Order | None = None  # the order meant, if it is live
         is_of_many = self._kind == CommandKind.NAMED_MASS_CANCEL
         self._known = _NO_ORDER if is_of_many else _NEVER_WAS  # the state of the order meant
@@ -205,7 +210,7 @@ class Request:
         is_called_else = is_refused and not self._is_in_force and self._venue.repeats_terms
         self._events.ask(
             ids, self._known, echo=echo, asked=asked, plain_kind=plain_kind,
-            called=self._meant_id if is_called_else else b"",
+            called=self._meant_id if is_called_else else b"", order=order,
         )  # fmt: skip
 
     def refuse(self, reason: int) -> Outcome:
@@ -245,8 +250,7 @@ class Request:
             is_query = self._kind == CommandKind.ORDER_STATUS_QUERY
             return self._answer_query() if is_query else self._mass_cancel()
         is_new = self._kind == CommandKind.NAMED_NEW_ORDER
-        is_an_id = all(character in _VISIBLE for character in own.client_order_id)
-        if not is_an_id or (is_new and not own.client_order_id):
+        if not is_visible(own.client_order_id) or (is_new and not own.client_order_id):
             return self.refuse(NameReject.BAD_CLIENT_ORDER_ID)
         slot = self._slot_of(own.client_order_id)
         if slot:
@@ -266,7 +270,8 @@ class Request:
         name = NewName(slot, own.client_order_id, self._echo)
         outcome = self._new_order(name) if is_new else self._change(name)
         if outcome.reason:
-            self._ids.refuse(slot, self._as_sent(outcome.reason))
+            sent = as_sent(self._venue, self._asker, self._record, self._known, outcome.reason)
+            self._ids.refuse(slot, sent)
             if is_new and self._venue.repeats_terms:
                 asked = asked_by(self._record, self._record.expire_ns)
                 self._ids.keep_refused(slot, asked, self._echo)
@@ -275,8 +280,8 @@ class Request:
     def _repeated(self, slot: int) -> Outcome:
         """Handle a known id: a repeated request gets its order's state, any other is refused."""
         summary, name = self._ids.summary(slot), self._ids.names[slot]
-        is_visible = not summary.account_id or self._may(summary.account_id, _ANY)
-        is_same = name.fingerprint == self._fingerprint and is_visible
+        may_know = not summary.account_id or self._may(summary.account_id, _ANY)
+        is_same = name.fingerprint == self._fingerprint and may_know
         if not is_same or not self._own.options & NameOption.ANSWERS_REPEAT:
             return self.refuse(NameReject.CLIENT_ORDER_ID_USED)
         order = self._ids.order_of(slot)
@@ -354,31 +359,44 @@ class Request:
             return RejectReason.BAD_SIDE
         return RejectReason.NOT_OFFERED if is_replace and not order.name_slot else RejectReason.NONE
 
-    def _as_sent(self, reason: int) -> OrderSummary:
-        """The state of a refused request, with what the asker may know."""
-        record, known = self._record, self._known
-        sent_account_id = record.account_id if self._may(record.account_id, _ANY) else 0
-        return OrderSummary(
-            order_id=known.order_id,
-            account_id=known.account_id or sent_account_id,
-            instrument_id=known.instrument_id or record.instrument_id,
-            side=known.side or record.side,
-            ord_type=record.ord_type,
-            time_in_force=record.time_in_force,
-            price=record.price if 0 <= record.price <= PRICE_MAX else 0,
-            order_qty=record.order_qty,
-            reason=reason,
-        )
+
+def as_sent(
+    venue: Venue, asker: Session, record: OrderRecord, known: OrderSummary, reason: int
+) -> OrderSummary:
+    """The state of a refused request, with what the asker may know."""
+    may_know = venue.entitlements(asker.user_id, record.account_id)
+    return OrderSummary(
+        order_id=known.order_id,
+        account_id=known.account_id or (record.account_id if may_know else 0),
+        instrument_id=known.instrument_id or record.instrument_id,
+        side=known.side or record.side,
+        ord_type=record.ord_type,
+        time_in_force=record.time_in_force,
+        price=record.price if 0 <= record.price <= PRICE_MAX else 0,
+        order_qty=record.order_qty,
+        reason=reason,
+    )
+
+
+def is_visible(client_order_id: bytes) -> bool:
+    return all(character in _VISIBLE for character in client_order_id)
+
+
+def fingerprint_of(data: bytes, meant_record: bytes) -> int:
+    """Hash a request's records. The result is the same when the request is repeated."""
+    as_asked = data[:_REFUSE_REASON] + b"\0" + data[_REFUSE_REASON + 1 :]
+    said, meant = hashing.words_of(as_asked), hashing.words_of(meant_record)[_BODY]
+    return hash_of((1, 2, 3, 4), (said[0], *said[_BODY], *(meant or _NO_BODY)))
 
 
 @functools.lru_cache(_KEYS_KEPT)
 def key_of(client_order_id: bytes) -> Key:
     """Hash an id to 128 bits."""
     words = hashing.words_of(client_order_id.ljust(CLIENT_ORDER_ID_BYTES_MAX, b"\0"))
-    return _hash((1, 2, 3, 4), words), _hash((5, 6, 7, 8), words)
+    return hash_of((1, 2, 3, 4), words), hash_of((5, 6, 7, 8), words)
 
 
-def _hash(lanes: tuple[int, ...], words: tuple[int, ...]) -> int:
+def hash_of(lanes: tuple[int, ...], words: tuple[int, ...]) -> int:
     mixed = list(lanes)
     hashing.mix(mixed, words)
     return hashing.finish(mixed)

@@ -119,7 +119,9 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
     is_closed = instrument.phase in phases.CALLS and phase == Phase.CLOSED
     if call.stage:
         call.next_phase = phase
-    elif (phase == Phase.CONTINUOUS or is_closed) and has_left(venue, instrument):
+    elif (phase == Phase.CONTINUOUS or is_closed) and (
+        has_left(venue, instrument) or instrument.dormant.due_in(instrument.phase)
+    ):
         _queue_uncross(venue, instrument, phase)
     else:
         change(venue, events, instrument, phase)

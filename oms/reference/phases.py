@@ -1,4 +1,4 @@
-"""Which orders an instrument accepts_order in each phase of its day.
+"""Which orders an instrument accepts in each phase of its day.
 
 Called by risk and by everything that changes phases. Promises: reads only.
 """
@@ -31,11 +31,20 @@ def check_phase(venue: Venue, instrument: Instrument) -> Refusal | None:
     return None
 
 
-def accepts_order(instrument: Instrument, record: OrderRecord) -> bool:
-    phases = _PHASES_OF_TIME.get(record.time_in_force)
-    if phases is not None and instrument.phase not in phases:
+def waits_for_call(instrument: Instrument, time_in_force: int) -> bool:
+    """Whether an order is for a call that has not begun, or is still taking in earlier orders."""
+    phases = _PHASES_OF_TIME.get(time_in_force)
+    if phases is None:
         return False
-    if instrument.phase not in COLLECTING:
+    return instrument.phase not in phases or bool(instrument.dormant.list_of(time_in_force))
+
+
+def accepts_order(venue: Venue, instrument: Instrument, record: OrderRecord) -> bool:
+    """Whether an order's terms suit the present phase, or the call for which it waits."""
+    phases = _PHASES_OF_TIME.get(record.time_in_force)
+    if phases is not None and instrument.phase not in phases and not venue.has_rules_9:
+        return False
+    if phases is None and instrument.phase not in COLLECTING:
         return True
     return not (
         record.time_in_force in _AT_ONCE

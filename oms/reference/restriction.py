@@ -1,7 +1,7 @@
 """Restrictions: which orders may not be entered in an instrument, by all accounts or by one.
 
 Called by risk, by the election of stop orders and by the search for breaches. Promises: changes
-nothing.
+nothing. An account that a daily limit has tripped is close-only in all instruments.
 """
 
 from oms.messages.enums import Restriction, Side
@@ -16,11 +16,12 @@ def check_restrictions(
     """Why an order of `qty` may not be entered, after `freed` on that side is released."""
     position = venue.position(account_id, instrument_id)
     bits = venue.instruments[instrument_id - 1].restriction | position.restriction
-    if not bits:
+    day = venue.account_limits[account_id].day
+    if not bits and not day.tripped_by:
         return None
     if _is_side_restricted(bits, side):
         return Refusal(RejectReason.RESTRICTED)
-    if not bits & Restriction.CLOSE_ONLY:
+    if not bits & Restriction.CLOSE_ONLY and not day.tripped_by:
         return None
     held, on_offer = position.qty, position.open_sell_qty
     if side == Side.BUY:
@@ -28,6 +29,8 @@ def check_restrictions(
     left = max(held, 0) - on_offer + freed
     if held > 0 and qty <= left:
         return None
+    if not bits & Restriction.CLOSE_ONLY:
+        return Refusal(RejectReason.DAY_LIMIT, day.tripped_by, day.tripped_used, day.tripped_limit)
     return Refusal(RejectReason.CLOSE_ONLY, needed=qty, had=max(left, 0))
 
 

@@ -6,6 +6,8 @@ only where the command asks for it, and then in bounded steps.
 
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
@@ -108,6 +110,7 @@ def open_account(venue: Venue) -> None:
     venue.account_limits.append(Limits(own=BASIC))
     number = len(venue.account_limits) - 1
     _follow_defaults(venue, number, _FIELDS_MAX & ~BASIC, is_account=True)
+    venue.account_limits[number].day = replace(venue.account_limits[0].day)
 
 
 def open_session(venue: Venue) -> None:

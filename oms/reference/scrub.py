@@ -92,12 +92,16 @@ def _slot_words(venue: Venue, window: range) -> Iterator[int]:
                 behind.update(pairwise(order.slot for order in level.values()))
     for stops in venue.stops:
         behind.update(_neighbors(stops))
+    for instrument in venue.instruments:
+        dormant = instrument.dormant
+        for orders in (dormant.legs, dormant.for_open, dormant.for_close):
+            behind.update(pairwise(order.slot for order in orders.values()))
     for slot in window:
         order = venue.slots.get(slot)
         if order is None:
             yield slot
         else:
-            yield from digest.order_words(order)
+            yield from digest.order_words(venue, order)
         yield behind.get(slot, 0)
 
 

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from oms.bounds import PRICE_MAX
 from oms.messages.enums import Trigger
-from oms.reference import fees, stop_terms, ticks
+from oms.reference import fees, link_holds, stop_terms, ticks
 from oms.reference.codes import BUY
 from oms.reference.order import Order
 from oms.reference.split_ratio import Split
@@ -45,10 +45,26 @@ def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
     return StopPrices(stop, max(limit, stop) if is_buy else min(limit, stop))
 
 
-def added_hold(its: Split, order: Order, prices: StopPrices) -> int:
+def leaves_after(venue: Venue, its: Split, order: Order) -> int:
+    """An order's new open quantity.
+
+    For a dormant leg, the shares that the entry is to bring and the others are rounded separately,
+    as the entry and the position are. The leg therefore never exceeds their sum.
+    """
+    entry = venue.link_of(order).entry if order.link.is_leg else None
+    to_come = min(entry.leaves, order.leaves) if entry else 0
+    return its.shares(to_come) + its.shares(order.leaves - to_come)
+
+
+def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> int:
     """How much more cash a purchase needs at these prices than it holds now."""
     if order.side != BUY:
         return 0
+    if order.link.is_leg:
+        link = venue.link_of(order)
+        buys = [leg for leg in link.legs if leg.side == BUY]
+        needed = link_holds.cash_for(buys, prices.limit * its.shares(link_holds.largest(buys)))
+        return max(needed - link_holds.needs_of(link).cash, 0)
     value = prices.limit * its.shares(order.leaves)
     needed = value + fees.most(order.fees, order.side, value, order.fee_carry)
     return max(needed - order.price * order.leaves - order.fee_held, 0)

@@ -8,6 +8,7 @@ import msgspec
 from oms.messages import admin_commands as ac
 from oms.messages.enums import (
     CredentialKind,
+    DayLimit,
     Entitlement,
     KillScope,
     Phase,
@@ -104,6 +105,8 @@ def _of_account(
             granted = sum(Entitlement[bit] for bit in bits)
             account_id = 0 if account == "venue" else world.account_id(account)
             return ac.Grant(*sign, world.session_id(name), account_id, granted)
+        case ["day", "limits", name]:
+            return _day_limits(sign, options, name)
         case ["risk", *named]:
             return _risk(sign, options, named)
         case ["self-trade", name]:
@@ -262,6 +265,21 @@ def _risk(sign: Signature, options: dict[str, str], named: list[str]) -> ac.SetR
         int(options.pop("defaults", str(int(follows)))),
         int(options.pop("cancel", "0")),
         **values,
+    )
+
+
+def _day_limits(sign: Signature, options: dict[str, str], name: str) -> ac.SetDayLimits:
+    """`day limits alice loss=100.00 value=5000.00 fills=10 default=loss`, or for `accounts`."""
+    said = {limit: options.pop(limit.name.lower(), None) for limit in DayLimit}
+    follows = [DayLimit[word.upper()] for word in options.pop("default", "").split(",") if word]
+    return ac.SetDayLimits(
+        *sign,
+        0 if name == "accounts" else world.account_id(name),
+        sum(limit for limit, text in said.items() if text is not None),
+        sum(follows),
+        world.units(said[DayLimit.LOSS] or "0"),
+        world.units(said[DayLimit.VALUE] or "0"),
+        int(said[DayLimit.FILLS] or "0"),
     )
 
 

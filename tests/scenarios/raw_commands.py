@@ -19,13 +19,15 @@ RAW_TYPES: dict[str, type[c.Command]] = {
         ac.SetSelfTrade, ac.SetKill, ac.SetBands, ac.SetRestriction, ac.SetRisk, c.DisableEntry,
         c.EnableEntry, ac.Transfer, ac.SetFees, ac.SetTicks, ac.BustTrade,
         ac.AddCurrency, ac.SetScales, ac.SetRules, c.Named, c.SessionMessage,
-        ac.SetUser, ac.SetCredential, ac.SetSession, ac.SetCapacity,
+        ac.SetUser, ac.SetCredential, ac.SetSession, ac.SetCapacity, ac.SetLastPrice,
+        ac.ForgetNames, ac.SplitShares, ac.SetDayLimits, c.NewLink,
     )
 }  # fmt: skip
 WITHIN_NAMED: dict[str, type[msgspec.Struct]] = {
-    "Meant": c.Meant, "OrderStatusQuery": c.OrderStatusQuery, **RAW_TYPES
+    "Meant": c.Meant, "LinkName": c.LinkName, "OrderStatusQuery": c.OrderStatusQuery, **RAW_TYPES
 }  # fmt: skip
 _BYTES_PREFIX = "x:"
+_COUNT_PREFIX = "count:"
 _NOTHING = "none"
 
 
@@ -41,13 +43,16 @@ def _raw_struct(kind: type[msgspec.Struct], said: dict[str, str], prefix: str) -
     """
     tag = kind.__struct_config__.tag
     values: list[object] = [] if tag is None else [tag]
-    for field in kind.__struct_fields__:
-        text = said[prefix + field]
-        within = WITHIN_NAMED.get(text)
-        values.append(
-            _raw_struct(within, said, f"{prefix}{field}.") if within else _raw_value(text)
-        )
-    return values
+    return values + [_raw_field(said, prefix + field) for field in kind.__struct_fields__]
+
+
+def _raw_field(said: dict[str, str], name: str) -> object:
+    text = said[name]
+    if text.startswith(_COUNT_PREFIX):
+        count = int(text.removeprefix(_COUNT_PREFIX))
+        return [_raw_field(said, f"{name}.{place}") for place in range(count)]
+    within = WITHIN_NAMED.get(text)
+    return _raw_struct(within, said, f"{name}.") if within else _raw_value(text)
 
 
 def _raw_value(text: str) -> int | bytes | list[list[int]] | None:
@@ -67,7 +72,13 @@ def print_raw(command: c.Command) -> str:
 
 def _raw_words(struct: msgspec.Struct, prefix: str) -> list[str]:
     words: list[str] = []
-    for key, value in msgspec.structs.asdict(struct).items():
+    fields = msgspec.structs.asdict(struct)
+    if isinstance(struct, c.NewLink):
+        for key in ("orders", "names"):
+            members = fields.pop(key)
+            words.append(f"{key}={_COUNT_PREFIX}{len(members)}")
+            fields |= {f"{key}.{place}": member for place, member in enumerate(members)}
+    for key, value in fields.items():
         if isinstance(value, msgspec.Struct):
             words.append(f"{prefix}{key}={type(value).__name__}")
             words += _raw_words(value, f"{prefix}{key}.")

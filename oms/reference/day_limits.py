@@ -1,0 +1,124 @@
+"""Daily limits on an account's loss, traded value and number of fills.
+
+The ledger counts while an account has any of the limits. After a command and all that follows from
+it, an account that has reached a limit is *tripped*: it becomes close-only (restriction.py), and
+its orders that would open or enlarge a position are canceled (breach.py). A trip is not a kill
+switch, because that would cancel a stop-loss when it is triggered.
+
+A new day and FORGET_NAMES clear the counts and the trips. Lifting an account's kill switch clears
+only its trip, so its next fill trips it again unless the limit has been raised.
+"""
+
+from oms.bounds import CURRENCY_RATE_ONE
+from oms.messages import records, views
+from oms.messages.enums import DayLimit, EventKind, LaterKind
+from oms.messages.reasons import RejectReason
+from oms.reference import breach, mass_cancel
+from oms.reference.draft import Draft
+from oms.reference.order_events import Events
+from oms.reference.state import I64_MAX, Answer, DayLimits, Venue
+
+_FIELDS = records.pick(
+    LaterKind.SET_DAY_LIMITS, "account_id", "fields", "defaults", "max_day_loss", "max_day_value",
+    "max_day_fills",
+)  # fmt: skip
+_ALL = int(~DayLimit(0))
+_NAMES = {DayLimit.LOSS: "max_loss", DayLimit.VALUE: "max_value", DayLimit.FILLS: "max_fills"}
+
+
+def set_day_limits(venue: Venue, record: bytes) -> Answer:
+    account_id, fields, defaults, loss, value, fills = _FIELDS.unpack(record)
+    if account_id > len(venue.accounts):
+        return RejectReason.UNKNOWN_ID, account_id
+    if venue.refuses(
+        fields=fields & ~_ALL, defaults=defaults & (~_ALL | fields) or (defaults and not account_id),
+        max_day_loss=loss < 0, max_day_value=value < 0, max_day_fills=fills < 0,
+    ):  # fmt: skip
+        return RejectReason.BAD_VALUE, account_id
+    day = venue.account_limits[account_id].day
+    _copy(day, fields, DayLimits(loss, value, fills))
+    if account_id:
+        day.own = (day.own | fields) & ~defaults
+        follow_defaults(venue, account_id)
+    else:
+        for account in venue.accounts:
+            follow_defaults(venue, account.account_id)
+    return RejectReason.NONE, account_id
+
+
+def follow_defaults(venue: Venue, account_id: int) -> None:
+    """Take the limits that are not the account's own from the defaults, and check the account."""
+    day = venue.account_limits[account_id].day
+    _copy(day, _ALL & ~day.own, venue.account_limits[0].day)
+    if day.has_any():
+        venue.numbers.day_limits_due.add(account_id)
+    else:
+        _clear_counts(venue, account_id)
+
+
+def _copy(target: DayLimits, fields: int, source: DayLimits) -> None:
+    for bit, name in _NAMES.items():
+        if fields & bit:
+            setattr(target, name, getattr(source, name))
+
+
+def clear_all(venue: Venue) -> None:
+    for account in venue.accounts:
+        _clear_counts(venue, account.account_id)
+        venue.account_limits[account.account_id].day.clear_trip()
+
+
+def _clear_counts(venue: Venue, account_id: int) -> None:
+    venue.account_limits[account_id].day.fills = 0
+    for balance in venue.accounts[account_id - 1].balances:
+        balance.day_loss = balance.day_value = 0
+
+
+def trip_accounts(venue: Venue, events: Events) -> bool:
+    """Trip the accounts that have reached a limit since the last call. Returns whether any has."""
+    due, has_tripped = venue.numbers.day_limits_due, False
+    for account_id in sorted(due):
+        day, used = venue.account_limits[account_id].day, view(venue, account_id)
+        reached = [
+            (limit, amount, most)
+            for limit, amount, most in (
+                (DayLimit.LOSS, used.day_loss, day.max_loss),
+                (DayLimit.VALUE, used.day_value, day.max_value),
+                (DayLimit.FILLS, used.day_fills, day.max_fills),
+            )
+            if 0 < most <= amount
+        ]
+        if day.tripped_by or not reached:
+            continue
+        has_tripped = True
+        day.tripped_by, day.tripped_used, day.tripped_limit = reached[0]
+        event = Draft(
+            kind=EventKind.ACCOUNT_TRIPPED, reason=day.tripped_by, account_id=account_id,
+            order_id=day.tripped_limit, price=day.tripped_used,
+        )  # fmt: skip
+        events.emit(event)
+        if venue.accounts[account_id - 1].live_orders:
+            mass_cancel.search_all(venue, breach.OF_TRIP)
+    due.clear()
+    return has_tripped
+
+
+def view(venue: Venue, account_id: int) -> views.DayLimitsView:
+    """The limits and their usage in the first currency, or the defaults for account 0."""
+    day = venue.account_limits[account_id].day
+    balances = venue.accounts[account_id - 1].balances if account_id else []
+    return views.DayLimitsView(
+        day.max_loss, day.max_value, day.max_fills, day.own,
+        _in_first_currency(venue, [balance.day_loss for balance in balances]),
+        _in_first_currency(venue, [balance.day_value for balance in balances]),
+        day.fills, day.tripped_by, day.tripped_used, day.tripped_limit,
+    )  # fmt: skip
+
+
+def _in_first_currency(venue: Venue, amounts: list[int]) -> int:
+    """Add amounts by currency at the present rates, each rounded away from zero."""
+    total = 0
+    for currency, amount in zip(venue.currencies, amounts, strict=False):
+        size = -(-min(abs(amount), I64_MAX) * currency.rate // CURRENCY_RATE_ONE)
+        total += size if amount >= 0 else -size
+    return max(min(total, I64_MAX), -I64_MAX)

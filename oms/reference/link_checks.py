@@ -1,0 +1,242 @@
+"""Checks the orders of a new link together, and the replace of a linked order.
+
+Called by link_entry.py and by replaces. Whatever the legs may need is reserved at acceptance, so no
+leg is rejected later for lack of money, shares or room. Nothing changes here but used order rates
+and recent orders.
+"""
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from oms.bounds import LINK_ORDERS_MAX
+from oms.messages.enums import Phase, TimeInForce
+from oms.messages.reasons import LinkFault, RejectReason
+from oms.reference import fees, limits, link_holds, matcher, risk
+from oms.reference.codes import BUY, LIMIT, SELL
+from oms.reference.instrument import Instrument
+from oms.reference.link import Holds
+from oms.reference.order import PEG_TYPES, STOP_TYPES, TRAILING_TYPES, Order
+from oms.reference.records import OrderRecord
+from oms.reference.refusals import Refusal
+from oms.reference.state import I64_MAX, Session, Venue
+
+_R: Final = RejectReason
+_LEGS_MAX: Final = LINK_ORDERS_MAX - 1
+_LEG_TIMES: Final = frozenset((TimeInForce.DAY, TimeInForce.GTC, TimeInForce.GTD, TimeInForce.GTT))
+
+
+class LinkRefusal(NamedTuple):
+    """The place of the order that is rejected, and why."""
+
+    place: int
+    refusal: Refusal
+
+
+def check_link(
+    venue: Venue, session: Session, records: list[OrderRecord], *, has_entry: bool
+) -> list[Order] | LinkRefusal:
+    """Return drafts of the orders, with their worst prices and stop terms, or a rejection."""
+    refused = _check_shape(records, has_entry=has_entry)
+    if refused:
+        return refused
+    drafts: list[Order] = []
+    for place, record in enumerate(records):
+        if has_entry and place == 0:
+            asked = risk.check_new(venue, session, record) or _entry_as_asked(venue, record)
+        else:
+            ahead = instrument_at_release(venue, drafts[0]) if has_entry else None
+            asked = risk.check_before_funds(venue, session, record, ahead)
+        if isinstance(asked, Refusal):
+            return LinkRefusal(place, asked)
+        drafts.append(_draft_of(venue, asked))
+    last, legs = len(drafts) - 1, drafts[has_entry:]
+    refusal = _fault(LinkFault.SWAPPED) if _are_swapped(legs) else None
+    refusal = refusal or _check_room(venue, session, drafts)
+    if refusal:
+        return LinkRefusal(last, refusal)
+    return _check_funds(venue, drafts, has_entry=has_entry) or drafts
+
+
+def check_replace(
+    venue: Venue, session: Session, order: Order, record: OrderRecord
+) -> Refusal | None:
+    """Why the replace of a linked order is rejected. Its open quantity cannot rise."""
+    if record.refuse_reason:
+        return Refusal(record.refuse_reason)
+    if record.order_qty - order.cum > order.leaves:
+        return _fault(LinkFault.GROWS)
+    if not order.link.is_leg:
+        return risk.check_replace(venue, session, order, record)
+    asked = _check_leg(record, order.ord_type) or risk.check_replace_before_funds(
+        venue, session, order, record, instrument_for(venue, order)
+    )
+    if isinstance(asked, Refusal):
+        return asked
+    if asked.qty == 0:
+        return None
+    link = venue.link_of(order)
+    new = replace(order, price=asked.worst(venue), leaves=asked.qty)
+    fees.settle_terms(venue, new)
+    needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=0)
+    held = link_holds.needs_of(link)
+    return _check_value(venue, order, needed.exposure - held.exposure) or _check_cash(
+        venue, order, needed.cash, freed=held.cash
+    )
+
+
+def instrument_for(venue: Venue, order: Order) -> Instrument:
+    """The instrument by which the terms of an order's replace are measured."""
+    entry = venue.link_of(order).entry if order.link.is_leg else None
+    if entry is None:
+        return venue.instruments[order.instrument_id - 1]
+    return instrument_at_release(venue, entry)
+
+
+def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
+    """The instrument at the price at which the entry will trade, without best prices or a call."""
+    instrument = venue.instruments[entry.instrument_id - 1]
+    price = instrument.reference()
+    if entry.ord_type in STOP_TYPES:
+        price = entry.stop_price
+    elif entry.ord_type == LIMIT:
+        price = (min if entry.side == BUY else max)(entry.price, price or entry.price)
+    return replace(instrument, last_price=price, phase=Phase.HALTED)
+
+
+def _fault(fault: LinkFault) -> Refusal:
+    return Refusal(_R.BAD_LINK, needed=fault)
+
+
+def _check_shape(records: list[OrderRecord], *, has_entry: bool) -> LinkRefusal | None:
+    """Find the first order that cannot be in such a link."""
+    for place, record in enumerate(records):
+        if record.refuse_reason:
+            return LinkRefusal(place, Refusal(record.refuse_reason))
+    first, legs, last = records[0], records[has_entry:], len(records) - 1
+    if not (1 if has_entry else _LEGS_MAX) <= len(legs) <= _LEGS_MAX:
+        return LinkRefusal(last, _fault(LinkFault.LEG_COUNT))
+    if has_entry and first.ord_type in PEG_TYPES:
+        return LinkRefusal(0, _fault(LinkFault.PEGGED_ENTRY))
+    for place, leg in enumerate(legs, has_entry):
+        refusal = _check_leg(leg, leg.ord_type)
+        if (leg.account_id, leg.instrument_id) != (first.account_id, first.instrument_id):
+            refusal = _fault(LinkFault.ELSEWHERE)
+        if refusal:
+            return LinkRefusal(place, refusal)
+    if len(legs) > 1 and all(leg.ord_type == LIMIT for leg in legs):
+        return LinkRefusal(last, _fault(LinkFault.NO_STOP))
+    if has_entry and legs[0].side != legs[-1].side:
+        return LinkRefusal(last, _fault(LinkFault.SIDES))
+    return None
+
+
+def _check_leg(record: OrderRecord, ord_type: int) -> Refusal | None:
+    if ord_type != LIMIT and ord_type not in STOP_TYPES:
+        return _fault(LinkFault.LEG_TYPE)
+    if record.time_in_force not in _LEG_TIMES:
+        return _fault(LinkFault.LEG_TIME)
+    return _fault(LinkFault.LEG_ATTRIBUTE) if record.min_qty or risk.is_hiding(record) else None
+
+
+def _entry_as_asked(venue: Venue, record: OrderRecord) -> risk.Asked:
+    account = venue.accounts[record.account_id - 1]
+    instrument = venue.instruments[record.instrument_id - 1]
+    side, qty = record.side, record.order_qty
+    return risk.Asked(account, instrument, record, side, record.ord_type, qty, None)
+
+
+def _draft_of(venue: Venue, asked: risk.Asked) -> Order:
+    order = matcher.draft_of(venue, asked.record)
+    order.price = asked.worst(venue)
+    if order.ord_type in STOP_TYPES:
+        order.stop_price, order.trail, _, order.first_stop = asked.stop_terms(venue)
+    return order
+
+
+def _are_swapped(legs: Sequence[Order]) -> bool:
+    """Whether a limit leg is not beyond the stop leg of its side."""
+    limit = next((leg for leg in legs if not leg.is_waiting()), None)
+    stop = next((leg for leg in legs if leg.is_waiting()), None)
+    if limit is None or stop is None or (limit.side == BUY) != (stop.side == BUY):
+        return False
+    return limit.price >= stop.stop_price if limit.side == BUY else limit.price <= stop.stop_price
+
+
+def _check_room(venue: Venue, session: Session, orders: list[Order]) -> Refusal | None:
+    """Check the limits on open orders and the venue's tables for all orders together."""
+    first, most, more = orders[0], venue.capacities, len(orders) - 1
+    assert most is not None, "no session exists before genesis"
+    for limit, count in (
+        (venue.account_limits[first.account_id], venue.accounts[first.account_id - 1].live_orders),
+        (venue.session_limits[session.session_id], session.live_orders),
+    ):
+        if 0 < limit.max_open_orders <= count + more:
+            return Refusal(_R.OPEN_ORDERS_LIMIT, had=count + more, limit=limit.max_open_orders)
+    tables = [(len(venue.live) + more, most.orders_max)]
+    if (first.account_id, first.instrument_id) not in venue.positions:
+        tables.append((len(venue.positions), most.positions_max))
+    stops, trailing = risk.stop_places(venue, first.instrument_id)
+    for taken, types, capacity in (
+        (stops, STOP_TYPES, most.stops_max),
+        (trailing, TRAILING_TYPES, most.trailing_stops_max),
+    ):
+        added = sum(order.ord_type in types for order in orders)
+        if added:
+            tables.append((taken + added - 1, capacity))
+    return risk.check_tables(tables)
+
+
+def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkRefusal | None:
+    """Check each leg's side for the entry and the legs together."""
+    entry, legs = orders[:has_entry], orders[has_entry:]
+    closes = has_entry and (orders[0].side == BUY) != (legs[0].side == BUY)
+    to_come = orders[0].leaves if closes else 0
+    of_entry, of_legs = link_holds.needs(entry, to_come=0), link_holds.needs(legs, to_come=to_come)
+    total = Holds(*map(sum, zip(of_entry, of_legs, strict=True)))
+    position = venue.position(orders[0].account_id, orders[0].instrument_id)
+    free = position.qty - position.held_qty - of_entry.held_qty + to_come
+    for place, leg in enumerate(legs, has_entry):
+        refusal = None
+        if leg.side == SELL and leg.leaves > free:
+            refusal = Refusal(_R.INSUFFICIENT_SHARES, needed=leg.leaves, had=max(free, 0))
+        refusal = (
+            refusal
+            or _check_position(venue, leg, total)
+            or _check_value(venue, leg, total.exposure)
+            or _check_cash(venue, leg, total.cash, freed=0)
+        )
+        if refusal:
+            return LinkRefusal(place, refusal)
+    return None
+
+
+def _check_position(venue: Venue, leg: Order, added: Holds) -> Refusal | None:
+    account = venue.accounts[leg.account_id - 1]
+    in_shares = venue.instruments[leg.instrument_id - 1].in_shares
+    position = venue.position(leg.account_id, leg.instrument_id)
+    if leg.side == BUY:
+        needed = position.qty + position.open_buy_qty + added.open_buy_qty
+        limit = in_shares(account.long_limit)
+        is_beyond = added.open_buy_qty > 0 and needed > limit
+    else:
+        needed = position.qty - position.open_sell_qty - added.open_sell_qty
+        limit = -in_shares(account.short_limit)
+        is_beyond = added.open_sell_qty > 0 and needed < limit
+    return Refusal(_R.POSITION_LIMIT, needed=needed, limit=limit) if is_beyond else None
+
+
+def _check_value(venue: Venue, leg: Order, added: int) -> Refusal | None:
+    currency_id = venue.instruments[leg.instrument_id - 1].currency_id
+    return limits.check_value(
+        venue, leg.account_id, side=leg.side, currency_id=currency_id, added=added
+    )
+
+
+def _check_cash(venue: Venue, leg: Order, needed: int, *, freed: int) -> Refusal | None:
+    balance = venue.balance(leg.account_id, leg.instrument_id)
+    cash = balance.cash - balance.hold + freed
+    if leg.side != BUY or needed <= cash:
+        return None
+    return Refusal(_R.INSUFFICIENT_CASH, needed=min(needed, I64_MAX), had=cash)

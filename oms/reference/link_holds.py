@@ -1,0 +1,65 @@
+"""Computes what the legs of a link reserve together: the larger leg, and not both.
+
+Called by the checks of links, and whenever a link is settled. Each leg holds like any other order,
+and the link adds a correction, so that nothing else has to know whether an order is linked.
+
+Money is held from the start, for the highest price and the largest quantity of the legs. Shares
+are held as far as the entry is not going to bring them, so each share that it buys is held at once.
+"""
+
+from collections.abc import Sequence
+
+from oms.reference import fees
+from oms.reference.codes import BUY, SELL
+from oms.reference.link import Holds, Link
+from oms.reference.order import Order
+from oms.reference.state import Venue
+
+
+def needs(legs: Sequence[Order], *, to_come: int) -> Holds:
+    """What these legs reserve. `to_come` is the open quantity of the entry that they close."""
+    buys = [leg for leg in legs if leg.side == BUY]
+    sells = [leg for leg in legs if leg.side != BUY]
+    return Holds(
+        cash=cash_for(buys, _value(buys)),
+        exposure=_value(legs),
+        open_buy_qty=max(largest(buys) - to_come, 0),
+        open_sell_qty=max(largest(sells) - to_come, 0),
+        held_qty=max(largest([leg for leg in sells if leg.side == SELL]) - to_come, 0),
+    )
+
+
+def needs_of(link: Link) -> Holds:
+    return needs(link.legs, to_come=link.entry.leaves if link.entry and link.closes else 0)
+
+
+def cash_for(buys: Sequence[Order], value: int) -> int:
+    """The cash that these purchases need for a total value, with their highest possible fees."""
+    fee = max((fees.most(leg.fees, BUY, value) for leg in buys), default=0)
+    rounds_twice = len(buys) > 1 and fee > 0  # Each of the two orders rounds its fee up.
+    return value + fee + rounds_twice
+
+
+def largest(orders: Sequence[Order]) -> int:
+    return max((order.leaves for order in orders), default=0)
+
+
+def _value(orders: Sequence[Order]) -> int:
+    return max((order.price for order in orders), default=0) * largest(orders)
+
+
+def correct(venue: Venue, link: Link) -> None:
+    """Make the link and its legs together hold what the legs need."""
+    correction = needs_of(link)
+    for leg in link.legs:
+        own = needs([leg], to_come=0)
+        cash = leg.price * leg.leaves + leg.fee_held if leg.side == BUY else 0
+        correction = correction.less(own._replace(cash=cash))
+    added, link.correction = correction.less(link.correction), correction
+    balance = venue.balance(link.account_id, link.instrument_id)
+    position = venue.positions[link.account_id, link.instrument_id]
+    balance.hold += added.cash
+    balance.exposure += added.exposure
+    position.open_buy_qty += added.open_buy_qty
+    position.open_sell_qty += added.open_sell_qty
+    position.held_qty += added.held_qty

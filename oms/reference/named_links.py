@@ -1,0 +1,195 @@
+"""Reads the records of a link, and handles a link whose orders have client order ids.
+
+Called by the engine for NEW_LINK. The steps are those of named_commands.py, for all ids together.
+A request is a repeat if every id is known from the same link, with the same orders. It is then
+answered with the state of each order. Any other known id rejects the whole link.
+"""
+
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from oms.bounds import LINK_ORDERS_MAX
+from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, StatusFlag
+from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
+from oms.messages.reasons import NameReject, RejectReason
+from oms.reference import link_entry, named_commands, numbering
+from oms.reference.client_order_ids import NewName
+from oms.reference.draft import asked_by, with_link_bits
+from oms.reference.link_checks import LinkRefusal
+from oms.reference.named_commands import Names, Outcome, key_of
+from oms.reference.order import OrderSummary
+from oms.reference.order_events import Events
+from oms.reference.records import OrderRecord, read, read_name
+from oms.reference.refusals import Refusal
+from oms.reference.state import Session, Venue
+
+_U32_MAX = 0xFFFF_FFFF
+_POLICIES = HAS_ENTRY | REDUCES | PROTECTS
+
+
+class Member(NamedTuple):
+    """An order of a NEW_LINK: its record, as values and as bytes, and its ids if it has any."""
+
+    record: OrderRecord
+    data: bytes
+    names: Names | None
+
+
+def members_before(commands: list[bytes], at: int) -> list[Member]:
+    """The orders of the NEW_LINK at that index. Either all have client order ids, or none has."""
+    members: list[Member] = []
+    while at >= 0 and len(members) < LINK_ORDERS_MAX:
+        record = read(commands[at])
+        names, length = _names_before(commands, at)
+        if not isinstance(record, OrderRecord):
+            break
+        if members:
+            last = members[-1]
+            is_same_request = (record.session_id, record.client_seq, names is None) == (
+                last.record.session_id, last.record.client_seq, last.names is None,
+            )  # fmt: skip
+            if record.kind != CommandKind.LINK_MEMBER or not is_same_request:
+                break
+        members.insert(0, Member(record, commands[at], names))
+        at -= length + 1
+    return members
+
+
+def _names_before(commands: list[bytes], at: int) -> tuple[Names | None, int]:
+    """The ids of the order at that index, and the number of their records."""
+    length = 0
+    for role in (NameRole.OWN, NameRole.ECHO, NameRole.ECHO_MORE):
+        if at > length and read_name(commands[at - length - 1], role) is not None:
+            length += 1
+        elif length == 0:
+            break
+    return named_commands.names_before(commands[at - length : at]), length
+
+
+def perform(venue: Venue, events: Events, session: Session, members: list[Member]) -> None:
+    """Apply an admitted NEW_LINK."""
+    names = [member.names for member in members if member.names is not None]
+    if not names:
+        link_entry.new_link(venue, events, session, [member.record for member in members])
+        return
+    first_event, own = venue.numbers.event_seq + 1, names[-1].own
+    session.hear(own.msg_seq)
+    asker = named_commands.asker_for(venue, session, own.asker_session_id)
+    request = _Request(venue, events, session, asker or session, members, names)
+    outcome = request.decide() if asker else request.refuse(0, RejectReason.NOT_ENTITLED)
+    named_commands.answer_gateway(events, session, asker, outcome, first_event)
+
+
+class _Request:
+    """A link with client order ids while it is handled."""
+
+    def __init__(
+        self, venue: Venue, events: Events, session: Session, asker: Session, members: list[Member],
+        names: list[Names],
+    ) -> None:  # fmt: skip
+        self._venue, self._events, self._ids = venue, events, venue.client_order_ids
+        self._asker, self._names, self._own = asker, names, names[-1].own
+        self._texts = [name.own.client_order_id for name in names]
+        self._owner = venue.users[asker.user_id - 1].names_of or asker.user_id
+        last, is_own = members[-1].record, asker is session
+        self._records = [
+            replace(
+                member.record, policy=last.policy & _POLICIES, session_id=asker.session_id,
+                conn_epoch=last.conn_epoch * is_own, client_seq=last.client_seq * is_own,
+                user_ref_num=0, orig_user_ref_num=0,
+            )
+            for member in members
+        ]  # fmt: skip
+        words: list[int] = []
+        for member, text in zip(members, self._texts, strict=True):
+            words += (named_commands.fingerprint_of(member.data, b""), *key_of(text))
+        self._fingerprint = named_commands.hash_of((1, 2, 3, 4), tuple(words))
+
+    def decide(self) -> Outcome:
+        """Enter, repeat or reject the link."""
+        for place, text in enumerate(self._texts):
+            if not text or not named_commands.is_visible(text):
+                return self.refuse(place, NameReject.BAD_CLIENT_ORDER_ID)
+            if text in self._texts[:place]:
+                return self.refuse(place, NameReject.CLIENT_ORDER_ID_USED)
+        now, count = self._venue.now(), len(self._texts)
+        slots = [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
+        if any(slots):
+            return self._repeated(slots)
+        if 0 < self._own.enter_before_ns < now.timestamp_ns:
+            return self.refuse(0, NameReject.TOO_LATE)
+        assert self._venue.capacities is not None, "no session exists before genesis"
+        ids_max, number = (
+            self._venue.capacities.client_order_ids_max,
+            numbering.following(self._asker),
+        )
+        has_room = self._ids.make_room(self._owner, ids_max, now, count)
+        if not has_room or not 0 < number <= _U32_MAX - count + 1:
+            return self.refuse(0, RejectReason.CAPACITY)
+        return self._enter(number)
+
+    def refuse(self, place: int, reason: int) -> Outcome:
+        refused = LinkRefusal(place, Refusal(reason))
+        link_entry.reject(self._events, self._records, refused, self._ask)
+        return Outcome(reason, 0)
+
+    def _ask(self, place: int) -> None:
+        """Set the id for the next event, which answers the order at that place."""
+        self._events.ask((self._texts[place],), OrderSummary(), echo=self._names[place].echo)
+
+    def _enter(self, first_number: int) -> Outcome:
+        venue, names = self._venue, []
+        for text, said in zip(self._texts, self._names, strict=True):
+            slot = self._ids.add(
+                self._owner, key_of(text), venue.now(), fingerprint=self._fingerprint,
+                enter_before_ns=self._own.enter_before_ns,
+            )  # fmt: skip
+            names.append(NewName(slot, text, said.echo))
+        records = [
+            replace(record, user_ref_num=number)
+            for number, record in enumerate(self._records, first_number)
+        ]
+        refused = link_entry.enter(venue, self._events, self._asker, records, names, self._ask)
+        if refused is None:
+            return Outcome(0, self._ids.summary(names[0].slot).order_id)
+        for place, (name, record) in enumerate(zip(names, records, strict=True)):
+            reason = refused.refusal.reason if place == refused.place else RejectReason.LINK_REFUSED
+            sent = named_commands.as_sent(venue, self._asker, record, OrderSummary(), reason)
+            asked = asked_by(record, record.expire_ns)
+            self._ids.refuse(name.slot, sent)
+            self._ids.keep_refused(
+                name.slot, with_link_bits(asked, link_entry.bits_at(records, place)), name.echo
+            )
+        return Outcome(refused.refusal.reason, 0)
+
+    def _repeated(self, slots: list[int]) -> Outcome:
+        """Answer a repeated link with the state of each order, and reject any other request."""
+        if not self._own.options & NameOption.ANSWERS_REPEAT or not all(map(self._is_same, slots)):
+            first_known = next(place for place, slot in enumerate(slots) if slot)
+            return self.refuse(first_known, NameReject.CLIENT_ORDER_ID_USED)
+        summaries = [self._ids.summary(slot) for slot in slots]
+        for place, slot in enumerate(slots):
+            self._report_state(place, slot, summaries[place])
+        reasons = [one.reason for one in summaries if one.status == OrdStatus.REJECTED]
+        causes = [reason for reason in reasons if reason != RejectReason.LINK_REFUSED]
+        return Outcome(causes[0] if causes else 0, summaries[0].order_id)
+
+    def _is_same(self, slot: int) -> bool:
+        if not slot or self._ids.names[slot].fingerprint != self._fingerprint:
+            return False
+        account_id = self._ids.summary(slot).account_id
+        return not account_id or self._venue.entitlements(self._asker.user_id, account_id) != 0
+
+    def _report_state(self, place: int, slot: int, summary: OrderSummary) -> None:
+        order, last, record = self._ids.order_of(slot), self._ids.last(slot), self._records[place]
+        ids, echo, asked = [self._texts[place]], self._names[place].echo, b""
+        if order is not None:
+            ids, echo, asked = [*ids, order.client_order_id], order.echo, order.present_terms()
+        elif last is not None:
+            echo, asked = last.echo if last.repeats_echo else echo, last.asked
+        self._events.ask(ids, summary, echo=echo, asked=asked, order=order)
+        self._events.order_status(
+            summary, session_id=record.session_id, conn_epoch=record.conn_epoch,
+            client_seq=record.client_seq, flags=StatusFlag.REPEATED,
+        )  # fmt: skip

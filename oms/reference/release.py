@@ -1,0 +1,143 @@
+"""Releases dormant orders: the legs of a link whose entry has ended, and orders for a call.
+
+Called by stops.py and by the uncross, which count each release as a step of their work. Like a
+triggered stop order, a released order is checked only for kill switches and restrictions.
+
+Legs are released in continuous trading. Stop legs begin to wait first, and are elected at once if
+the market has reached them. Then the limit leg enters. Orders for a call join the book in order of
+acceptance when their call begins, and the uncross waits for them.
+"""
+
+from msgspec.structs import replace
+
+from oms.bounds import PRICE_MAX
+from oms.messages.enums import PostOnly
+from oms.messages.event_records import ASKED
+from oms.messages.reasons import CancelReason, RejectReason, RestatedReason, earlier
+from oms.reference import fees, ledger, link_holds, matcher, removal, risk, stop_terms, ticks
+from oms.reference.codes import BUY, HIDES, MARKET
+from oms.reference.instrument import Instrument
+from oms.reference.order import Order
+from oms.reference.order_events import Events
+from oms.reference.records import OrderRecord, nothing_asked
+from oms.reference.restriction import check_restrictions
+from oms.reference.state import Venue
+
+
+def release_legs(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Release the legs of the link that has waited longest."""
+    dormant = instrument.dormant
+    link = dormant.links[next(iter(dormant.released))]
+    del dormant.released[link.link_id]
+    events.change_of(link)
+    for leg in link.legs:
+        if leg.is_waiting():
+            _release_stop(venue, events, instrument, leg)
+    for leg in link.legs:
+        if not leg.is_waiting():
+            _release_limit(venue, events, instrument, leg)
+
+
+def _release_stop(venue: Venue, events: Events, instrument: Instrument, leg: Order) -> None:
+    venue.unlink(leg)
+    leg.is_dormant = False
+    if leg.trail:
+        stop_terms.trail_from_now(venue, instrument, leg)
+    events.restated(leg, RestatedReason.RELEASED, shown=0)
+    venue.rest(leg)
+    side, trigger = leg.side, leg.trigger
+    if stop_terms.is_reached(venue, instrument, side=side, trigger=trigger, price=leg.stop_price):
+        market = stop_terms.market_price(venue, instrument, side=side, trigger=trigger)
+        elect(venue, leg, triggered_by=market)
+
+
+def _release_limit(venue: Venue, events: Events, instrument: Instrument, leg: Order) -> None:
+    removal.remove(venue, leg)
+    if cancel_if_stopped(venue, events, leg):
+        return
+    record = _as_accepted(leg)
+    best = venue.book(leg.instrument_id).first_opposite(leg.side, leg.price)
+    if best is not None and record.post_only:
+        next_price = ticks.price_down if leg.side == BUY else ticks.price_up
+        price = next_price(instrument, best.stands_at())
+        if record.post_only != PostOnly.SLIDE or not 0 < price <= PRICE_MAX:
+            removal.cancel_rest(events, leg, CancelReason.POST_ONLY, None)
+            venue.free_slot(leg)
+            return
+        leg.price = price
+    leg.is_dormant, leg.public_id = False, venue.numbers.take_order_id()
+    shown = min(record.display_qty or leg.leaves, leg.leaves)
+    events.restated(leg, RestatedReason.RELEASED, shown=shown)
+    matcher.enter_elected(venue, events, leg, record, was_here=False)
+
+
+def release_for_call(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Put the oldest order that waits for the present call into the book."""
+    order = instrument.dormant.due_in(instrument.phase)
+    assert order is not None, "the caller has found an order that is due"
+    before = events.top(order.instrument_id)
+    removal.remove(venue, order)
+    if cancel_if_stopped(venue, events, order):
+        return
+    if order.ord_type == MARKET and instrument.reference():
+        order.price = _market_price(venue, instrument, order)
+    record = _as_accepted(order)
+    order.is_dormant, order.released_as = False, venue.numbers.take_order_id()
+    order.public_id = 0 if risk.is_hiding(record) else order.released_as
+    events.restated(order, RestatedReason.RELEASED, shown=0)
+    matcher.put_to_rest(venue, order, record)
+    events.book_top_if_changed(order.instrument_id, before)
+
+
+def _market_price(venue: Venue, instrument: Instrument, order: Order) -> int:
+    """The present collar, unless a purchase cannot pay for it. The order's holds are released."""
+    price = risk.worst_price(instrument, side=order.side, ord_type=MARKET, price=0)
+    value, balance = price * order.leaves, venue.balance(order.account_id, order.instrument_id)
+    needed = value + fees.most(order.fees, order.side, value, order.fee_carry)
+    cannot_pay = order.side == BUY and price > order.price and needed > balance.cash - balance.hold
+    return order.price if cannot_pay else price
+
+
+def _as_accepted(order: Order) -> OrderRecord:
+    """A record with the attributes that apply when the order enters the book."""
+    _, _, shown, _, self_trade, post_only, _, hides, *_ = ASKED.unpack(
+        order.asked or bytes(ASKED.size)
+    )
+    record = nothing_asked(self_trade=self_trade)
+    return replace(record, display_qty=shown, post_only=post_only, display=HIDES if hides else 0)
+
+
+def elect(venue: Venue, order: Order, *, triggered_by: int) -> None:
+    """Queue a triggered stop order. `triggered_by` matters for a sale without a limit, whose
+    protection price falls to the collar of that price.
+    """
+    instrument = venue.instruments[order.instrument_id - 1]
+    venue.stops_of(order.instrument_id).elect(order)
+    if not stop_terms.follows_trigger(venue, order):
+        return
+    ledger.release_order(venue, order)
+    if order.trail:
+        order.price = stop_terms.moved_along(instrument, order)
+        order.first_stop = order.stop_price
+    collar = stop_terms.collar_price(instrument, side=order.side, reference=triggered_by)
+    order.price = min(order.price, collar)
+    ledger.hold_order(venue, order)
+    if order.link_id:
+        link_holds.correct(venue, venue.link_of(order))
+
+
+def cancel_if_stopped(venue: Venue, events: Events, order: Order) -> bool:
+    """Cancel an order that is about to enter and has no holds, if such orders are stopped now."""
+    session = venue.sessions[order.session_id - 1]
+    account = venue.accounts[order.account_id - 1]
+    instrument = venue.instruments[order.instrument_id - 1]
+    refusal = risk.check_kill(venue, session, account, instrument) or check_restrictions(
+        venue, order.account_id, order.instrument_id, side=order.side, qty=order.leaves
+    )
+    if refusal is None:
+        return False
+    reason = refusal.reason if refusal.reason == RejectReason.DAY_LIMIT else earlier(refusal.reason)
+    qty, order.leaves = order.leaves, 0
+    events.canceled(order, qty, CancelReason.SYSTEM, None, reject_reason=reason)
+    venue.free_slot(order)
+    return True
