@@ -11,7 +11,7 @@ from typing import Final, Literal, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from oms.messages.commands import Named, NewOrder, OrderCommand
+from oms.messages.commands import Named, NewLink, NewOrder, OrderCommand
 from oms.messages.reasons import OUCH_REJECT_CODE
 from oms.wire import soupbin
 from oms.wire.fix import SOH, Field, Framer, encode, parse
@@ -223,6 +223,9 @@ def _refuse(commands: list[OrderCommand], reason: int) -> bool:
         elif isinstance(command, Named) and isinstance(command.request, NewOrder):
             request = replace(command.request, refuse_reason=reason)
             commands[at] = replace(command, request=request)
+        elif isinstance(command, NewLink):
+            first, *others = command.orders
+            commands[at] = replace(command, orders=(replace(first, refuse_reason=reason), *others))
         else:
             continue
         return True

@@ -33,7 +33,9 @@ from oms._core.trading.auction cimport calls_start, publish_calls, settle_calls
 from oms._core.trading.bust cimport apply_bust_trade
 from oms._core.trading.changes cimport apply_cut_order, cancel_order, replace_order
 from oms._core.trading.day cimport apply_end_day, apply_start_day, expire_due, sweep_step
+from oms._core.trading.day_limits cimport apply_set_day_limits
 from oms._core.trading.kill cimport apply_set_kill, change_entry
+from oms._core.trading.links cimport settle_links
 from oms._core.trading.logins cimport (
     apply_gateway_lost, apply_login, apply_logout, write_session_message,
 )
@@ -41,6 +43,7 @@ from oms._core.trading.look_ahead cimport (
     is_worth_looking, look_ahead, look_at_first, look_behind_first,
 )
 from oms._core.trading.mass_cancel cimport apply_admin_mass_cancel, mass_cancel, work_on, work_start
+from oms._core.trading.named_links cimport perform_link
 from oms._core.trading.named_request cimport name_before
 from oms._core.trading.naming cimport perform_named
 from oms._core.trading.orders cimport new_order, query_account, refuse_request
@@ -89,6 +92,7 @@ cdef inline void apply_entry(
     settle_calls(state)
     work_start(state)
     state.triggers.events_seen = 0
+    state.day_usage.events_seen = 0
     state.triggers.steps_left = WORK_STEPS_MAX
     state.pegs.steps_left = WORK_STEPS_MAX
     start_matches(state)
@@ -113,8 +117,11 @@ cdef inline void apply_entry(
 
 
 cdef inline bint has_followers(const State* state) noexcept nogil:
-    """Whether stop orders or pegs have to be checked."""
-    return (state.triggers.touched_count | state.triggers.waiting_count | state.pegs.due_count) != 0
+    """Whether links, stop orders, dormant orders, pegs or daily limits have to be checked."""
+    return (
+        state.triggers.touched_count | state.triggers.waiting_count | state.pegs.due_count
+        | state.links.first_changed | state.day_usage.limited
+    ) != 0
 
 
 cdef inline bint is_entry(const uint8_t* data, uint64_t size) noexcept nogil:
@@ -129,10 +136,13 @@ cdef inline bint is_entry(const uint8_t* data, uint64_t size) noexcept nogil:
 
 
 cdef inline bint is_admin_kind(const State* state, uint8_t kind) noexcept nogil:
-    return COMMAND_ADD_INSTRUMENT <= kind <= LATER_SET_CAPACITY or (
-        LATER_SET_CAPACITY < kind <= LATER_FORGET_NAMES
-        and state.numbers.rule_version >= RULES_FORGET
-    ) or (kind == LATER_SPLIT_SHARES and state.numbers.rule_version >= RULES_SPLIT)
+    cdef uint32_t rule_version = state.numbers.rule_version
+    return (
+        COMMAND_ADD_INSTRUMENT <= kind <= LATER_SET_CAPACITY
+        or (LATER_SET_CAPACITY < kind <= LATER_FORGET_NAMES and rule_version >= RULES_FORGET)
+        or (kind == LATER_SPLIT_SHARES and rule_version >= RULES_SPLIT)
+        or (kind == LATER_SET_DAY_LIMITS and rule_version >= RULES_LINKS)
+    )
 
 
 cdef inline bint apply_command(State* state, const CommandRecord* command) noexcept nogil:
@@ -162,6 +172,8 @@ cdef inline void apply_other(State* state, const CommandRecord* command) noexcep
         apply_admin_command(state, <const OrderRecord*>command)
     elif COMMAND_NAMED_NEW_ORDER <= kind <= COMMAND_NAMED_MASS_CANCEL:
         apply_named(state, <const OrderRecord*>command)
+    elif kind == COMMAND_NEW_LINK and state.numbers.rule_version >= RULES_LINKS:
+        apply_link(state, <const OrderRecord*>command)
     elif kind == COMMAND_SESSION_MESSAGE:
         apply_session_message(state, <const OrderRecord*>command)
     elif kind == COMMAND_LOGIN:
@@ -178,6 +190,7 @@ cdef inline void apply_other(State* state, const CommandRecord* command) noexcep
 
 cdef inline void go_on(State* state) noexcept nogil:
     """Continue queued uncrosses and mass cancels, as far as this entry's steps go."""
+    settle_links(state)
     settle_calls(state)
     work_on(state)
 
@@ -226,8 +239,10 @@ cdef inline bint apply_order_command(State* state, const OrderRecord* record) no
         change_entry(state, session, record, record.kind == COMMAND_ENABLE_ENTRY)
     else:
         refuse_request(state, session, record)
-    if not is_plain and UNLIKELY(state.stopped_id != 0):
-        pause_trading(state)
+    if not is_plain and UNLIKELY(state.stopped_id | state.links.first_changed):
+        if state.stopped_id:
+            pause_trading(state)
+        settle_links(state)
     session_remember(session)
     return is_plain
 
@@ -243,6 +258,15 @@ cdef inline void apply_named(State* state, const OrderRecord* record) noexcept n
     perform_named(state, session, own, record)
     go_on(state)
     session_remember(session)
+
+
+cdef inline void apply_link(State* state, const OrderRecord* record) noexcept nogil:
+    """Apply a NEW_LINK, whose other orders precede it."""
+    cdef Session* session = admit(state, record)
+    if session != NULL:
+        perform_link(state, session, record)
+        go_on(state)
+        session_remember(session)
 
 
 cdef inline void apply_session_message(State* state, const OrderRecord* record) noexcept nogil:
@@ -354,6 +378,8 @@ cdef inline uint8_t apply_admin(
         return apply_forget_names(state)
     if kind == LATER_SPLIT_SHARES:
         return apply_split_shares(state, <const SplitRecord*>command)
+    if kind == LATER_SET_DAY_LIMITS:
+        return apply_set_day_limits(state, <const DayLimitsRecord*>command)
     if kind == LATER_SET_CAPACITY:
         return apply_set_capacity(state, <const CapacityRecord*>command)
     if kind == COMMAND_GRANT:

@@ -282,6 +282,7 @@ cdef class Engine:
             fee_schedule=account.fee_schedule,
             is_overdrawn=any(balance.cash < balance.hold for balance in balances),
             balances=balances,
+            day_limits=_day_limits_view(state, account_id),
         )
 
     def session_orders(self, uint32_t session_id):

@@ -8,17 +8,21 @@ from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdlib cimport free
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
+from oms._core.books.links cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_FEES, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, public_id_of,
+    ORDER_DORMANT, ORDER_HAS_FEES, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
+    public_id_of,
 )
 from oms._core.books.peg_list cimport Peg
+from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.hidden cimport hides
 from oms._core.events.known_names cimport type_of
 from oms._core.events.name_events cimport root_of, said_public_id
 from oms._core.image.digest_parties cimport PositionKey, sorted_positions
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport DAY_LIMITS, DayLimits
 from oms._core.state.directory cimport Instrument, User, reference_of
 from oms._core.state.identities cimport CREDENTIALS, Credential, SessionTerms, credential_at
 from oms._core.state.ledger cimport Account, Position
@@ -26,12 +30,13 @@ from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, grant_of
 from oms._core.state.state_parts cimport TickTable
+from oms._core.trading.day_limits cimport day_used
 from oms._core.trading.sliced_orders cimport waits_for_slice
 from oms._core.trading.reserve cimport peak_of
 
 from oms.messages.views import (
-    BalanceView, CredentialView, CurrencyTotals, FirmView, InstrumentView, LevelView, LimitsView,
-    OrderView, PositionView, SessionView, TickTableView, UserView,
+    BalanceView, CredentialView, CurrencyTotals, DayLimitsView, FirmView, InstrumentView, LevelView,
+    LimitsView, OrderView, PositionView, SessionView, TickTableView, UserView,
 )
 
 
@@ -60,6 +65,7 @@ cdef list _balance_views(const State* state, uint32_t account_id):
 cdef list _currency_totals(const State* state):
     """Issued and present cash, by currency."""
     cdef const Order* order
+    cdef const Link* link
     cdef uint32_t currency, i
     held = [0] * (state.currency_count + 1)  # what live orders need
     for i in range(1, state.pool.highest + 1):
@@ -69,6 +75,10 @@ cdef list _currency_totals(const State* state):
             held[currency] += <int64_t>order.price * order.leaves
             if order.flags & ORDER_HAS_FEES:
                 held[currency] += state.pool.fees[i].held
+    for i in range(1, state.links.highest + 1):
+        link = &state.links.links[i]
+        if link.link_id:
+            held[state.instruments[link.instrument_id].currency_id] += link.correction.cash
     made = []
     for currency in range(1, state.currency_count + 1):
         cash_total = 0
@@ -216,6 +226,25 @@ cdef object _limits_view(const Limits* limits):
     )
 
 
+cdef object _day_limits_view(const State* state, uint32_t account_id):
+    """The daily limits and their usage, or the defaults for account 0."""
+    cdef const DayLimits* limits = &state.day_usage.limits[account_id]
+    cdef int64_t used[DAY_LIMITS]
+    day_used(state, account_id, used)
+    return DayLimitsView(
+        max_day_loss=limits.most[0],
+        max_day_value=limits.most[1],
+        max_day_fills=limits.most[2],
+        own=limits.own,
+        day_loss=used[0],
+        day_value=used[1],
+        day_fills=used[2],
+        tripped_by=limits.tripped_by,
+        tripped_used=limits.tripped_used,
+        tripped_limit=limits.tripped_limit,
+    )
+
+
 cdef dict _default_views(const State* state):
     """The default limits; nothing before a genesis."""
     if not state.numbers.has_genesis:
@@ -223,6 +252,7 @@ cdef dict _default_views(const State* state):
     return {
         "account_defaults": _limits_view(&state.account_limits[0]),
         "session_defaults": _limits_view(&state.session_limits[0]),
+        "day_limit_defaults": _day_limits_view(state, 0),
         "default_limits": [
             state.accounts[0].max_order_qty, state.accounts[0].max_order_value,
             state.accounts[0].long_limit, state.accounts[0].short_limit,
@@ -273,6 +303,7 @@ cdef object _order_view(const State* state, uint32_t slot):
     cdef bint is_waiting = order.flags & ORDER_STOP != 0
     cdef bint is_peg = order.flags & ORDER_PEG != 0
     cdef bint is_named = order.flags & ORDER_NAMED != 0
+    cdef bint is_linked = order.flags & ORDER_LINKED != 0
     return OrderView(
         order_id=root_of(state, order).order_id if is_named else order.order_id,
         session_id=order.session_id,
@@ -293,6 +324,11 @@ cdef object _order_view(const State* state, uint32_t slot):
         trigger=stop.trigger if is_waiting else 0,
         peg_offset=peg.offset if is_peg else 0,
         pegged_price=peg.price if is_peg else 0,
+        link_id=state.links.members[slot].link_id if is_linked else 0,
+        link_bits=state.links.members[slot].bits if is_linked else 0,
+        is_dormant=order.flags & ORDER_DORMANT != 0,
+        first_stop=stop.first if is_waiting else 0,
+        expires_ns=timer_due(&state.timers, slot),
     )
 
 

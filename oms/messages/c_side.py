@@ -97,7 +97,11 @@ def declarations() -> str:
 
 def _numbers() -> list[str]:
     """Declare codes and bounds, and for each list of bits the sum of all (`_ALL`)."""
-    numbers = {f"{prefix}_{one.name}": int(one) for prefix, codes in _CODES for one in codes}
+    numbers = {
+        f"{prefix}_{name}": int(code)
+        for prefix, codes in _CODES
+        for name, code in codes.__members__.items()
+    }
     numbers |= {
         f"{prefix}_ALL": sum(codes) for prefix, codes in _CODES if issubclass(codes, IntFlag)
     }

@@ -350,6 +350,8 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
     link_id: int = 0  # This and `link_bits` are the fields of `links.Membership`.
     link_bits: int = 0
     is_dormant: bool = False  # It waits for its link's entry or for its auction.
+    first_stop: int = 0  # The stop price of a trailing stop to which its `price` belongs.
+    expires_ns: int = 0  # When a GTD or GTT order expires.
 
 
 class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):

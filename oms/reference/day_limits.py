@@ -30,8 +30,9 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
     account_id, fields, defaults, loss, value, fills = _FIELDS.unpack(record)
     if account_id > len(venue.accounts):
         return RejectReason.UNKNOWN_ID, account_id
+    may_follow = _ALL & ~fields if account_id else 0
     if venue.refuses(
-        fields=fields & ~_ALL, defaults=defaults & (~_ALL | fields) or (defaults and not account_id),
+        fields=fields & ~_ALL, defaults=defaults & ~may_follow,
         max_day_loss=loss < 0, max_day_value=value < 0, max_day_fills=fills < 0,
     ):  # fmt: skip
         return RejectReason.BAD_VALUE, account_id

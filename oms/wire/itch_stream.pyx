@@ -20,7 +20,7 @@ from oms._core.layout.types cimport (
     COMMAND_ADD_INSTRUMENT, EVENT_AUCTION_STATE, EVENT_AUCTION_TRADE, EVENT_BYTES, EVENT_DAY_ENDED,
     EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_ORDER_ACCEPTED, EVENT_ORDER_CANCELED,
     EVENT_ORDER_EXECUTED, EVENT_ORDER_REPLACED, EVENT_ORDER_RESTATED, EVENT_PHASE_CHANGED,
-    EVENT_TRADE, EVENT_TRADE_BUST, FLAG_HAS_TERMS, FLAG_LIVE, HIDES, LIQUIDITY_ADDED,
+    EVENT_TRADE, EVENT_TRADE_BUST, FLAG_DORMANT, FLAG_HAS_TERMS, FLAG_LIVE, HIDES, LIQUIDITY_ADDED,
     LIQUIDITY_REMOVED, RESTATED_DISPLAY, SIDE_BUY, TIF_AT_THE_OPEN, TYPE_LIMIT,
     TYPE_MARKET_TO_LIMIT, WORK_STEPS_MAX,
 )
@@ -189,7 +189,7 @@ cdef class ItchStream:
         return 0
 
     cdef int opened(self, const EventRecord* event) except -1:
-        """An accepted or replaced order. Hidden ones are not part of the stream."""
+        """An accepted or replaced order. Hidden and dormant ones are not part of the stream."""
         cdef const TermsRecord* terms = <const TermsRecord*>(event - 1)
         cdef bint has_terms = event.flags & FLAG_HAS_TERMS
         cdef uint64_t number = (terms.public_id if has_terms else 0) or event.order_id
@@ -203,7 +203,7 @@ cdef class ItchStream:
             self.set_ids(order, event)
             return self.reduce(order, event.leaves_qty)
         if (
-            event.flags & FLAG_LIVE and event.display != HIDES
+            event.flags & (FLAG_LIVE | FLAG_DORMANT) == FLAG_LIVE and event.display != HIDES
             and event.time_in_force < TIF_AT_THE_OPEN
             and (event.ord_type == TYPE_LIMIT or event.ord_type == TYPE_MARKET_TO_LIMIT)
         ):

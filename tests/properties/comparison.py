@@ -16,6 +16,7 @@ from oms.messages.enums import EventFlag, EventKind, StatusFlag
 from oms.messages.event_records import unpack_event
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.reference.engine import Engine
+from tests.properties.link_invariants import LinkInvariants
 from tests.properties.steps import Step, pack
 from tests.scenarios import render
 from tests.scenarios.core_lacks import CORE_HAS
@@ -43,6 +44,7 @@ class Comparison:
         self._restore_every = restore_every
         self._state_every = state_every
         self._log_index = 0
+        self._links = LinkInvariants(self.mix)
 
     def apply(self, step: Step) -> None:
         """One entry on both. Raises: EngineDisagreement."""
@@ -59,6 +61,10 @@ class Comparison:
         self._same("next_due_ns", self.oracle.next_due_ns, self._engine.next_due_ns)
         self._same("is_work_pending", self.oracle.is_work_pending, self._engine.is_work_pending)
         self._count(step, expected)
+        try:
+            self._links.check(expected, self.oracle._venue)
+        except AssertionError as error:
+            raise EngineDisagreement(f"an invariant of links is broken: {error}") from error
         if index % self._state_every == 0:
             self.check_state()
         if self._restore_every and index % self._restore_every == 0:

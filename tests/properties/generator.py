@@ -16,12 +16,14 @@ from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties import operations, orders, venues, wrong
 from tests.properties.dice import I64_MIN, Dice
+from tests.properties.linking import Linking
 from tests.properties.naming import Naming
 from tests.properties.operations import COLLECTING
 from tests.properties.steps import Planned, Signed, Step
 from tests.scenarios.core_lacks import CORE_HAS
 
 CALL_REPAIRS = 0.02  # calls last, so that orders come together in them
+TRIP_REPAIRS = 0.1
 CALLING_SHARE = 0.25  # venues whose calls begin and end all the time
 DEEP_SHARE = 0.2
 CROWDED_SHARE = 0.2  # of the deep ones
@@ -48,6 +50,7 @@ class Generator:
         self._opening = venues.opening(rng, is_deep=is_deep)
         self._dice = Dice(rng, is_deep=is_deep)
         self._naming = Naming(Random(str(rng.getstate())), parts) if parts else None
+        self._linking = Linking(Random(f"links {rng.getstate()}"), self._dice)
         if self._naming:
             self._opening = self._naming.opened(self._opening)
         mass_weight = 4 if self._is_crowded else 0 if is_deep else 1
@@ -109,6 +112,7 @@ class Generator:
         command = self._repair(venue)
         if command is None:
             command = rng.choices(self._makers, cum_weights=self._up_to)[0](self._dice, venue)
+        command = self._linking.perhaps(venue, command)
         if self._naming:
             command = self._naming.perhaps(venue, command)
         if rng.random() < self._lost_share:
@@ -145,6 +149,9 @@ class Generator:
             return ac.SetKill(*sign, *rng.choice(killed), 0)
         restricted = [(i.instrument_id, 0) for i in venue.instruments if i.restriction]
         restricted += [(key[1], key[0]) for key, p in venue.positions.items() if p.restriction]
+        tripped = [n for n, limits in enumerate(venue.account_limits) if limits.day.tripped_by]
+        if tripped and rng.random() < TRIP_REPAIRS:
+            return ac.SetKill(*sign, KillScope.ACCOUNT, rng.choice(tripped), 0)
         if restricted:
             return ac.SetRestriction(*sign, *rng.choice(restricted), 0)
         quiet = [

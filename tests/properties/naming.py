@@ -32,7 +32,7 @@ class Naming:
         self._rng, self._parts = rng, parts
         self._share = rng.choice((0.0, 0.3, 0.9))
         self._count = 0
-        self._said: list[c.Named] = []
+        self._said: list[c.Named | c.NewLink] = []
 
     def opened(self, steps: list[Step]) -> list[Step]:
         """The venue's first entries, with room for so many ids, and perhaps with a gateway."""
@@ -75,6 +75,8 @@ class Naming:
         if self._said and rng.random() < REPEATED:
             return rng.choice(self._said)
         match command:
+            case c.NewLink():
+                return self._named_link(venue, command)
             case c.NewOrder() | c.MassCancel():
                 meant, request = None, msgspec.structs.replace(command, user_ref_num=0, **NOBODY)
             case c.ReplaceOrder():
@@ -104,6 +106,19 @@ class Naming:
             self._asker(venue, command.session_id), self._deadline(venue), meant,
             ECHOES[self._count % len(ECHOES)],  # no draw: sequences stay what they were without
         )  # fmt: skip
+        self._said = [*self._said[-20:], named]
+        return named
+
+    def _named_link(self, venue: Venue, link: c.NewLink) -> c.NewLink:
+        rng = self._rng
+        named = msgspec.structs.replace(
+            link,
+            names=tuple(c.LinkName(self._id(), rng.choice(ECHOES)) for _ in link.orders),
+            options=rng.choice((0, NameOption.ANSWERS_REPEAT, NameOption.ANSWERS_REPEAT)),
+            msg_seq=rng.randint(0, 50),
+            asker_session_id=self._asker(venue, link.session_id),
+            enter_before_ns=self._deadline(venue),
+        )
         self._said = [*self._said[-20:], named]
         return named
 

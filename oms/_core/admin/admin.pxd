@@ -18,6 +18,7 @@ from oms._core.state.state cimport (
     Capacities, State, bad, has_account, has_currency, has_instrument, is_no_name, state_open,
     trades_open,
 )
+from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.last_price cimport correct_last_price
 
 
@@ -141,6 +142,7 @@ cdef inline uint8_t apply_forget_names(State* state) noexcept nogil:
     state.numbers.names_forgotten += 1
     state.numbers.name_date = ABOVE_DATES + state.numbers.names_forgotten
     state.day_match_id = state.numbers.match_id
+    clear_day_usage(state)
     return REJECT_NONE
 
 

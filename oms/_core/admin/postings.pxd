@@ -6,6 +6,7 @@ has a fixed size.
 """
 
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport skip_realised
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport (
     Account, Position, held_qty, position_find, position_make, within_money,
@@ -194,6 +195,7 @@ cdef inline uint8_t deposit_shares(State* state, const DepositRecord* record) no
     position = &state.positions.positions[slot]
     if record.amount > 0:
         carry_in(position, record.amount, record.cost)
+        skip_realised(&state.day_usage, &state.positions, position)
     else:
         carry_out(position, -record.amount)
     instrument.shares_issued += record.amount
@@ -251,4 +253,5 @@ cdef inline uint8_t transfer_shares(State* state, const DepositRecord* record) n
         return REJECT_CAPACITY
     target = &state.positions.positions[to_slot]
     carry_in(target, record.amount, carry_out(source, record.amount))
+    skip_realised(&state.day_usage, &state.positions, target)
     return REJECT_NONE

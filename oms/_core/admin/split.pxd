@@ -11,20 +11,24 @@ from oms._core.admin.scale_admin cimport is_shut, position_of
 from oms._core.admin.split_ratio cimport (
     Split, is_in_range, price_in, price_up_in, shares_in, shown_in, valid_in,
 )
-from oms._core.admin.split_stops cimport StopPrices, added_hold, stop_prices_in
+from oms._core.admin.split_stops cimport StopPrices, added_hold, leaves_after, stop_prices_in
 from oms._core.books.calls cimport Call
+from oms._core.books.links cimport link_of
 from oms._core.books.order_book cimport book_link, book_unlink
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
+    ORDER_DORMANT, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP,
+    Order,
 )
 from oms._core.books.triggers cimport Stop, Watch, park, trailing_add, unpark
 from oms._core.checks.fees cimport hold_fees
 from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
+from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.order_walk cimport PARTS, WAITING, OrderWalk, first_order, next_order
 from oms._core.checks.stop_terms cimport is_stop
 from oms._core.checks.ticks cimport tick_at
 from oms._core.events.order_events cimport Top, order_restated, top_changed, top_of
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport skip_realised
 from oms._core.state.directory cimport Instrument, price_key, reference_of
 from oms._core.state.ledger cimport Account, Position, ledger_hold, within_money
 from oms._core.state.state cimport State, bad, balance_of, has_instrument
@@ -36,6 +40,7 @@ from oms._core.trading.reserve cimport peak_of, shown_of, start_reserve, stop_re
 cdef struct SplitOrder:
     uint64_t turn  # the order in which they are put back
     uint32_t slot
+    uint32_t leaves  # in new shares; 0: it is canceled
     uint32_t peak  # shown at a time, in new shares; 0: all
     uint32_t least_shown  # The least that an iceberg of its new quantity shows.
     int64_t added_hold
@@ -49,7 +54,7 @@ cdef inline bint is_left(const State* state, const Split* its, uint32_t slot) no
     cdef bint is_buy = order.side == SIDE_BUY
     cdef int64_t whole = <int64_t>order.cum + order.leaves
     if (
-        shares_in(its, order.leaves) == 0
+        leaves_after(state, its, slot) == 0
         or whole * its.new_shares // its.old_shares > ORDER_QTY_MAX
         or not is_in_range(valid_in(state, its, order.price, is_buy))
     ):
@@ -178,32 +183,64 @@ cdef inline void split_all(
 ) noexcept nogil:
     """Take orders from their places, convert positions and prices, put the orders back."""
     cdef bint is_strict = state.numbers.rule_version >= RULES_STRICT_SPLIT
+    cdef const Order* order
+    cdef SplitOrder* one
     cdef Top before
-    cdef uint32_t i, leaves
-    for i in range(count):
-        if not is_left(state, its, found[i].slot) or is_strict and has_traded(state, found[i].slot):
-            take_away(
-                state, found[i].slot, CANCELED_SPLIT if is_strict else CANCELED_SUPERVISORY, 0
-            )
-            found[i].slot = 0
-    if is_strict:
-        price_stops(state, its, found, count)
+    cdef uint32_t i
+    cancel_unfit(state, its, found, count)
     top_of(&before, state, its.instrument)
     for i in range(count):
-        if found[i].slot:
-            leaves = shares_in(its, state.pool.orders[found[i].slot].leaves)
-            found[i].least_shown = (leaves + DISPLAY_PART - 1) // DISPLAY_PART if is_strict else 1
-            found[i].peak = shown_in(its, peak_of(state, found[i].slot), found[i].least_shown)
-            take_out(state, found[i].slot)
+        one = &found[i]
+        if state.pool.orders[one.slot].leaves:
+            one.leaves = leaves_after(state, its, one.slot)
+            one.least_shown = (one.leaves + DISPLAY_PART - 1) // DISPLAY_PART if is_strict else 1
+            one.peak = shown_in(its, peak_of(state, one.slot), one.least_shown)
+            take_out(state, one.slot)
     change_positions(state, its)
     change_prices(state, its)
     for i in range(count):
-        if found[i].slot:
+        if found[i].leaves:
             change_order(state, its, &found[i])
             put_back(state, its, found[i].slot, found[i].peak)
+    for i in range(count):
+        order = &state.pool.orders[found[i].slot]
+        if found[i].leaves and order.flags & ORDER_LINKED:
+            correct_holds(state, link_of(&state.links, &state.pool, order))
     if its.instrument.is_crossable:
         sums_forget(state, its.instrument_id)
     top_changed(state, its.instrument, its.instrument_id, &before)
+
+
+cdef inline void cancel_unfit(
+    State* state, const Split* its, SplitOrder* found, uint32_t count
+) noexcept nogil:
+    """Cancel the orders that cannot be converted, and compute the new prices of stop orders."""
+    cdef bint is_strict = state.numbers.rule_version >= RULES_STRICT_SPLIT
+    cdef uint32_t linked, slot, i
+    while True:
+        linked = count_linked(state, found, count)
+        for i in range(count):
+            slot = found[i].slot
+            if state.pool.orders[slot].leaves and (
+                not is_left(state, its, slot) or is_strict and has_traded(state, slot)
+            ):
+                take_away(state, slot, CANCELED_SPLIT if is_strict else CANCELED_SUPERVISORY, 0)
+        if is_strict:
+            price_stops(state, its, found, count)
+        if count_linked(state, found, count) == linked:  # Otherwise a link may have reduced legs.
+            return
+
+
+cdef inline uint32_t count_linked(
+    const State* state, const SplitOrder* found, uint32_t count
+) noexcept nogil:
+    cdef const Order* order
+    cdef uint32_t linked = 0
+    cdef uint32_t i
+    for i in range(count):
+        order = &state.pool.orders[found[i].slot]
+        linked += order.leaves != 0 and order.flags & ORDER_LINKED != 0
+    return linked
 
 
 cdef inline bint has_traded(const State* state, uint32_t slot) noexcept nogil:
@@ -227,7 +264,11 @@ cdef inline void price_stops(
     for i in range(count):
         slot = found[i].slot
         order = &state.pool.orders[slot]
-        if not (slot and order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type)):
+        found[i].added_hold = 0
+        if not (
+            order.leaves and order.flags & ORDER_STOP
+            and is_stop(state.triggers.stops[slot].ord_type)
+        ):
             continue
         prices = stop_prices_in(state, its, slot)
         is_valid = is_in_range(prices.stop) and is_in_range(prices.limit)
@@ -235,7 +276,6 @@ cdef inline void price_stops(
         balance = balance_of(state, order)
         if not is_valid or (added and added > balance.cash - balance.hold):
             take_away(state, slot, CANCELED_SPLIT, 0)
-            found[i].slot = 0
             continue
         found[i].prices = prices
         found[i].added_hold = added
@@ -253,6 +293,8 @@ cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
         -<int64_t>order.leaves,
     )
     hold_fees(state, order, 0)
+    if order.flags & ORDER_DORMANT:
+        return
     if order.flags & ORDER_STOP:
         if not state.triggers.stops[slot].is_elected:
             unpark(&state.triggers, state.pool.orders, slot)
@@ -281,6 +323,7 @@ cdef inline void change_positions(State* state, const Split* its) noexcept nogil
         removed = share_of(position.cost, rest, parts)
         position.cost -= removed
         position.realised = within_money(position.realised + paid - removed)
+        skip_realised(&state.day_usage, &state.positions, position)
         position.qty = sign * (parts // its.old_shares)
         instrument.shares_issued += position.qty
         instrument.balances[i].cash += paid
@@ -338,7 +381,7 @@ cdef inline void change_order(
     cdef Stop* stop = &state.triggers.stops[slot]
     cdef OrderTerms* terms = &state.pool.terms[slot]
     cdef bint is_buy = order.side == SIDE_BUY
-    order.leaves = shares_in(its, order.leaves)
+    order.leaves = found.leaves
     order.cum = <uint32_t>(order.cum * its.new_shares // its.old_shares)
     order.price = <uint32_t>valid_in(state, its, order.price, is_buy)
     if order.flags & ORDER_PEG:
@@ -376,7 +419,9 @@ cdef inline void put_back(
         balance_of(state, order), &state.positions.positions[order.position], order, order.leaves
     )
     hold_fees(state, order, order.leaves)
-    if order.flags & ORDER_STOP:
+    if order.flags & ORDER_DORMANT:
+        pass  # It has stayed in its list.
+    elif order.flags & ORDER_STOP:
         if stop.trail and not stop.is_elected:
             trailing_add(&state.triggers, state.pool.orders, slot)
         elif not stop.is_elected:

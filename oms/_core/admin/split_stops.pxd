@@ -5,9 +5,11 @@ nothing. oms/reference/split_stops.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
+from oms._core.books.links cimport Link, entry_slot, is_leg, link_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.fees cimport fee_at_most
+from oms._core.checks.link_holds cimport Claim, cash_for, largest_buy, leg_claims, needs_of
 from oms._core.checks.refusals cimport market_at
 from oms._core.checks.ticks cimport price_ceil, price_floor
 from oms._core.checks.trailing cimport moved_along
@@ -51,6 +53,28 @@ cdef inline StopPrices stop_prices_in(
     return prices
 
 
+cdef inline uint32_t leaves_after(
+    const State* state, const Split* its, uint32_t slot
+) noexcept nogil:
+    """An order's new open quantity. A dormant leg rounds its entry's shares separately."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef uint32_t entry = 0
+    cdef uint32_t to_come
+    if is_leg(&state.links, &state.pool, order):
+        entry = entry_slot(&state.links, &state.pool, link_of(&state.links, &state.pool, order))
+    to_come = min(state.pool.orders[entry].leaves, order.leaves) if entry else 0
+    return shares_in(its, to_come) + shares_in(its, order.leaves - to_come)
+
+
+cdef inline int64_t added_for_link(
+    const State* state, const Split* its, const Link* link, int64_t limit
+) noexcept nogil:
+    cdef Claim claims[LINK_ORDERS_MAX]
+    cdef uint32_t count = leg_claims(state, link, claims)
+    cdef int64_t value = limit * shares_in(its, <uint32_t>largest_buy(claims, count))
+    return max(cash_for(claims, count, value) - needs_of(state, link).cash, 0)
+
+
 cdef inline int64_t added_hold(
     const State* state, const Split* its, uint32_t slot, int64_t limit
 ) noexcept nogil:
@@ -61,6 +85,8 @@ cdef inline int64_t added_hold(
     cdef int64_t added = value - <int64_t>order.price * order.leaves
     if order.side != SIDE_BUY:
         return 0
+    if is_leg(&state.links, &state.pool, order):
+        return added_for_link(state, its, link_of(&state.links, &state.pool, order), limit)
     if order.flags & ORDER_HAS_FEES:
         added += fee_at_most(fees.maker_rate, fees.taker_rate, value, fees.carry) - fees.held
     return max(added, 0)

@@ -22,6 +22,7 @@ cdef inline bint has_orders(const State* state, uint32_t instrument_id) noexcept
         or instrument.hidden_orders != 0
         or state.triggers.watches[instrument_id].count != 0
         or state.pegs.lists[instrument_id].count != 0
+        or state.dormant[instrument_id].count != 0
     )
 
 

@@ -2,7 +2,7 @@
 
 Called by the phases, the auction, and by everything that makes an order rest or leave. Cold: arrays
 by instrument id and by order slot, which a plain order never touches. Promises: an instrument's
-list has exactly its live orders with a flag of ORDER_FOR_CALL, the oldest first.
+list has exactly the orders in its book with a flag of ORDER_FOR_CALL, in order of arrival.
 """
 
 from oms._core.books.order_pool cimport ORDER_FOR_CALL, Order

@@ -58,13 +58,16 @@ cdef enum:
     ORDER_NAMED = 512  # has a client order id (order_names.pxd)
     ORDER_HAS_ECHO = 1024  # has text to echo before its events
     ORDER_HAS_TERMS = 2048  # has terms, which are repeated before its events
-    ORDER_CALLED = ORDER_NAMED | ORDER_HAS_ECHO  # the bits that a replace keeps
+    ORDER_LINKED = 4096  # is in a link (links.pxd)
+    ORDER_DORMANT = 8192  # waits for its entry or its call, in no book or watch (dormant.pxd)
+    ORDER_CALLED = ORDER_NAMED | ORDER_HAS_ECHO
+    ORDER_KEPT = ORDER_CALLED | ORDER_LINKED  # the bits that a replace keeps
     ORDER_COLD = (  # their data is in arrays by slot
-        ORDER_HAS_FEES | ORDER_HAS_PUBLIC_ID | ORDER_CALLED | ORDER_HAS_TERMS
+        ORDER_HAS_FEES | ORDER_HAS_PUBLIC_ID | ORDER_KEPT | ORDER_HAS_TERMS
     )
     ORDER_FLAGS = (  # all of them
         ORDER_HAS_RESERVE | ORDER_HIDDEN | ORDER_STOP | ORDER_PEG | ORDER_FOR_CALL | ORDER_COLD
-        | ORDER_SHOWN_PEG
+        | ORDER_SHOWN_PEG | ORDER_DORMANT
     )
 
 # The hidden part of an iceberg; touched only for orders with the flag.

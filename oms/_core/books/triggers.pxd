@@ -5,7 +5,8 @@ elected and enter. A waiting order has its record in the slab like any other; it
 trigger are in an array by slot that plain orders never touch. Per instrument and trigger there is a
 ladder for buys and one for sells, as in a book; the order links are the book's. Trailing stops are
 in lists instead, because any trade may move them all (trailing.pxd). Promises: an order with the
-flag ORDER_STOP is in the level of its stop price, in such a list or in its instrument's queue.
+flag ORDER_STOP is in the level of its stop price, in such a list or in its instrument's queue,
+unless it is dormant.
 """
 
 from libc.stdlib cimport free
@@ -31,7 +32,7 @@ cdef struct Stop:
 
 # Trailing stops of one side, and the range of prices that affect none of them.
 cdef struct Trailing:
-    uint32_t* slots  # by order_id
+    uint32_t* slots  # in the order in which they began to wait
     uint32_t count
     uint32_t room
     uint32_t quiet_low  # a trade within quiet_low..quiet_high moves and elects none of them;
@@ -61,7 +62,7 @@ cdef struct Triggers:
     Stop* stops  # by order slot
     Watch* watches  # by instrument
     LevelPool levels  # of all ladders
-    uint64_t* waiting  # a bit for each instrument that may have elected orders queued
+    uint64_t* waiting  # a bit for each instrument that may have orders to enter or release
     uint32_t waiting_count  # bits set
     uint32_t touched_count
     uint32_t* touched  # instruments whose market has moved since the last check
@@ -185,7 +186,7 @@ cdef inline Trailing* trailing_of(
 
 
 cdef inline void trailing_add(Triggers* triggers, Order* orders, uint32_t slot) noexcept nogil:
-    """Append a trailing stop, which has the highest order_id, to its list."""
+    """Append a trailing stop to its list."""
     cdef Trailing* trailing = trailing_of(triggers, orders, slot)
     if trailing.count == trailing.room:
         trailing.room = trailing.room * 2 if trailing.room else 16

@@ -4,12 +4,15 @@ Called by mass cancels. Promises: changes nothing; uses the state at the moment 
 examined, so that each canceled order makes room for the others.
 """
 
-from oms._core.books.order_pool cimport Order
+from oms._core.books.links cimport is_leg
+from oms._core.books.order_book cimport side_of
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_STOP, Order
 from oms._core.checks.limit_checks cimport exposure_of, is_position_beyond, is_short
-from oms._core.checks.restriction cimport Asked, is_restricted
+from oms._core.checks.restriction cimport Asked, check_restrictions
+from oms._core.checks.stop_terms cimport is_stop
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, is_above
-from oms._core.state.ledger cimport Account
+from oms._core.state.ledger cimport Account, Position
 from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State
@@ -18,6 +21,7 @@ from oms._core.state.state_parts cimport CancelTask
 cdef enum:
     BREACH_OF_RESTRICTION = 1
     BREACH_OF_LIMIT = 2
+    BREACH_OF_TRIP = 3
 
 
 cdef inline bint is_breach_meant(
@@ -33,7 +37,7 @@ cdef inline bint is_breach_meant(
     asked.instrument_id = order.instrument_id
     asked.added = 0  # the position counts it already
     asked.side = order.side
-    return is_restricted(state, &asked)
+    return check_restrictions(state, &asked) != REJECT_NONE
 
 
 cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogil:
@@ -55,3 +59,20 @@ cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogi
         or (own.max_exposure and exposure_of(state, order.account_id, 1, 0) > own.max_exposure)
         or (own.short_sale == SHORT_SALE_FORBIDDEN and is_short(order.side))
     )
+
+
+cdef inline bint is_against_trip(const State* state, const Order* order) noexcept nogil:
+    """Whether a trip cancels the order. Stop orders and legs that fit the position stay.
+
+    A dormant leg follows its entry, and is checked again when it is released.
+    """
+    cdef const Position* position = &state.positions.positions[order.position]
+    cdef int64_t held = -position.qty if order.side == SIDE_BUY else position.qty
+    cdef size_t slot = <size_t>(order - <const Order*>state.pool.orders)
+    if not state.day_usage.limits[order.account_id].tripped_by:
+        return False
+    if is_leg(&state.links, &state.pool, order):
+        return order.leaves > held and not order.flags & ORDER_DORMANT
+    if order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type):
+        return order.leaves > held
+    return max(position.open_qty[side_of(order.side)], <int64_t>order.leaves) > held

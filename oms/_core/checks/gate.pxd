@@ -7,7 +7,7 @@ a bit is set, the rules are checked one by one, in the order of reasons.
 """
 
 from oms._core.checks.phases cimport check_phase
-from oms._core.checks.restriction cimport Asked, is_restricted
+from oms._core.checks.restriction cimport Asked, check_restrictions
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account
@@ -46,9 +46,10 @@ cdef inline uint8_t session_gate(const State* state, uint32_t session_id) noexce
 
 cdef inline uint8_t account_gate(const State* state, uint32_t account_id) noexcept nogil:
     cdef const Account* account = &state.accounts[account_id]
+    cdef bint is_tripped = state.day_usage.limits[account_id].tripped_by != 0
     return (
         (GATE_KILLED if account.is_killed else 0)
-        | (GATE_RESTRICTED if account.restrictions else 0)
+        | (GATE_RESTRICTED if account.restrictions or is_tripped else 0)
         | limits_gate(&state.account_limits[account_id])
     )
 
@@ -113,6 +114,4 @@ cdef inline uint8_t check_gate(
     reason = check_phase(state, instrument, asked.instrument_id)
     if reason:
         return reason
-    if gate & GATE_RESTRICTED and is_restricted(state, asked):
-        return REJECT_RESTRICTED
-    return REJECT_NONE
+    return check_restrictions(state, asked) if gate & GATE_RESTRICTED else REJECT_NONE

@@ -2,11 +2,12 @@
 
 Called by digest, snapshot and splits. The order: those in the book (displayed bids, best first and
 oldest first, asks, then the hidden ones likewise), waiting stop orders (stop_walk.pxd), suspended
-pegs. Nothing may change during a walk.
+pegs, dormant orders. Nothing may change during a walk.
 """
 
 from libc.stdint cimport uint32_t
 
+from oms._core.books.dormant cimport DORMANT_LISTS
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.peg_list cimport first_suspended, next_suspended
 from oms._core.books.stop_walk cimport StopWalk, first_waiting, next_in_place
@@ -17,7 +18,8 @@ cdef enum:
     IN_BOOK = 0
     WAITING = 1
     SUSPENDED = 2
-    PARTS = 3
+    DORMANT = 3
+    PARTS = 4
 
 cdef struct OrderWalk:
     State* state
@@ -25,7 +27,7 @@ cdef struct OrderWalk:
     StopWalk stops
     uint32_t instrument_id
     uint32_t part
-    uint32_t ladder  # the present one
+    uint32_t ladder  # the present one, or the next list of dormant orders
 
 
 cdef inline uint32_t first_order(
@@ -40,6 +42,8 @@ cdef inline uint32_t first_order(
     if part == SUSPENDED:
         return first_suspended(&state.pegs, instrument_id)
     walk.ladder = 0
+    if part == DORMANT:
+        return next_dormant_list(walk)
     level_start(&walk.levels, &state.levels, ladder_at(walk.state, instrument_id, 0))
     return head_of_next(walk)
 
@@ -51,7 +55,17 @@ cdef inline uint32_t next_order(OrderWalk* walk, uint32_t slot) noexcept nogil:
     if walk.part == SUSPENDED:
         return next_suspended(&walk.state.pegs, slot)
     slot = walk.state.pool.orders[slot].next
-    return slot if slot else head_of_next(walk)
+    if slot:
+        return slot
+    return next_dormant_list(walk) if walk.part == DORMANT else head_of_next(walk)
+
+
+cdef inline uint32_t next_dormant_list(OrderWalk* walk) noexcept nogil:
+    cdef uint32_t slot = 0
+    while slot == 0 and walk.ladder < DORMANT_LISTS:
+        slot = walk.state.dormant[walk.instrument_id].first[walk.ladder]
+        walk.ladder += 1
+    return slot
 
 
 cdef inline uint32_t head_of_next(OrderWalk* walk) noexcept nogil:

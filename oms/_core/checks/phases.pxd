@@ -3,6 +3,7 @@
 Called by the gate, by risk and by everything that changes phases. Promises: reads only.
 """
 
+from oms._core.books.dormant cimport dormant_list
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.state cimport State
@@ -38,18 +39,35 @@ cdef inline uint8_t check_phase(
     return REJECT_HALTED
 
 
-cdef inline bint is_for_phase(
-    const Instrument* instrument, const OrderRecord* record, uint8_t ord_type
+cdef inline bint is_call_for(uint8_t time_in_force, uint8_t phase) noexcept nogil:
+    """Whether an order for the open or the close belongs in the book in this phase."""
+    if time_in_force == TIF_AT_THE_CLOSE:
+        return phase == PHASE_CLOSING_AUCTION
+    return phase == PHASE_PRE_OPEN or phase == PHASE_OPENING_AUCTION
+
+
+cdef inline bint waits_for_call(
+    const State* state, uint32_t instrument_id, uint8_t time_in_force
 ) noexcept nogil:
-    """Whether the present phase takes an order with these terms."""
-    cdef uint8_t phase = instrument.phase
+    """Whether an order is for a call that has not begun, or is still taking in earlier orders."""
+    return UNLIKELY(time_in_force >= TIF_AT_THE_OPEN) and (
+        not is_call_for(time_in_force, state.instruments[instrument_id].phase)
+        or state.dormant[instrument_id].first[dormant_list(time_in_force)] != 0
+    )
+
+
+cdef inline bint is_for_phase(
+    const State* state, const Instrument* instrument, const OrderRecord* record, uint8_t ord_type
+) noexcept nogil:
+    """Whether an order's terms suit the present phase, or the call for which it waits."""
     cdef uint8_t time = record.time_in_force
     rare()
-    if time == TIF_AT_THE_CLOSE and phase != PHASE_CLOSING_AUCTION:
+    if time < TIF_AT_THE_OPEN:
+        if not collects(instrument.phase):
+            return True
+    elif state.numbers.rule_version < RULES_LINKS and not is_call_for(time, instrument.phase):
         return False
-    if time == TIF_AT_THE_OPEN and phase != PHASE_PRE_OPEN and phase != PHASE_OPENING_AUCTION:
-        return False
-    return not collects(phase) or (
+    return (
         time != TIF_IOC and time != TIF_FOK and ord_type != TYPE_MARKET_TO_LIMIT
         and not record.post_only and not record.min_qty
     )

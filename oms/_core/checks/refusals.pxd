@@ -18,11 +18,12 @@ from oms._core.checks.phases cimport is_for_phase
 from oms._core.checks.restriction cimport is_side_restricted
 from oms._core.checks.risk_replace cimport slot_of
 from oms._core.checks.stop_terms cimport (
-    best_to_trade_with, is_valid_price, has_limit, is_stop, is_trailing, start_of,
+    best_to_trade_with, has_limit, is_stop, is_trailing, is_valid_price, start_of, stops_in,
 )
 from oms._core.checks.terms cimport Terms, collar_distance
 from oms._core.checks.ticks cimport price_ceil, price_floor, tick_at
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport DayLimits
 from oms._core.state.directory cimport Instrument, in_shares, reference_of
 from oms._core.state.ledger cimport Account, Position, held_qty, position_find
 from oms._core.state.limits cimport Limits, bucket_of
@@ -92,7 +93,7 @@ cdef inline bint is_measured(uint8_t reason) noexcept nogil:
         or reason == REJECT_QUANTITY_ABOVE_MAX or reason == REJECT_BAD_PRICE
         or REJECT_PRICE_COLLAR <= reason <= REJECT_CAPACITY
         or reason == REJECT_BAD_MIN_QTY or REJECT_ENTRY_OFF <= reason <= REJECT_RESTRICTED
-        or REJECT_RATE_LIMIT <= reason <= REJECT_EXPOSURE_LIMIT
+        or REJECT_RATE_LIMIT <= reason <= REJECT_EXPOSURE_LIMIT or reason == REJECT_DAY_LIMIT
     )
 
 
@@ -142,7 +143,7 @@ cdef inline void measure_terms(
             TYPE_MARKET <= case.ord_type <= TYPE_PEG_MIDPOINT
             and TIF_DAY <= record.time_in_force <= TIF_AT_THE_CLOSE
             and (case.original == NULL or record.time_in_force != TIF_FOK)
-            and not is_for_phase(instrument, record, case.ord_type)
+            and not is_for_phase(state, instrument, record, case.ord_type)
         ):
             refusal.reason = REJECT_NOT_IN_PHASE
     elif reason == REJECT_BAD_QUANTITY:
@@ -304,6 +305,7 @@ cdef inline bint lacks_shares_first(
 cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal) noexcept nogil:
     cdef const Position* position = case.position
     cdef const Account* account = case.account
+    cdef const DayLimits* day = &state.day_usage.limits[case.account_id]
     cdef uint8_t reason = refusal.reason
     if reason == REJECT_ENTRY_OFF:
         if not (
@@ -318,6 +320,10 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
             refusal.had = max(-position.qty if case.is_buy else position.qty, 0)
             refusal.had += case.freed - position.open_qty[BOOK_BIDS if case.is_buy else BOOK_ASKS]
             refusal.had = max(refusal.had, 0)
+    elif reason == REJECT_DAY_LIMIT:
+        refusal.needed = <int64_t>day.tripped_by
+        refusal.had = day.tripped_used
+        refusal.limit = day.tripped_limit
     elif reason == REJECT_QUANTITY_ABOVE_MAX:
         refusal.needed = case.record.order_qty
         refusal.limit = in_shares(case.instrument, account.max_order_qty)
@@ -392,7 +398,6 @@ cdef inline void measure_money(
 
 cdef inline int64_t full_table(const State* state, const Case* case) noexcept nogil:
     """The capacity of the first table that is full, in the order of `check_new`."""
-    cdef const Watch* watch = &state.triggers.watches[case.instrument_id]
     if case.original != NULL:
         return state.capacities.shown_pegs_max
     if state.pool.live >= state.pool.orders_max:
@@ -403,7 +408,7 @@ cdef inline int64_t full_table(const State* state, const Case* case) noexcept no
     ):
         return state.positions.positions_max
     if is_stop(case.ord_type):
-        if watch.count >= state.capacities.stops_max:
+        if stops_in(state, case.instrument_id) >= state.capacities.stops_max:
             return state.capacities.stops_max
         return state.capacities.trailing_stops_max
     if state.pegs.count >= state.capacities.pegs_max:

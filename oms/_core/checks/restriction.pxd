@@ -1,7 +1,7 @@
 """Restrictions: which orders may not be entered in an instrument, by all accounts or by one.
 
 Called by the gate, by the search for breaches and where an order enters later than its command.
-Promises: changes nothing.
+It changes nothing. An account that a daily limit has tripped is close-only in all instruments.
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
@@ -34,14 +34,16 @@ cdef inline bint is_side_restricted(uint32_t bits, uint8_t side) noexcept nogil:
     )
 
 
-cdef inline bint is_restricted(const State* state, const Asked* asked) noexcept nogil:
+cdef inline uint8_t check_restrictions(const State* state, const Asked* asked) noexcept nogil:
+    """Why the order may not be entered, or NONE."""
     cdef const Position* position = &state.positions.positions[
         position_find(&state.positions, asked.account_id, asked.instrument_id)
     ]
     cdef uint32_t bits = (state.instruments[asked.instrument_id].restriction | position.restriction)
-    cdef bint is_buy = asked.side == SIDE_BUY
-    if bits == 0:
-        return False
     if is_side_restricted(bits, asked.side):
-        return True
-    return bits & RESTRICTION_CLOSE_ONLY and not only_reduces(position, is_buy, asked.added)
+        return REJECT_RESTRICTED
+    if only_reduces(position, asked.side == SIDE_BUY, asked.added):
+        return REJECT_NONE
+    if bits & RESTRICTION_CLOSE_ONLY:
+        return REJECT_RESTRICTED
+    return REJECT_DAY_LIMIT if state.day_usage.limits[asked.account_id].tripped_by else REJECT_NONE

@@ -13,7 +13,7 @@ from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, check_value, is_position_beyond
 from oms._core.checks.lots cimport closes_odd_lot
-from oms._core.checks.phases cimport is_for_phase
+from oms._core.checks.phases cimport is_for_phase, waits_for_call
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.stop_terms cimport (
     check_stop_terms, has_bad_fields, is_full_of_shown, is_peg, is_peg_bad, is_stop, is_stop_bad,
@@ -83,7 +83,7 @@ cdef inline uint8_t check_entry(
         return REJECT_BAD_ORDER_TYPE
     if record.post_only and (is_market or record.min_qty or not is_lasting(record.time_in_force)):
         return REJECT_BAD_ORDER_TYPE
-    if not is_for_phase(instrument, record, ord_type):
+    if not is_for_phase(state, instrument, record, ord_type):
         return REJECT_BAD_ORDER_TYPE
     if has_bad_fields(record, ord_type, stop):
         return REJECT_BAD_ORDER_TYPE
@@ -156,6 +156,8 @@ cdef inline void limit_reach(
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef Band band
     rare()
+    if waits_for_call(state, instrument_id, record.time_in_force):
+        return
     if instrument.is_crossable:
         terms.rests_at = <uint32_t>terms.worst  # a market order at its collar price
         terms.price_key = price_key(instrument, terms.worst)
@@ -170,20 +172,38 @@ cdef inline void limit_reach(
         terms.worst = band.high if is_buy else band.low
 
 
+cdef inline void limit_new_reach(
+    State* state, const OrderRecord* record, Terms* terms
+) noexcept nogil:
+    """Like `limit_reach`, for a new order. Stop orders and pegs are limited when they trade."""
+    if UNLIKELY(state.instruments[record.instrument_id].gate != 0) and not (
+        is_stop(record.ord_type) or is_peg(record.ord_type)
+    ):
+        limit_reach(state, record.instrument_id, record, record.side == SIDE_BUY, terms)
+
+
 cdef inline uint8_t check_new(
     State* state, const Session* session, const OrderRecord* record, Terms* terms
 ) noexcept nogil:
     """Why a new order is refused, or NONE."""
-    cdef const Account* account
+    cdef uint32_t gate = 0
+    cdef uint8_t reason = check_admission(state, session, record, terms, &gate)
+    if reason == REJECT_NONE:
+        reason = check_new_terms(state, record, gate, terms)
+    if reason == REJECT_NONE:
+        reason = check_new_funds(state, session, record, gate, terms)
+    if UNLIKELY(gate != 0) and reason == REJECT_NONE:
+        limit_new_reach(state, record, terms)
+    return reason
+
+
+cdef inline uint8_t check_admission(
+    const State* state, const Session* session, const OrderRecord* record, Terms* terms,
+    uint32_t* gate,
+) noexcept nogil:
+    """Check that the session may enter such an order now. Stores the order's gate word."""
     cdef const Instrument* instrument
-    cdef const Position* position
-    cdef int64_t qty = record.order_qty
-    cdef bint is_buy = record.side == SIDE_BUY
-    cdef bint is_market = record.ord_type != TYPE_LIMIT
     cdef Asked asked
-    cdef uint32_t gate
-    cdef int64_t fee = 0
-    cdef uint8_t reason
     terms.worst = 0
     terms.price_key = 0
     terms.position = 0
@@ -193,17 +213,30 @@ cdef inline uint8_t check_new(
         return REJECT_NOT_ENTITLED
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_INSTRUMENT
-    account = &state.accounts[record.account_id]
     instrument = &state.instruments[record.instrument_id]
-    gate = gate_of(state, session, account, instrument, record.account_id)
-    if UNLIKELY(gate != 0):
-        asked.account_id = record.account_id
-        asked.instrument_id = record.instrument_id
-        asked.side = record.side
-        asked.added = qty
-        reason = check_gate(state, instrument, gate, &asked)
-        if reason:
-            return reason
+    gate[0] = gate_of(
+        state, session, &state.accounts[record.account_id], instrument, record.account_id
+    )
+    if LIKELY(gate[0] == 0):
+        return REJECT_NONE
+    asked = Asked(record.account_id, record.instrument_id, record.order_qty, record.side)
+    return check_gate(state, instrument, gate[0], &asked)
+
+
+cdef inline bint has_no_limit(const OrderRecord* record) noexcept nogil:
+    """Whether a new order's price is not checked as a limit. That of a stop order has own rules."""
+    return UNLIKELY(record.ord_type != TYPE_LIMIT) and not is_peg(record.ord_type)
+
+
+cdef inline uint8_t check_new_terms(
+    const State* state, const OrderRecord* record, uint32_t gate, Terms* terms
+) noexcept nogil:
+    """Check all that depends only on a new order's own terms."""
+    cdef const Account* account = &state.accounts[record.account_id]
+    cdef const Instrument* instrument = &state.instruments[record.instrument_id]
+    cdef bint is_buy = record.side == SIDE_BUY
+    cdef bint is_market = has_no_limit(record)
+    cdef uint8_t reason
     if (
         not is_buy and record.side != SIDE_SELL and record.side != SIDE_SELL_SHORT
         and record.side != SIDE_SELL_SHORT_EXEMPT
@@ -213,7 +246,6 @@ cdef inline uint8_t check_new(
         (
             is_market and record.ord_type != TYPE_MARKET
             and record.ord_type != TYPE_MARKET_TO_LIMIT and not is_stop(record.ord_type)
-            and not is_peg(record.ord_type)
         )
         or record.time_in_force < TIF_DAY or record.time_in_force > TIF_AT_THE_CLOSE
         or (
@@ -223,7 +255,7 @@ cdef inline uint8_t check_new(
     ):
         return REJECT_BAD_ORDER_TYPE
     terms.may_be_odd = UNLIKELY(instrument.lot_size != 1) and closes_odd_lot(
-        state, record.account_id, record.instrument_id, is_buy, qty, 0
+        state, record.account_id, record.instrument_id, is_buy, record.order_qty, 0
     )
     if UNLIKELY(asks_for_more(record) or gate != 0):
         reason = check_entry(
@@ -231,22 +263,29 @@ cdef inline uint8_t check_new(
         )
         if reason:
             return reason
-        is_market &= not is_peg(record.ord_type)  # it has a limit price
     if UNLIKELY(is_market) and is_stop(record.ord_type):
-        reason = check_stop_terms(
+        return check_stop_terms(
             state, account, instrument, record.ord_type, is_buy, record, 0, terms
         )
-    else:
-        reason = check_terms(
-            state, account, instrument, is_buy, is_market, record.price, record.order_qty,
-            terms,
-        )
-    if reason:
-        return reason
+    return check_terms(
+        state, account, instrument, is_buy, is_market, record.price, record.order_qty, terms
+    )
+
+
+cdef inline uint8_t check_new_funds(
+    State* state, const Session* session, const OrderRecord* record, uint32_t gate, Terms* terms
+) noexcept nogil:
+    """Check the limits, the funds and the room for a new order whose terms are valid."""
+    cdef const Account* account = &state.accounts[record.account_id]
+    cdef const Instrument* instrument = &state.instruments[record.instrument_id]
+    cdef const Position* position
+    cdef int64_t qty = record.order_qty
+    cdef int64_t fee = 0
+    cdef uint8_t reason
     terms.position = position_find(&state.positions, record.account_id, record.instrument_id)
     position = &state.positions.positions[terms.position]
     if UNLIKELY(gate & (GATE_LIMITS | GATE_RATE)):
-        reason = check_recent(state, session, record, is_market)
+        reason = check_recent(state, session, record, has_no_limit(record))
         if reason == REJECT_NONE:
             reason = check_value(
                 state, record.account_id, instrument, position, record.side, qty,
@@ -266,19 +305,20 @@ cdef inline uint8_t check_new(
         terms.position == 0 and state.positions.count >= state.positions.positions_max
     ):
         return REJECT_CAPACITY
-    if UNLIKELY(is_market) and is_stop(record.ord_type):
-        if is_watch_full(state, record.instrument_id, record.ord_type):
-            return REJECT_CAPACITY
-        return REJECT_NONE
-    if UNLIKELY(record.ord_type > TYPE_LIMIT) and is_peg(record.ord_type):
-        if state.pegs.count >= state.capacities.pegs_max or is_full_of_shown(
-            state, record.instrument_id, record
-        ):
-            return REJECT_CAPACITY
-        return REJECT_NONE
-    if UNLIKELY(gate != 0):
-        limit_reach(state, record.instrument_id, record, is_buy, terms)
+    if UNLIKELY(record.ord_type > TYPE_LIMIT) and lacks_place(state, record):
+        return REJECT_CAPACITY
     return REJECT_NONE
+
+
+cdef inline bint lacks_place(const State* state, const OrderRecord* record) noexcept nogil:
+    """Whether the table for a new stop order or peg is full."""
+    rare()
+    if is_stop(record.ord_type):
+        return is_watch_full(state, record.instrument_id, record.ord_type)
+    return is_peg(record.ord_type) and (
+        state.pegs.count >= state.capacities.pegs_max
+        or is_full_of_shown(state, record.instrument_id, record)
+    )
 
 
 cdef inline uint8_t check_funds(

@@ -31,29 +31,59 @@ cdef inline uint8_t check_replace(
     Terms* terms,
 ) noexcept nogil:
     """Why a replace is refused, or NONE."""
-    cdef const Account* account = &state.accounts[original.account_id]
+    cdef uint32_t gate = 0
+    cdef uint8_t reason = check_replace_admission(state, session, original, record, terms, &gate)
+    if reason == REJECT_NONE:
+        reason = check_replace_terms(state, original, record, gate, terms)
+    if reason == REJECT_NONE:
+        reason = check_change(state, original, record, gate, terms)
+    if reason:
+        return reason
+    if UNLIKELY(original.flags & ORDER_PEG) and (
+        record.order_qty > original.cum and hides(state, slot_of(state, original))
+        and is_full_of_shown(state, original.instrument_id, record)
+    ):
+        return REJECT_CAPACITY
+    if UNLIKELY(gate != 0) and not original.flags & (ORDER_STOP | ORDER_PEG):
+        limit_reach(state, original.instrument_id, record, original.side == SIDE_BUY, terms)
+    return REJECT_NONE
+
+
+cdef inline uint8_t check_replace_admission(
+    const State* state, const Session* session, const Order* original, const OrderRecord* record,
+    Terms* terms, uint32_t* gate,
+) noexcept nogil:
+    """Check that the session may replace the order now. Stores the order's gate word."""
     cdef const Instrument* instrument = &state.instruments[original.instrument_id]
-    cdef bint is_buy = original.side == SIDE_BUY
-    cdef uint8_t ord_type = TYPE_LIMIT
     cdef Asked asked
-    cdef uint32_t gate
-    cdef uint8_t reason
     terms.worst = 0
     terms.price_key = 0
-    terms.position = 0
+    terms.position = original.position
     if UNLIKELY(record.refuse_reason != 0):
         return record.refuse_reason
     if not may_enter(state, session, original.account_id):
         return REJECT_NOT_ENTITLED
-    gate = gate_of(state, session, account, instrument, original.account_id)
-    if UNLIKELY(gate != 0):
-        asked.account_id = original.account_id
-        asked.instrument_id = original.instrument_id
-        asked.side = original.side
-        asked.added = max(<int64_t>record.order_qty - original.cum, 0) - original.leaves
-        reason = check_gate(state, instrument, gate, &asked)
-        if reason:
-            return reason
+    gate[0] = gate_of(
+        state, session, &state.accounts[original.account_id], instrument, original.account_id
+    )
+    if LIKELY(gate[0] == 0):
+        return REJECT_NONE
+    asked.account_id = original.account_id
+    asked.instrument_id = original.instrument_id
+    asked.side = original.side
+    asked.added = max(<int64_t>record.order_qty - original.cum, 0) - original.leaves
+    return check_gate(state, instrument, gate[0], &asked)
+
+
+cdef inline uint8_t check_replace_terms(
+    const State* state, const Order* original, const OrderRecord* record, uint32_t gate,
+    Terms* terms,
+) noexcept nogil:
+    """Check all that depends only on the order's new terms."""
+    cdef const Instrument* instrument = &state.instruments[original.instrument_id]
+    cdef bint is_buy = original.side == SIDE_BUY
+    cdef uint8_t ord_type = TYPE_LIMIT
+    cdef uint8_t reason
     if (
         record.time_in_force < TIF_DAY or record.time_in_force > TIF_AT_THE_CLOSE
         or record.time_in_force == TIF_FOK
@@ -63,32 +93,17 @@ cdef inline uint8_t check_replace(
         state, original, record.order_qty
     )
     if UNLIKELY(original.flags & ORDER_STOP):
-        reason = check_stop_replace(state, original, record, terms)
-    else:
-        if UNLIKELY(original.flags & ORDER_PEG):
-            ord_type = state.pegs.pegs[slot_of(state, original)].ord_type
-        if UNLIKELY(asks_for_more(record) or gate != 0 or ord_type != TYPE_LIMIT):
-            reason = check_entry(
-                state, original.instrument_id, record, ord_type, is_buy, NULL, terms
-            )
-            if reason:
-                return reason
-        reason = check_terms(
-            state, account, instrument, is_buy, False, record.price, record.order_qty, terms
-        )
-    terms.position = original.position
-    if reason == REJECT_NONE:
-        reason = check_change(state, original, record, gate, terms)
-        if UNLIKELY(ord_type != TYPE_LIMIT) and reason == REJECT_NONE and (
-            record.order_qty > original.cum and hides(state, slot_of(state, original))
-            and is_full_of_shown(state, original.instrument_id, record)
-        ):
-            reason = REJECT_CAPACITY
-    if UNLIKELY(gate != 0) and reason == REJECT_NONE and (
-        not original.flags & (ORDER_STOP | ORDER_PEG)
-    ):
-        limit_reach(state, original.instrument_id, record, is_buy, terms)
-    return reason
+        return check_stop_replace(state, original, record, terms)
+    if UNLIKELY(original.flags & ORDER_PEG):
+        ord_type = state.pegs.pegs[slot_of(state, original)].ord_type
+    if UNLIKELY(asks_for_more(record) or gate != 0 or ord_type != TYPE_LIMIT):
+        reason = check_entry(state, original.instrument_id, record, ord_type, is_buy, NULL, terms)
+        if reason:
+            return reason
+    return check_terms(
+        state, &state.accounts[original.account_id], instrument, is_buy, False, record.price,
+        record.order_qty, terms,
+    )
 
 
 cdef inline uint8_t check_change(

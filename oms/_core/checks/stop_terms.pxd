@@ -231,13 +231,25 @@ cdef inline uint8_t check_stop_terms(
     )
 
 
+cdef inline uint32_t stops_in(const State* state, uint32_t instrument_id) noexcept nogil:
+    """The places taken by stop orders. Dormant legs have theirs already."""
+    return state.triggers.watches[instrument_id].count + state.dormant[instrument_id].stops
+
+
+cdef inline uint32_t trailing_in(const State* state, uint32_t instrument_id) noexcept nogil:
+    """The places taken by trailing stop orders, likewise."""
+    return (
+        state.triggers.watches[instrument_id].trailing_count + state.dormant[instrument_id].trailing
+    )
+
+
 cdef inline bint is_watch_full(
     const State* state, uint32_t instrument_id, uint8_t ord_type
 ) noexcept nogil:
     """Whether the instrument can take no more stop orders of this type."""
-    cdef const Watch* watch = &state.triggers.watches[instrument_id]
-    return watch.count >= state.capacities.stops_max or (
-        is_trailing(ord_type) and watch.trailing_count >= state.capacities.trailing_stops_max
+    return stops_in(state, instrument_id) >= state.capacities.stops_max or (
+        is_trailing(ord_type)
+        and trailing_in(state, instrument_id) >= state.capacities.trailing_stops_max
     )
 
 

@@ -97,20 +97,20 @@ cdef inline uint32_t find_name(State* state, uint32_t owner, const uint64_t* id)
     return known_at(state, name_link(&state.order_names, owner, key))
 
 
-cdef inline bint make_room_for(State* state, uint32_t owner) noexcept nogil:
-    """Expire a few old ids. Returns whether the owner may add one: at most half of all."""
+cdef inline bint make_room_for(State* state, uint32_t owner, uint32_t count) noexcept nogil:
+    """Expire a few old ids. Returns whether the owner may add so many: at most half of all."""
     cdef OrderNames* names = &state.order_names
     cdef const OrderName* name
-    cdef int _i
-    for _i in range(LOOKED_AT):
+    cdef uint32_t _i
+    for _i in range(LOOKED_AT * count):
         if names.highest == 0:
             break
         names.looked_at = names.looked_at + 1 if names.looked_at < names.highest else 1
         name = &names.names[names.looked_at]
         if name.owner:
             known_at(state, name_link(names, name.owner, name.key))
-    return names.index.count < names.names_max and (
-        2 * <uint64_t>names.held[owner] < names.names_max
+    return names.index.count + count <= names.names_max and (
+        2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max
     )
 
 

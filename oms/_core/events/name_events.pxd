@@ -176,14 +176,14 @@ cdef inline void date_names(State* state, const NameInForce* its) noexcept nogil
     state.order_names.names[its.root].trading_date = date_of_names(state)
 
 
-cdef inline void name_next(State* state, uint32_t place) noexcept nogil:
+cdef inline void name_next(State* state, uint32_t place, uint64_t order_id) noexcept nogil:
     """Give the request's id, at `place`, to the order that is accepted next."""
     cdef NameInForce* its = &state.order_names.in_force[0]
     its.name = place
     its.root = place
     its.last_match = 0
     memcpy(its.text, state.naming.ids[0], sizeof(its.text))
-    state.order_names.names[place].order_id = state.numbers.order_id + 1
+    state.order_names.names[place].order_id = order_id
     state.naming.flags = ORDER_CALLED if state.naming.has_echo else ORDER_NAMED
 
 

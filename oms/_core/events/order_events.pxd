@@ -7,14 +7,16 @@ to a resting order.
 """
 
 from oms._core.books.levels cimport Level
+from oms._core.books.links cimport member_of
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_FEES, ORDER_HAS_PUBLIC_ID, ORDER_HIDDEN, ORDER_NAMED, ORDER_PEG, ORDER_SHOWN_PEG,
-    Order, fees_of, public_id_of,
+    ORDER_DORMANT, ORDER_HAS_FEES, ORDER_HAS_PUBLIC_ID, ORDER_HIDDEN, ORDER_LINKED, ORDER_NAMED,
+    ORDER_PEG, ORDER_SHOWN_PEG, Order, fees_of, public_id_of,
 )
 from oms._core.books.triggers cimport market_moved
 from oms._core.checks.hidden cimport is_crossed
 from oms._core.checks.risk cimport asks_for_more
+from oms._core.events.link_events cimport join_link, note_link_event
 from oms._core.events.name_events cimport name_event, root_of, said_public_id, take_name
 from oms._core.events.order_terms cimport (
     are_terms_kept, copy_terms, keep_terms, lead_by_terms, lead_by_terms_of,
@@ -105,6 +107,10 @@ cdef inline EventRecord* unusual_opened(
     """Like `order_opened`, with the order's names and terms before the event."""
     cdef EventRecord* event
     rare()
+    if order.flags & ORDER_LINKED and kind == EVENT_ORDER_ACCEPTED:
+        join_link(state, order)
+    if order.flags & ORDER_DORMANT:
+        flags |= FLAG_DORMANT
     if order.flags & ORDER_NAMED:
         take_name(state, order)
     keep_terms(state, order, ord_type, record)
@@ -149,7 +155,7 @@ cdef inline bint write_terms(
     if (
         record.min_qty | record.display_qty | record.self_trade | record.post_only
         | <uint64_t>record.expire_ns | <uint64_t>record.stop_price | <uint32_t>record.peg_offset
-        | public_id
+        | public_id | (order.flags & ORDER_LINKED)
     ) == 0:
         return False
     event = <TermsRecord*>add_event(state, EVENT_ORDER_TERMS)
@@ -160,6 +166,9 @@ cdef inline bint write_terms(
     (<EventRecord*>event).order_id = order_id
     copy_terms(&event.terms, record)
     event.public_id = public_id
+    if order.flags & ORDER_LINKED:
+        event.terms.link_bits = member_of(&state.links, &state.pool, order).bits
+        event.link_id = member_of(&state.links, &state.pool, order).link_id
     return True
 
 
@@ -185,13 +194,17 @@ cdef inline EventRecord* name_unusual(
     State* state, EventRecord* event, const Order* order
 ) noexcept nogil:
     """Complete the last event of an order with flags: its public number if it has another one than
-    its order_id, whether it is hidden, and before the event its terms and ids. Returns the event,
-    which may have moved.
+    its order_id, whether it is hidden or dormant, and before the event its terms and ids. Returns
+    the event, which may have moved.
     """
     rare()
     event.cl_ord_id[2] = public_id_of(&state.pool, order)
     if order.flags & (ORDER_HIDDEN | ORDER_PEG) and not order.flags & ORDER_SHOWN_PEG:
         event.flags |= FLAG_HIDDEN
+    if order.flags & ORDER_DORMANT:
+        event.flags |= FLAG_DORMANT
+    if order.flags & ORDER_LINKED:
+        note_link_event(state, event, order)
     if order.flags & ORDER_NAMED:
         event.cl_ord_id[2] = said_public_id(state, order)
         event = lead_by_terms_of(state, event, order)

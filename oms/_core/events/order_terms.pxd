@@ -6,7 +6,10 @@ before rule version 7 only entries and refusals have them.
 
 from libc.string cimport memmove, memset
 
-from oms._core.books.order_pool cimport ORDER_HAS_TERMS, ORDER_STOP, Order, slot_of_any
+from oms._core.books.links cimport link_place, member_of
+from oms._core.books.order_pool cimport (
+    ORDER_HAS_TERMS, ORDER_LINKED, ORDER_STOP, Order, slot_of_any,
+)
 from oms._core.checks.stop_terms cimport is_peg
 from oms._core.layout.event_buffer cimport buffer_take
 from oms._core.layout.types cimport *
@@ -43,10 +46,13 @@ cdef inline bint are_terms_kept(
 cdef inline void keep_terms(
     State* state, Order* order, uint32_t ord_type, const OrderRecord* record
 ) noexcept nogil:
-    """Store the terms of an order that enters or is replaced; a peg always has some."""
+    """Store the terms of an order that enters or is replaced; pegs and linked orders have some."""
     cdef OrderTerms* terms = &state.pool.terms[slot_of_any(&state.pool, order)]
     cdef bint are_any = are_terms_kept(state, terms, record, True)
     order.flags &= ~<uint32_t>ORDER_HAS_TERMS
+    if order.flags & ORDER_LINKED:
+        terms.link_bits = member_of(&state.links, &state.pool, order).bits
+        are_any = True
     if are_any or (is_peg(<uint8_t>ord_type) and state.numbers.rule_version >= RULES_SAY_TERMS):
         order.flags |= ORDER_HAS_TERMS
         terms.ord_type = <uint8_t>ord_type
@@ -92,6 +98,8 @@ cdef inline EventRecord* lead_by_terms(State* state, const OrderTerms* terms) no
     event.kind = EVENT_ORDER_TERMS
     event.flags = FLAG_HAS_TERMS  # set in a record without figures
     (<TermsRecord*>event).terms = terms[0]
+    if terms.link_bits and event[1].order_id:  # A named order keeps its first order_id.
+        (<TermsRecord*>event).link_id = event[1].order_id - link_place(terms.link_bits)
     event[1].flags |= FLAG_HAS_TERMS
     return &event[1]
 
@@ -104,4 +112,7 @@ cdef inline EventRecord* lead_by_terms_of(
     if not order.flags & ORDER_HAS_TERMS:
         return event
     terms_now(&terms, state, order)
-    return lead_by_terms(state, &terms)
+    event = lead_by_terms(state, &terms)
+    if order.flags & ORDER_LINKED:
+        (<TermsRecord*>(event - 1)).link_id = member_of(&state.links, &state.pool, order).link_id
+    return event

@@ -14,10 +14,13 @@ cdef inline bint is_told(const State* state, const OrderRecord* record) noexcept
     return state.numbers.rule_version >= RULES_MEASURE and record.refuse_reason == 0
 
 
-cdef inline void lead_refusal(
+cdef inline OrderTerms* lead_refusal(
     State* state, const Refusal* refusal, const OrderRecord* record
 ) noexcept nogil:
-    """Insert figures before the last event, a refusal. `record`: the refused order, or NULL."""
+    """Insert figures before the last event, a refusal. Returns the terms beside them.
+
+    `record` is the refused order, or NULL.
+    """
     cdef EventRecord* event = &state.buffer.events[state.buffer.count - 1]
     cdef RefusedTermsRecord* figures
     if event.flags & FLAG_HAS_TERMS:  # the order's own terms
@@ -36,3 +39,4 @@ cdef inline void lead_refusal(
     figures.needed = refusal.needed
     figures.had = refusal.had
     figures.limit = refusal.limit
+    return &(<TermsRecord*>event).terms

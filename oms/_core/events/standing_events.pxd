@@ -6,7 +6,7 @@ Promises: numbered only in the asker's stream, after the ids that the answer has
 
 from libc.string cimport memcpy, memset
 
-from oms._core.books.order_pool cimport Order
+from oms._core.books.order_pool cimport ORDER_DORMANT, Order
 from oms._core.events.known_names cimport are_same_ids, has_id
 from oms._core.events.name_events cimport asked_echo, echo_of, lead_answer
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
@@ -56,6 +56,8 @@ cdef inline void write_standing(
     event.leaves_qty = standing.leaves
     event.ord_type = standing.ord_type
     event.time_in_force = standing.time_in_force
+    if slot and order.flags & ORDER_DORMANT:
+        event.flags |= FLAG_DORMANT
     if slot:
         lead_by_terms_of(state, event, order)
     elif said & NAME_SAYS_TERMS:

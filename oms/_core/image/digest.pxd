@@ -5,9 +5,10 @@ every replica for the same log; no address and no arrangement of a table enters 
 """
 
 from oms._core.books.calls cimport Call, call_queue_at
+from oms._core.books.links cimport Link, link_of
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_TERMS, ORDER_MARKET, ORDER_NAMED,
-    ORDER_PEG, ORDER_STOP, Order, free_slots, public_id_of,
+    ORDER_DORMANT, ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_TERMS, ORDER_LINKED,
+    ORDER_MARKET, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, free_slots, public_id_of,
 )
 from oms._core.books.peg_list cimport Peg, PegList
 from oms._core.books.timers cimport timer_due
@@ -124,6 +125,9 @@ cdef inline void hash_instrument(Hash* hash_, const State* state, uint32_t i) no
         each(take, hash_, instrument.quantity_scale, instrument.scaled_match_id)
     if instrument.is_split:
         take(hash_, <uint64_t>instrument.new_shares << 32 | instrument.old_shares)
+    if state.dormant[i].released:
+        take(hash_, state.dormant[i].released)
+        take(hash_, state.links.links[state.dormant[i].first_released].link_id)
     take(hash_, state.triggers.watches[i].low)
     take(hash_, state.triggers.watches[i].high)
     take(hash_, state.triggers.watches[i].base)
@@ -156,6 +160,7 @@ cdef inline void hash_orders(Hash* hash_, const State* state) noexcept nogil:
 cdef inline void hash_order(Hash* hash_, const State* state, uint32_t slot) noexcept nogil:
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
+    cdef const Link* link
     each(
         take, hash_, order.order_id, slot, order.session_id, order.user_ref_num, order.account_id,
         order.instrument_id, order.side, order.time_in_force, order.price, order.leaves, order.cum,
@@ -182,6 +187,11 @@ cdef inline void hash_order(Hash* hash_, const State* state, uint32_t slot) noex
         )
     if order.flags & ORDER_PEG:
         hash_peg(hash_, &state.pegs.pegs[slot])
+    if order.flags & ORDER_LINKED:
+        link = link_of(&state.links, &state.pool, order)
+        each(take, hash_, link.link_id, link.closes)
+    if order.flags & ORDER_DORMANT:
+        take(hash_, 1)
 
 
 cdef inline void hash_peg(Hash* hash_, const Peg* peg) noexcept nogil:

@@ -10,7 +10,7 @@ from oms._core.state.hash cimport Hash, take
 from oms._core.state.order_names cimport NAME_HAD_ECHO, OrderName
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport KeyedPosting, TickTable, TradeRecord, TradeSide
-from oms._core.state.trades cimport ended_by, side_place, trade_find
+from oms._core.state.trades cimport ended_by, link_of_fill, side_place, trade_find
 
 
 cdef inline void hash_currencies(Hash* hash_, const State* state) noexcept nogil:
@@ -66,6 +66,8 @@ cdef inline void hash_trades(
                 take, hash_, side.order_id, side.fee, side.fee_account_id, side.account_id,
                 side.user_ref_num, side.session_id, side.side,
             )
+            if link_of_fill(state, match_id, i) != NULL:
+                take(hash_, link_of_fill(state, match_id, i).link_id)
             if side.name:
                 take(hash_, side.name)
                 hash_last_name(hash_, state, match_id, i)

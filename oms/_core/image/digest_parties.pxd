@@ -7,6 +7,7 @@ from libc.stdlib cimport calloc, free, qsort
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport DAY_LIMITS_WORDS, DayLimits, has_day_state
 from oms._core.state.directory cimport User
 from oms._core.state.hash cimport Hash, take
 from oms._core.state.identities cimport (
@@ -51,6 +52,16 @@ cdef inline void hash_account(Hash* hash_, const State* state, uint32_t i) noexc
     for currency in range(2, state.currency_count + 1):
         each(take, hash_, state.balances[currency][i].cash, state.balances[currency][i].hold)
     hash_long_name(hash_, &state.identities.account_names[i])
+    for currency in range(1, state.currency_count + 1):
+        hash_day_amounts(hash_, &state.balances[currency][i])
+
+
+cdef inline void hash_day_amounts(Hash* hash_, const Account* balance) noexcept nogil:
+    if balance.day_loss != 0 or balance.day_value != 0:
+        each(
+            take, hash_, <uint64_t>balance.day_loss, <uint64_t>(balance.day_loss >> 64),
+            <uint64_t>balance.day_value, <uint64_t>(balance.day_value >> 64),
+        )
 
 
 cdef inline void hash_long_name(Hash* hash_, const LongName* name) noexcept nogil:
@@ -197,6 +208,7 @@ cdef inline void hash_limits(
     Hash* hash_, const State* state, const Limits* limits, uint32_t account_id
 ) noexcept nogil:
     """Hash the limits of an account, or (id 0) a session, and how much of them is used."""
+    cdef const DayLimits* day = &state.day_usage.limits[account_id]
     cdef const Recent* recent
     cdef uint32_t place
     each(
@@ -211,3 +223,6 @@ cdef inline void hash_limits(
         each(take, hash_, recent.at_ns, recent.instrument_id, recent.side, recent.price, recent.qty)
         if recent.ord_type:
             each(take, hash_, recent.ord_type, recent.stop_price, recent.trail)
+    if limits == &state.account_limits[account_id] and has_day_state(day):
+        for place in range(<uint32_t>DAY_LIMITS_WORDS):
+            take(hash_, (<const uint64_t*>day)[place])

@@ -8,6 +8,7 @@ from libc.string cimport memset
 
 from oms._core.admin.admin cimport are_capacities_good, fill_capacities, has_rules, is_within
 from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
+from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.gate cimport set_gates
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
 from oms._core.image.restore_calls cimport read_calls, read_moving
@@ -19,6 +20,7 @@ from oms._core.image.snapshot cimport (
     SNAPSHOT_HEADER_WORDS, SNAPSHOT_MAGIC, SNAPSHOT_VERSION, SNAPSHOT_VERSION_OLDEST, checksum,
 )
 from oms._core.image.snapshot_identities cimport begin_identities, read_identities
+from oms._core.image.snapshot_links cimport read_day_limits, read_links
 from oms._core.image.snapshot_names cimport pass_last_names, read_names
 from oms._core.image.walk cimport broken_promise
 from oms._core.layout.types cimport *
@@ -122,6 +124,9 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         read_identities(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_RESTORE:
         read_history(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_LINKS:
+        read_links(state, &reader)
+        read_day_limits(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)
@@ -329,10 +334,12 @@ cdef inline void read_positions(State* state, Reader* reader) noexcept nogil:
 
 
 cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
-    """Read unfinished mass cancels; for disconnects at most one begun and one not begun."""
+    """Read unfinished mass cancels; disconnects and trips have at most two each."""
     cdef const CancelTask* task
     cdef uint32_t byte
     cdef uint32_t disconnects = 0
+    cdef uint32_t trips = 0
+    cdef bint is_trip
     cdef uint32_t i
     state.work.count = <uint32_t>get_up_to(reader, TASKS_MAX)
     for i in range(state.work.count):
@@ -348,10 +355,13 @@ cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
         expect(reader, task.next_slot != 0 and task.next_slot <= task.last_slot)
         expect(reader, task.last_slot <= state.pool.highest and is_scope(task.side))
         expect(reader, task.is_admin <= 1 and task.is_disconnect <= 1)
-        expect(reader, task.breach <= 2 * task.is_admin and task.is_question <= 1)
+        is_trip = task.is_disconnect and task.breach == BREACH_OF_TRIP
+        expect(reader, is_trip or task.breach <= BREACH_OF_LIMIT * task.is_admin)
+        expect(reader, task.is_question <= 1)
         expect(reader, i == 0 or not task.is_disconnect or task.next_slot == 1)
         for byte in range(sizeof(task.reserved)):
             expect(reader, task.reserved[byte] == 0)
-        disconnects += task.is_disconnect
-    expect(reader, disconnects <= 2)
-    expect(reader, state.work.count - disconnects <= MASS_CANCELS_MAX)
+        trips += is_trip
+        disconnects += task.is_disconnect != 0 and not is_trip
+    expect(reader, disconnects <= 2 and trips <= 2)
+    expect(reader, state.work.count - disconnects - trips <= MASS_CANCELS_MAX)

@@ -6,7 +6,7 @@ Called by the restore when orders are in their books. Promises: as in restore.px
 from oms._core.books.calls cimport (
     Call, STAGE_CLEARING, STAGE_CUTTING, STAGE_NONE, call_list_add, call_queue_add,
 )
-from oms._core.books.order_pool cimport ORDER_FOR_CALL, ORDER_MARKET
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_FOR_CALL, ORDER_MARKET
 from oms._core.books.timers cimport timer_add
 from oms._core.checks.bands cimport CLAMP_LOW, CLAMP_NONE
 from oms._core.checks.phases cimport is_call, is_phase
@@ -72,7 +72,14 @@ cdef inline void read_call(State* state, Reader* reader, uint32_t i) noexcept no
     call.band_reference = <int64_t>get_up_to(reader, PRICE_MAX)
     slot = <uint32_t>get_up_to(reader, state.pool.highest)
     while slot:
-        expect(reader, state.pool.orders[slot].order_id > order_id)
+        # A released order can follow orders with higher ids, but no order is listed twice.
+        expect(
+            reader,
+            state.pool.orders[slot].order_id > order_id
+            or state.numbers.rule_version >= RULES_LINKS,
+        )
+        expect(reader, slot != call.first and state.calls.links[slot].prev == 0)
+        expect(reader, not state.pool.orders[slot].flags & ORDER_DORMANT)
         expect(reader, state.pool.orders[slot].instrument_id == i)
         expect(reader, (state.pool.orders[slot].flags & ORDER_FOR_CALL) != 0)
         if not reader.is_sound:

@@ -9,10 +9,11 @@ from libc.stdlib cimport calloc, free
 from libc.string cimport memcpy
 
 from oms._core.admin.admin cimport is_within
+from oms._core.books.dormant cimport dormant_add
 from oms._core.books.order_book cimport book_link
 from oms._core.books.order_index cimport index_add, index_find
 from oms._core.books.order_pool cimport (
-    ORDER_COLD, ORDER_FLAGS, ORDER_HAS_FEES, ORDER_HAS_PUBLIC_ID, ORDER_HAS_RESERVE,
+    ORDER_COLD, ORDER_DORMANT, ORDER_FLAGS, ORDER_HAS_FEES, ORDER_HAS_PUBLIC_ID, ORDER_HAS_RESERVE,
     ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_MARKET, ORDER_ON_AUCTION, ORDER_PEG, ORDER_SHOWN_PEG,
     ORDER_STOP, Order, Reserve, has_time, is_lasting,
 )
@@ -82,6 +83,11 @@ cdef inline void read_order(State* state, Reader* reader, uint8_t* is_seen) noex
         read_stop(state, reader, slot)
         if not reader.is_sound:
             return
+    elif order.flags & ORDER_DORMANT:
+        expect(reader, not order.flags & (ORDER_PEG | ORDER_HIDDEN | ORDER_HAS_RESERVE))
+        if not reader.is_sound:
+            return
+        add_dormant(state, slot)
     elif order.flags & ORDER_PEG:
         read_peg(state, reader, slot)
         if not reader.is_sound:
@@ -124,13 +130,20 @@ cdef inline void read_order(State* state, Reader* reader, uint8_t* is_seen) noex
     state.pool.live += 1
 
 
+cdef inline void add_dormant(State* state, uint32_t slot) noexcept nogil:
+    cdef uint32_t instrument_id = state.pool.orders[slot].instrument_id
+    dormant_add(&state.dormant[instrument_id], state.pool.orders, state.triggers.stops, slot)
+    set_waiting(&state.triggers, instrument_id)
+
+
 cdef inline void read_stop(State* state, Reader* reader, uint32_t slot) noexcept nogil:
     """Read the terms of a stop order and put it into its level, list or queue."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef Stop* stop = &state.triggers.stops[slot]
     get_block(reader, stop, sizeof(Stop))
-    expect(reader, order.flags & ~<uint32_t>ORDER_COLD == ORDER_STOP)
+    expect(reader, order.flags & ~<uint32_t>(ORDER_COLD | ORDER_DORMANT) == ORDER_STOP)
+    expect(reader, not (order.flags & ORDER_DORMANT and stop.is_elected))
     expect(reader, is_within(stop.price, PRICE_MAX))
     expect(reader, stop.trigger <= TRIGGER_BEST_PRICE)
     expect(
@@ -143,6 +156,9 @@ cdef inline void read_stop(State* state, Reader* reader, uint32_t slot) noexcept
     expect(reader, is_trailing(stop.ord_type) == (stop.first != 0))
     expect(reader, stop.trail <= PRICE_MAX and stop.first <= PRICE_MAX)
     if not reader.is_sound:
+        return
+    if order.flags & ORDER_DORMANT:
+        add_dormant(state, slot)
         return
     if stop.is_elected:
         queue_add(&state.triggers, state.pool.orders, slot)

@@ -14,11 +14,12 @@ from oms._core.books.order_pool cimport (
     ORDER_STOP, Order,
     Reserve, free_slots, has_time,
 )
-from oms._core.books.peg_list cimport Peg, first_suspended, next_suspended
+from oms._core.books.peg_list cimport Peg
 from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
 from oms._core.image.snapshot_identities cimport write_identities
+from oms._core.image.snapshot_links cimport write_day_limits, write_links
 from oms._core.image.snapshot_names cimport pass_last_names, write_names
 from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
@@ -37,7 +38,7 @@ from oms._core.state.trades cimport first_trade, trade_find
 
 cdef enum:
     # New in 7: client order ids, messages numbered in both directions, long names, credentials.
-    # From rule version 9 on, the history follows at the end.
+    # From rule version 9 on, the history, links and daily limits follow at the end.
     SNAPSHOT_VERSION = 7
     SNAPSHOT_VERSION_OLDEST = 6
     SNAPSHOT_HEADER_WORDS = 4  # magic, version, size in words, checksum
@@ -96,6 +97,9 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
         write_identities(writer, state)
         if state.numbers.rule_version >= RULES_RESTORE:
             put_block(writer, &state.history, sizeof(History))
+        if state.numbers.rule_version >= RULES_LINKS:
+            write_links(writer, state)
+            write_day_limits(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

@@ -11,6 +11,7 @@ from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport free_slots
 from oms._core.checks.gate cimport are_gates_right
 from oms._core.image.walk_books cimport broken_book
+from oms._core.image.walk_links cimport broken_links
 from oms._core.image.walk_names cimport broken_names
 from oms._core.image.walk_sums cimport Sums, place_of
 from oms._core.layout.types cimport *
@@ -42,11 +43,14 @@ cdef inline int broken_promise(State* state) noexcept nogil:
     sums.for_call = 0
     sums.listed = 0
     sums.pegs = 0
+    sums.linked = 0
     INVARIANT(sums.exposures != NULL and sums.live_of_accounts != NULL)
     INVARIANT(sums.holds != NULL and sums.live_orders != NULL and sums.positions != NULL)
     broken = 0 if are_gates_right(state) else 28
     if broken == 0:
         broken = broken_book(state, &sums)
+    if broken == 0:
+        broken = broken_links(state, &sums)
     if broken == 0:
         broken = broken_count(state, &sums)
     if broken == 0:

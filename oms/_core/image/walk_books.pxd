@@ -11,8 +11,8 @@ from oms._core.books.levels cimport Level, mirrored, near_below, place_of_key
 from oms._core.books.order_book cimport side_of
 from oms._core.books.order_index cimport is_indexed
 from oms._core.books.order_pool cimport (
-    ORDER_FOR_CALL, ORDER_HAS_PUBLIC_ID, ORDER_HAS_RESERVE, ORDER_HIDDEN, ORDER_MARKET, ORDER_PEG,
-    ORDER_SHOWN_PEG, Order, has_time, public_id_of,
+    ORDER_FOR_CALL, ORDER_HAS_PUBLIC_ID, ORDER_HAS_RESERVE, ORDER_HIDDEN, ORDER_MARKET,
+    ORDER_ON_AUCTION, ORDER_PEG, Order, has_time, public_id_of,
 )
 from oms._core.checks.hidden cimport LADDERS, is_crossed, ladder_at
 from oms._core.checks.phases cimport collects
@@ -171,7 +171,7 @@ cdef inline int broken_level(
             or public_id_of(&state.pool, order) > state.numbers.order_id
         ):
             return 29
-        if order.flags & (ORDER_PEG | ORDER_SHOWN_PEG) != ORDER_PEG:
+        if has_arrival_number(order):
             # An order that joins the end of a level has the highest public number there.
             if arrival_of(state, order) <= arrived and (
                 arrived <= state.restating.up_to
@@ -190,6 +190,11 @@ cdef inline int broken_level(
     return 0 if qty == level.qty else 17
 
 
+cdef inline bint has_arrival_number(const Order* order) noexcept nogil:
+    """A hidden peg that has moved, or a hidden order that was released, has kept its order_id."""
+    return not (order.flags & ORDER_HIDDEN and order.flags & (ORDER_PEG | ORDER_ON_AUCTION))
+
+
 cdef inline uint64_t arrival_of(const State* state, const Order* order) noexcept nogil:
     """An order's number in public data, which rises in the order of arrival at its level."""
     cdef uint64_t public_id = public_id_of(&state.pool, order)
@@ -199,7 +204,7 @@ cdef inline uint64_t arrival_of(const State* state, const Order* order) noexcept
 cdef inline bint broken_call_list(
     const State* state, Sums* sums, uint32_t instrument_id
 ) noexcept nogil:
-    """Whether the list of orders for a call has wrong ones, or is not sorted by age."""
+    """Whether the list of orders for a call has wrong ones, or is out of order."""
     cdef const Call* call = &state.calls.calls[instrument_id]
     cdef const Order* order
     cdef uint64_t order_id = 0
@@ -209,8 +214,8 @@ cdef inline bint broken_call_list(
         order = &state.pool.orders[slot]
         if (
             order.leaves == 0 or order.instrument_id != instrument_id
-            or (order.flags & ORDER_FOR_CALL) == 0 or order.order_id <= order_id
-            or state.calls.links[slot].prev != before
+            or (order.flags & ORDER_FOR_CALL) == 0 or state.calls.links[slot].prev != before
+            or (order.order_id <= order_id and state.numbers.rule_version < RULES_LINKS)
         ):
             return True
         sums.listed += 1

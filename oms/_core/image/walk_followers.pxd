@@ -6,8 +6,8 @@ returns 0, or the number of the first broken promise.
 
 from oms._core.books.order_index cimport is_indexed
 from oms._core.books.order_pool cimport (
-    ORDER_COLD, ORDER_HAS_PUBLIC_ID, ORDER_HIDDEN, ORDER_PEG, ORDER_SHOWN_PEG, ORDER_STOP, Order,
-    has_time,
+    ORDER_COLD, ORDER_HAS_PUBLIC_ID, ORDER_HIDDEN, ORDER_LINKED, ORDER_PEG, ORDER_SHOWN_PEG,
+    ORDER_STOP, Order, has_time,
 )
 from oms._core.books.peg_list cimport Peg, PegList
 from oms._core.books.stop_walk cimport (
@@ -86,6 +86,7 @@ cdef inline bint broken_trailing(const State* state, uint32_t slot) noexcept nog
         at += 1
     if at == trailing.count or (
         at and state.pool.orders[trailing.slots[at - 1]].order_id >= order.order_id
+        and not order.flags & ORDER_LINKED  # A leg joins the list when it is released.
     ):
         return True
     if trailing.quiet_low > trailing.quiet_high:

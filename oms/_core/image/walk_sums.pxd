@@ -4,7 +4,9 @@ Called by the walk for each order. Promises: changes nothing but the sums.
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
-from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order, fees_of, has_time
+from oms._core.books.order_pool cimport (
+    FeeTerms, ORDER_HAS_FEES, ORDER_LINKED, Order, fees_of, has_time,
+)
 from oms._core.books.timers cimport Timer, is_earlier
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.layout.types cimport *
@@ -25,6 +27,7 @@ cdef struct Sums:
     uint64_t for_call  # orders with such a flag
     uint64_t listed  # orders in the lists of calls
     uint64_t pegs
+    uint64_t linked
 
 
 cdef inline size_t place_of(
@@ -38,6 +41,7 @@ cdef inline void add_to_sums(const State* state, Sums* sums, const Order* order)
     cdef size_t place = place_of(
         state, state.instruments[order.instrument_id].currency_id, order.account_id
     )
+    sums.linked += order.flags & ORDER_LINKED != 0
     sums.live_orders[order.session_id] += 1
     sums.live_of_accounts[order.account_id] += 1
     sums.exposures[place] += <int64_t>order.price * order.leaves

@@ -121,14 +121,15 @@ cdef struct OrderTerms:
     int32_t peg_offset
     uint8_t ord_type  # 0 likewise
     uint8_t time_in_force
-    uint8_t reserved[2]
+    uint8_t link_bits  # Its place in its link, and the link's shape (oms/messages/links.py).
+    uint8_t reserved
 
 # ORDER_TERMS, from byte 72 on; before an order's entry the terms are as sent.
 cdef struct TermsRecord:
     uint64_t head[9]
     OrderTerms terms
     uint64_t public_id  # of an order that was replaced in place
-    uint64_t unused
+    uint64_t link_id
 
 # ORDER_TERMS before a refusal: the figures that the check measured are in place of order numbers.
 cdef struct RefusedTermsRecord:

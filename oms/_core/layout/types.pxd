@@ -35,6 +35,7 @@ cdef enum:
     RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
     RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.
     RULES_PLAIN_REFUSALS = 9  # Missing shares come before limits, and collars are valid prices.
+    RULES_LINKS = 9  # Orders can be linked and can wait for their call. Accounts have daily limits.
 
 cdef enum:
     GRANT_DISABLED = 0x80  # bit of a grant: the user has stopped its own new orders
@@ -59,7 +60,7 @@ cdef enum:
     GATE_BANDS = 0x02  # instrument: it has bands
     GATE_OLDER = 0x02  # session: new user_ref_nums may equal those of older orders; refuses nothing
     GATE_PHASE = 0x04  # instrument: not CONTINUOUS
-    GATE_RESTRICTED = 0x08  # instrument; account: restricted in some instrument
+    GATE_RESTRICTED = 0x08  # instrument; account: restricted in some instrument, or tripped
     GATE_LIMITS = 0x10  # session, account: any limit of SET_RISK but an order rate
     GATE_RATE = 0x20  # session, account: an order rate
     GATE_HIDDEN = 0x40  # instrument: hidden orders rest; refuses nothing

@@ -15,7 +15,7 @@ from oms._core.layout.types cimport *
 
 # Two cache lines, 128 bytes: first the fields that every order reads. An account's record has its
 # balance in the first currency; each other currency has an array of the same records, of which only
-# cash, hold and exposure are used.
+# cash, hold, exposure and the day's amounts are used.
 cdef struct Account:
     int64_t cash  # 10^-4 currency units
     int64_t hold  # sum of price x leaves of the resting buys, and their highest fees
@@ -35,7 +35,9 @@ cdef struct Account:
     uint8_t is_killed  # new orders are stopped
     uint8_t may_owe  # fees and busts may take its cash below its hold
     uint32_t restrictions  # how many of its positions are restricted
-    uint8_t unused[36]
+    uint32_t unused
+    wide day_loss  # This and `day_value` are counted only for daily limits (day_usage.pxd).
+    wide day_value
 
 cdef struct Position:
     int64_t qty  # shares; below zero: short

@@ -9,8 +9,10 @@ from libc.string cimport memset
 
 from oms._core.books.calls cimport Call, Calls, calls_close, calls_open
 from oms._core.books.chain_table cimport ChainTable, chain_close, chain_open
+from oms._core.books.dormant cimport Dormant
 from oms._core.books.ladder cimport ladder_close
 from oms._core.books.levels cimport LevelPool, levels_close, levels_open
+from oms._core.books.links cimport EntryFill, Links, links_close, links_open
 from oms._core.books.order_book cimport Book
 from oms._core.books.order_pool cimport Order, OrderPool, pool_close, pool_open
 from oms._core.books.peg_list cimport Pegs, pegs_close, pegs_open
@@ -18,6 +20,7 @@ from oms._core.books.timers cimport TimerHeap, timers_close, timers_open
 from oms._core.books.triggers cimport Triggers, triggers_close, triggers_open
 from oms._core.layout.event_buffer cimport EventBuffer, buffer_add, buffer_close, buffer_take
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport DayUsage, day_usage_close, day_usage_open
 from oms._core.state.directory cimport Instrument, Participant, User
 from oms._core.state.identities cimport Identities, identities_close, identities_open
 from oms._core.state.ledger cimport Account, PositionPool, positions_close, positions_open
@@ -128,6 +131,10 @@ cdef struct State:
     Copies copies
     const OrderRecord* first_command  # of this entry; no state
     History history
+    Links links
+    Dormant* dormant  # by instrument id
+    EntryFill* entry_fills  # by side of a trade
+    DayUsage day_usage
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:
@@ -165,6 +172,9 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     levels_open(&state.levels, capacities.orders_max, capacities.instruments_max)
     positions_open(&state.positions, capacities.positions_max, capacities.instruments_max)
     chain_open(&state.index, capacities.orders_max)
+    links_open(&state.links, capacities.orders_max)
+    state.dormant = <Dormant*>take_pages((<size_t>capacities.instruments_max + 1) * sizeof(Dormant))
+    day_usage_open(&state.day_usage, capacities.accounts_max, &state.positions)
     order_names_open(
         &state.order_names, capacities.client_order_ids_max, capacities.orders_max,
         capacities.users_max,
@@ -181,7 +191,7 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     names_open(&state.symbols, capacities.instruments_max)
     names_open(&state.firms, capacities.accounts_max)
     names_open(&state.user_names, capacities.users_max)
-    INVARIANT(sizeof(Instrument) == 192)
+    INVARIANT(sizeof(Instrument) == 192 and sizeof(Account) == 128)
     state.instruments = <Instrument*>take_pages(
         (<size_t>capacities.instruments_max + 1) * sizeof(Instrument)
     )
@@ -227,6 +237,7 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
         state.trades = <TradeRecord*>take_pages(trades_max * sizeof(TradeRecord))
         state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
+        state.entry_fills = <EntryFill*>take_pages(2 * <size_t>trades_max * sizeof(EntryFill))
 
 
 cdef inline void state_close(State* state) noexcept nogil:
@@ -247,6 +258,11 @@ cdef inline void state_close(State* state) noexcept nogil:
         levels_close(&state.levels)
         positions_close(&state.positions)
         chain_close(&state.index)
+        links_close(&state.links)
+        release_pages(
+            state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
+        )
+        day_usage_close(&state.day_usage)
         order_names_close(&state.order_names)
         release_pages(
             state.copies.news, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t)
@@ -289,6 +305,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
         release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
+        release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
     state_clear(state)
 
 
@@ -361,6 +378,11 @@ cdef inline void touch(State* state, uint32_t instrument_id) noexcept nogil:
 cdef inline void start_matches(State* state) noexcept nogil:
     """Allow a new entry MATCHES_MAX matches."""
     state.match_end = state.numbers.match_id + MATCHES_MAX
+
+
+cdef inline void spend_matches(State* state, uint64_t count) noexcept nogil:
+    """Count other work as so many matches."""
+    state.match_end -= min(count, state.match_end)
 
 
 cdef inline bint may_match(const State* state) noexcept nogil:

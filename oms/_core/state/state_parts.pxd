@@ -23,6 +23,7 @@ cdef struct CancelTask:
     uint8_t side
     uint8_t is_admin
     uint8_t is_disconnect  # in place of all that: orders of sessions that are not logged in
+    # With `is_disconnect` and the breach 3: orders of accounts that a daily limit has tripped.
     uint8_t breach  # only orders that a restriction (1) or limit (2) would refuse now
     uint8_t is_question  # report the orders' state, cancel none
     uint8_t reserved[7]
@@ -30,7 +31,7 @@ cdef struct CancelTask:
 
 cdef enum:
     TASK_BYTES_BEFORE_7 = 64
-    TASKS_MAX = MASS_CANCELS_MAX + 2  # at most two for disconnects: one begun, one not
+    TASKS_MAX = MASS_CANCELS_MAX + 4  # Disconnects and trips have two each: one begun, one not.
 
 cdef struct Tasks:
     CancelTask tasks[TASKS_MAX]  # oldest first
@@ -88,7 +89,7 @@ cdef struct Naming:
     uint64_t ids[2][8]  # for its answer: the request's own, the order's previous one
     uint32_t count  # of `ids`; 0: no such request, or it has been answered
     uint32_t place  # place of the id that a replaced order gets; 0: it keeps its own
-    uint16_t flags  # the bits of ORDER_CALLED for a new order
+    uint16_t flags  # the flags with which a new order starts
     uint16_t has_echo  # the request has text to echo
     uint16_t reserved[2]
 

@@ -7,6 +7,7 @@ its trades can be busted. Promises: reads only.
 
 from libc.stdint cimport uint32_t, uint64_t
 
+from oms._core.books.links cimport EntryFill, Link
 from oms._core.state.order_names cimport OrderName
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport TradeRecord
@@ -49,3 +50,13 @@ cdef inline const OrderName* ended_by(
     if root.owner == 0 or root.slot or root.number != <uint32_t>match_id:
         return NULL
     return root
+
+
+cdef inline Link* link_of_fill(
+    const State* state, uint64_t match_id, uint32_t which
+) noexcept nogil:
+    """The link whose entry was that side of a kept trade. NULL: there is none, or it has ended."""
+    cdef const EntryFill* fill = &state.entry_fills[side_place(state, match_id, which)]
+    if fill.match_id != match_id or state.links.links[fill.link].link_id != fill.link_id:
+        return NULL
+    return &state.links.links[fill.link]

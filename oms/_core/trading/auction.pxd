@@ -11,6 +11,7 @@ from oms._core.books.calls cimport (
     Call, STAGE_CLEARING, STAGE_CUTTING, STAGE_NONE, STAGE_QUEUED, STAGE_TRADING, call_queue_at,
     call_queue_pop,
 )
+from oms._core.books.dormant cimport due_in
 from oms._core.books.levels cimport Level
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_MARKET, Order
@@ -26,9 +27,11 @@ from oms._core.state.ledger cimport ledger_hold, ledger_settle
 from oms._core.state.state cimport State, add_event
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.call_price cimport CallPrice, find_call_price
+from oms._core.trading.links cimport settle_links
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sum_changes
 from oms._core.trading.phase_change cimport change_phase
+from oms._core.trading.release cimport release_for_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
 from oms._core.trading.self_trade cimport is_same_owner
@@ -48,10 +51,15 @@ cdef inline void settle_calls(State* state) noexcept nogil:
         call = &state.calls.calls[instrument_id]
         if call.stage == STAGE_QUEUED:
             state.calls.steps_left -= 1
+            if due_in(&state.dormant[instrument_id], state.instruments[instrument_id].phase):
+                release_for_call(state, instrument_id)
+                settle_links(state)
+                continue
             price_call(state, instrument_id)
             call.stage = STAGE_TRADING
         if call.stage == STAGE_TRADING:
             trade_call(state, instrument_id)
+            settle_links(state)
         if call.stage == STAGE_CUTTING:
             cut_call(state, instrument_id)
         if call.stage == STAGE_CLEARING:

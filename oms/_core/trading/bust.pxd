@@ -5,6 +5,7 @@ dispatcher. Promises: exactly the money, shares and fees of the trade are return
 open again; a trade is busted once.
 """
 
+from oms._core.books.links cimport Link, change_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_NAMED, Order, fees_of
 from oms._core.events.known_names cimport standing_of
 from oms._core.events.name_events cimport in_force_of, lead, name_event
@@ -16,7 +17,7 @@ from oms._core.state.ledger cimport Account, ledger_settle, position_find
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
 from oms._core.state.state cimport State, add_event
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
-from oms._core.state.trades cimport side_place, trade_find
+from oms._core.state.trades cimport link_of_fill, side_place, trade_find
 from oms._core.trading.last_price cimport take_price_back
 
 
@@ -72,8 +73,11 @@ cdef inline void return_side(State* state, const TradeRecord* trade, uint32_t wh
     cdef const TradeSide* side = &trade.sides[which]
     cdef uint32_t slot = position_find(&state.positions, side.account_id, trade.instrument_id)
     cdef Account* balances = state.instruments[trade.instrument_id].balances
+    cdef Link* link = link_of_fill(state, trade.match_id, which)
     cdef EventRecord* event
     cdef Order* order
+    if link != NULL and link.closes:
+        change_of(&state.links, link).busted += trade.qty
     ledger_settle(
         &balances[side.account_id], &state.positions.positions[slot], which == 1,
         trade.price, trade.qty,

@@ -5,18 +5,21 @@ or one outcome for the gateway, then all that follows from it. `link`: the order
 (order_index.pxd). `cancel_order` and `replace_order` return like `new_order` (orders.pxd).
 """
 
+from oms._core.books.links cimport is_leg, note_loss
 from oms._core.books.order_book cimport reach_to, tradable_level
 from oms._core.books.order_index cimport index_add, index_find, index_remove
 from oms._core.books.order_pool cimport (
-    ORDER_CALLED, ORDER_FOR_CALL, ORDER_HAS_FEES, ORDER_HIDDEN, ORDER_PEG, ORDER_STOP, Order,
-    has_time, is_lasting,
+    ORDER_DORMANT, ORDER_FOR_CALL, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_KEPT,
+    ORDER_LINKED, ORDER_PEG, ORDER_STOP, Order, has_time, is_lasting,
 )
 from oms._core.books.timers cimport timer_drop
 from oms._core.checks.fees cimport settle_terms
 from oms._core.checks.hidden cimport first_level, is_hiding
 from oms._core.checks.limit_checks cimport take_rate
+from oms._core.checks.link_checks cimport is_linked_replace_refused
 from oms._core.checks.lots cimport change_closes_odd_lot
 from oms._core.checks.numbering cimport use_number
+from oms._core.checks.phases cimport waits_for_call
 from oms._core.checks.refusals cimport Refusal, measure
 from oms._core.checks.risk_replace cimport check_replace
 from oms._core.checks.terms cimport Terms
@@ -31,7 +34,8 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, may_enter
 from oms._core.trading.mass_cancel cimport is_doomed, take_away
 from oms._core.trading.matcher cimport (
-    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_order, start_timer,
+    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_dormant, rest_order,
+    start_timer,
 )
 from oms._core.trading.pegs cimport replace_peg
 from oms._core.trading.placing cimport slide, stay_behind
@@ -173,16 +177,13 @@ cdef inline void replace_found(
     cdef Terms terms
     cdef Top before
     cdef uint32_t best
-    cdef bint had_fees
-    cdef uint8_t reason
+    cdef bint had_fees, is_dormant
     if UNLIKELY(state.work.count != 0) and is_doomed(state, order) or waits_for_slice(state, slot):
         superfluous(state, record)
         return
     instrument = &state.instruments[order.instrument_id]
-    reason = check_replace(state, session, order, record, &terms)
     top_of(&before, state, instrument)
-    if UNLIKELY(reason != 0):
-        change_refused(state, session, slot, reason, &terms, record)
+    if UNLIKELY(not is_replace_accepted(state, session, slot, &terms, record)):
         top_changed(state, instrument, order.instrument_id, &before)
         return
     use_number(state, &state.sessions[order.session_id], order.session_id, record.user_ref_num)
@@ -205,6 +206,9 @@ cdef inline void replace_found(
         cut_by_replace(state, slot, record)
         top_changed(state, instrument, order.instrument_id, &before)
         return
+    is_dormant = waits_for_call(state, order.instrument_id, record.time_in_force) or (
+        UNLIKELY(order.flags & ORDER_DORMANT) and is_leg(&state.links, &state.pool, order)
+    )
     release_and_unlink(state, slot)
     index_remove(&state.index, state.pool.orders, slot)
     if UNLIKELY(order.time_in_force > TIF_FOK):
@@ -212,13 +216,17 @@ cdef inline void replace_found(
     state.numbers.order_id += 1
     order.order_id = state.numbers.order_id
     had_fees = order.flags & ORDER_HAS_FEES
-    order.flags &= ORDER_CALLED
+    order.flags &= ORDER_KEPT
     if UNLIKELY(state.accounts[order.account_id].fee_schedule != 0):
         settle_terms(state, order, not had_fees)
     order.user_ref_num = record.user_ref_num
     order.time_in_force = record.time_in_force
     order.price = <uint32_t>record.price
     order.leaves = record.order_qty - order.cum if record.order_qty > order.cum else 0
+    if UNLIKELY(is_dormant):
+        replace_dormant(state, slot, record)
+        top_changed(state, instrument, order.instrument_id, &before)
+        return
     best = tradable_level(
         &instrument.book, opposite_of(order.side), reach_to(opposite_of(order.side), terms.worst)
     )
@@ -245,6 +253,40 @@ cdef inline void replace_found(
             cancel_remainder(state, instrument, order, False, record)
         order_freed(state, slot)
     top_changed(state, instrument, order.instrument_id, &before)
+
+
+cdef inline bint is_replace_accepted(
+    State* state, const Session* session, uint32_t slot, Terms* terms, const OrderRecord* record
+) noexcept nogil:
+    """Check a replace, and write its refusal if it fails. A link notes what its order loses."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef Refusal refusal
+    cdef uint32_t left
+    if LIKELY(not order.flags & ORDER_LINKED):
+        refusal.reason = check_replace(state, session, order, record, terms)
+        if UNLIKELY(refusal.reason != 0):
+            change_refused(state, session, slot, refusal.reason, terms, record)
+        return refusal.reason == 0
+    if is_linked_replace_refused(state, session, order, record, terms, &refusal):
+        write_change_refused(state, session, slot, &refusal, record)
+        return False
+    left = record.order_qty - order.cum if record.order_qty > order.cum else 0
+    note_loss(&state.links, &state.pool, order, order.leaves - left, left == 0, True)
+    return True
+
+
+cdef inline void replace_dormant(
+    State* state, uint32_t slot, const OrderRecord* record
+) noexcept nogil:
+    """Let a replaced order wait for its entry or its call, unless nothing of it is left."""
+    cdef Order* order = &state.pool.orders[slot]
+    rare()
+    order.flags |= ORDER_DORMANT
+    order_opened(state, EVENT_ORDER_REPLACED, order, TYPE_LIMIT, record.orig_user_ref_num, record)
+    if order.leaves:
+        rest_dormant(state, slot, record)
+    else:
+        order_freed(state, slot)
 
 
 cdef inline void replace_post_only(
@@ -288,25 +330,46 @@ cdef inline void change_refused(
     policy an invalid replace cancels the order. `terms`: of a replace; NULL: a cancel.
     """
     cdef Order* order = &state.pool.orders[slot]
-    cdef bint has_figures = is_told(state, record)
     cdef uint32_t qty = order.leaves
     cdef EventRecord* event
     cdef Refusal refusal
     rare()
     refusal.reason = reason
-    if has_figures:
+    if is_told(state, record):
         measure(state, session, record, order, terms, &refusal)
-    if terms != NULL and record.policy & POLICY_INVALID_REPLACE_CANCELS:
-        remove_order(state, slot)
-        event = order_canceled(state, order, order.price, qty, 0, CANCELED_SYSTEM, record)
-        event.orig_user_ref_num = record.user_ref_num
-        event.reject_reason = refusal.reason
-    else:
-        event = cancel_rejected(state, refusal.reason, record)
-        event.account_id = order.account_id
-        if has_figures:
-            event.instrument_id = order.instrument_id
-        if may_enter(state, session, order.account_id):
-            number_in_account(state, event, order.account_id)
-    if has_figures:
+    if (
+        terms == NULL or not record.policy & POLICY_INVALID_REPLACE_CANCELS
+        or is_triggered_stop(state, slot)
+    ):
+        write_change_refused(state, session, slot, &refusal, record)
+        return
+    remove_order(state, slot)
+    event = order_canceled(state, order, order.price, qty, 0, CANCELED_SYSTEM, record)
+    event.orig_user_ref_num = record.user_ref_num
+    event.reject_reason = refusal.reason
+    if is_told(state, record):
         lead_refusal(state, &refusal, NULL)
+
+
+cdef inline bint is_triggered_stop(const State* state, uint32_t slot) noexcept nogil:
+    """Whether the order is a stop order that has entered the book, and survives a mistake."""
+    return (
+        state.numbers.rule_version >= RULES_PROTECT_STOPS
+        and state.pool.orders[slot].flags & (ORDER_HAS_TERMS | ORDER_STOP) == ORDER_HAS_TERMS
+        and state.pool.terms[slot].stop_price != 0
+    )
+
+
+cdef inline void write_change_refused(
+    State* state, const Session* session, uint32_t slot, const Refusal* refusal,
+    const OrderRecord* record,
+) noexcept nogil:
+    """Write CANCEL_REJECTED with its figures. The order stays as it is."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef EventRecord* event = cancel_rejected(state, refusal.reason, record)
+    event.account_id = order.account_id
+    if may_enter(state, session, order.account_id):
+        number_in_account(state, event, order.account_id)
+    if is_told(state, record):
+        event.instrument_id = order.instrument_id
+        lead_refusal(state, refusal, NULL)

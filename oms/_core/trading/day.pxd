@@ -4,15 +4,16 @@ Called by the dispatcher. Promises: no entry examines more than WORK_STEPS_MAX s
 end, and none expires more orders than that.
 """
 
-from oms._core.books.order_pool cimport ORDER_FOR_CALL, Order
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_FOR_CALL, Order
 from oms._core.books.timers cimport next_due
-from oms._core.books.triggers cimport market_moved
+from oms._core.books.triggers cimport market_moved, set_waiting
 from oms._core.checks.gate cimport venue_gate
 from oms._core.checks.numbering cimport start_numbers
 from oms._core.events.order_events cimport number_in_session
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
 from oms._core.state.state cimport State, add_event
+from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.phase_change cimport has_turns_left, move_all
 from oms._core.trading.restate cimport start_restating
@@ -45,12 +46,15 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
     state.numbers.name_date = 0
     state.numbers.midnight_ns = record.midnight_ns
     state.day_match_id = state.numbers.match_id
+    clear_day_usage(state)
     for i in range(1, state.numbers.session_count + 1):
         begin_stream(&state.sessions[i], state.numbers.last_timestamp)
         start_numbers(state, i)
     for i in range(1, state.numbers.instrument_count + 1):
         if state.instruments[i].followers:
             market_moved(&state.triggers, i)
+        if state.dormant[i].count:
+            set_waiting(&state.triggers, i)
     move_all(state, COMMAND_START_DAY, PHASE_PRE_OPEN, 0)
     write_to_ouch_sessions(state, SYSTEM_DAY_STARTED)
     event = add_event(state, EVENT_DAY_STARTED)
@@ -82,6 +86,15 @@ cdef inline void expire_due(State* state) noexcept nogil:
         steps += 1
 
 
+cdef inline bint ends_with_the_day(const Order* order) noexcept nogil:
+    if order.flags & ORDER_DORMANT and order.time_in_force == TIF_AT_THE_OPEN:
+        return False  # It waits for the next day.
+    return (
+        order.time_in_force == TIF_DAY or order.flags & ORDER_FOR_CALL
+        or order.time_in_force == TIF_IOC  # It is live only while it waits for its next slice.
+    )
+
+
 cdef inline void sweep_step(State* state) noexcept nogil:
     """Cancel this entry's share of orders that end with the day, after closing calls."""
     cdef const Order* order
@@ -92,10 +105,7 @@ cdef inline void sweep_step(State* state) noexcept nogil:
         return
     while slot <= state.pool.highest and steps < WORK_STEPS_MAX:
         order = &state.pool.orders[slot]
-        if order.leaves and (
-            order.time_in_force == TIF_DAY or order.flags & ORDER_FOR_CALL
-            or order.time_in_force == TIF_IOC  # it is live only while it waits for its next slice
-        ):
+        if order.leaves and ends_with_the_day(order):
             take_away(state, slot, CANCELED_CLOSED, 0)
         slot += 1
         steps += 1

@@ -8,6 +8,7 @@ from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate, 
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.order_events cimport command_ignored, number_in_session, order_rejected
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport clear_trip
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport (
     State, add_event, bad, grant_of, has_account, has_instrument, session_of,
@@ -74,6 +75,8 @@ cdef inline uint8_t apply_set_kill(State* state, const KillRecord* record) noexc
         state.sessions[id].gate = session_gate(state, id)
     elif record.scope == KILL_ACCOUNT:
         state.accounts[id].is_killed = record.is_killed
+        if not record.is_killed:
+            clear_trip(&state.day_usage.limits[id])
         state.accounts[id].gate = account_gate(state, id)
     else:
         state.instruments[id].is_killed = record.is_killed

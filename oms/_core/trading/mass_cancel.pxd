@@ -10,7 +10,7 @@ entries, in order of arrival.
 from libc.string cimport memcpy, memmove, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
-from oms._core.checks.breach cimport is_breach_meant
+from oms._core.checks.breach cimport BREACH_OF_TRIP, is_against_trip, is_breach_meant
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.known_names cimport standing_at
 from oms._core.events.order_events cimport (
@@ -25,6 +25,7 @@ from oms._core.state.state cimport (
     State, add_event, bad, grant_of, has_account, has_instrument, session_of,
 )
 from oms._core.state.state_parts cimport CancelTask, TASKS_MAX
+from oms._core.trading.links cimport settle_links
 from oms._core.trading.removal cimport remove_order
 
 
@@ -183,16 +184,22 @@ cdef inline uint8_t apply_admin_mass_cancel(
 cdef inline void session_disconnected(State* state, uint32_t session_id) noexcept nogil:
     """Queue the cancel of a logged out session's orders, if it has that option."""
     cdef const Session* session = &state.sessions[session_id]
+    if session.options & OPTION_CANCEL_ON_DISCONNECT and session.live_orders:
+        search_all(state, 0)
+
+
+cdef inline void search_all(State* state, uint8_t breach) noexcept nogil:
+    """Queue the venue's own search: for a disconnect (0), or for BREACH_OF_TRIP."""
     cdef CancelTask* task
     cdef uint32_t i
-    if not session.options & OPTION_CANCEL_ON_DISCONNECT or session.live_orders == 0:
-        return
     for i in range(state.work.count):
         task = &state.work.tasks[i]
-        if task.is_disconnect and task.next_slot == 1:  # not begun: it can include these orders
-            task.last_slot = state.pool.highest
+        if task.is_disconnect and task.breach == breach and task.next_slot == 1:
+            task.last_slot = state.pool.highest  # It has not begun, so it can include these orders.
             return
-    add_task(state).is_disconnect = 1
+    task = add_task(state)
+    task.is_disconnect = 1
+    task.breach = breach
 
 
 # ---- the work
@@ -228,6 +235,8 @@ cdef inline bint must_go(
     cdef const Session* session
     if not task.is_disconnect:
         return covers(task, order) and is_breach_meant(state, task, order)
+    if task.breach:
+        return is_against_trip(state, order)
     session = &state.sessions[order.session_id]
     return session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in
 
@@ -236,18 +245,31 @@ cdef inline void take_away(
     State* state, uint32_t slot, uint8_t reason, uint8_t flags
 ) noexcept nogil:
     """Cancel a live order without a request of its owner, with all events."""
+    take_away_for(state, slot, reason, flags, REJECT_NONE)
+
+
+cdef inline void take_away_for(
+    State* state, uint32_t slot, uint8_t reason, uint8_t flags, uint8_t reject_reason
+) noexcept nogil:
     cdef const Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef uint32_t qty = order.leaves
+    cdef EventRecord* event
     cdef Top before
     top_of(&before, state, instrument)
     remove_order(state, slot)
-    order_canceled(state, order, order.price, qty, 0, reason, NULL).flags |= flags
+    event = order_canceled(state, order, order.price, qty, 0, reason, NULL)
+    event.flags |= flags
+    event.reject_reason = reject_reason
     top_changed(state, instrument, order.instrument_id, &before)
+    settle_links(state)
 
 
 cdef inline void cancel_for(State* state, const CancelTask* task, uint32_t slot) noexcept nogil:
     cdef uint8_t reason = CANCELED_SUPERVISORY
+    if task.breach == BREACH_OF_TRIP:
+        take_away_for(state, slot, CANCELED_SYSTEM, 0, REJECT_DAY_LIMIT)
+        return
     if task.is_disconnect:
         take_away(state, slot, CANCELED_SYSTEM, FLAG_DISCONNECTED)
         return

@@ -7,6 +7,7 @@ at once. `record` is the command of the incoming order.
 """
 
 from oms._core.books.calls cimport call_list_add
+from oms._core.books.dormant cimport dormant_add
 from oms._core.books.levels cimport Level, level_drop
 from oms._core.books.order_book cimport book_link, reach_to, side_of, tradable_level
 from oms._core.books.order_index cimport index_add, index_remove
@@ -23,7 +24,7 @@ from oms._core.events.order_events cimport order_canceled, order_executed, trade
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport ledger_hold, ledger_settle
-from oms._core.state.state cimport State, may_match
+from oms._core.state.state cimport State, balance_of, may_match, spend_matches
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.fills cimport Taker, fill_level, taker_start
 from oms._core.trading.open_sums cimport sum_changes
@@ -213,7 +214,7 @@ cdef inline bint match_with_care(
         slot = state.levels.levels[level].head
         if mode and is_same_owner(state, &state.pool.orders[slot], incoming):
             prevent_self_trade(state, incoming, slot, mode, record)
-            state.match_end -= 1  # it counts as a match, since it is as much work
+            spend_matches(state, 1)  # it counts as a match, since it is as much work
         else:
             match_incoming(state, instrument, incoming, worst, level, record)
     return True
@@ -281,6 +282,24 @@ cdef inline void rest_in_call(
         call_list_add(&state.calls, order, slot, ORDER_MARKET)
     order.flags |= ORDER_MARKET
     state.levels.market[order.level] += order.leaves
+
+
+cdef inline void rest_dormant(
+    State* state, uint32_t slot, const OrderRecord* record
+) noexcept nogil:
+    """Let an accepted order with the flag ORDER_DORMANT, already in its slot, wait."""
+    cdef Order* order = &state.pool.orders[slot]
+    rare()
+    ledger_hold(
+        balance_of(state, order), &state.positions.positions[order.position], order, order.leaves
+    )
+    hold_fees(state, order, order.leaves)
+    index_add(&state.index, state.pool.orders, slot)
+    dormant_add(&state.dormant[order.instrument_id], state.pool.orders, state.triggers.stops, slot)
+    if has_time(order.time_in_force):
+        start_timer(state, slot, record)
+    elif order.time_in_force >= TIF_AT_THE_OPEN:
+        order.flags |= ORDER_ON_AUCTION
 
 
 cdef inline void start_timer(State* state, uint32_t slot, const OrderRecord* record) noexcept nogil:

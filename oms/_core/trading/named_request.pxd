@@ -18,7 +18,7 @@ from oms._core.events.standing_events cimport ask_with, write_standing
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport Echo, Standing
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State, grant_of, has_account, may_enter, session_of
+from oms._core.state.state cimport State, add_event, grant_of, has_account, may_enter, session_of
 
 cdef enum:
     ABOVE_PLAIN = COMMAND_NAMED_NEW_ORDER - COMMAND_NEW_ORDER  # named kinds are so much higher
@@ -226,3 +226,17 @@ cdef inline void answer_status(
     write_status(state, request, standing, flags, slot)
     if request.reason:
         say_asked(state, request)
+
+
+cdef inline void write_answered(
+    State* state, const OrderRecord* record, const Request* request, uint64_t first_event
+) noexcept nogil:
+    """Write ANSWERED for the session that has sent a request for another one."""
+    cdef EventRecord* event = add_event(state, EVENT_ANSWERED)
+    event.reason = request.reason
+    event.session_id = record.session_id
+    event.client_seq = record.client_seq
+    event.conn_epoch = record.conn_epoch
+    event.order_id = request.order_id
+    event.price = <int64_t>first_event
+    event.qty = request.own.asker_session_id

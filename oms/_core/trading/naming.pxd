@@ -21,12 +21,12 @@ from oms._core.state.order_names cimport (
     NAME_SAYS_ECHO, NAME_SAYS_TERMS, OrderName, OrderNames, Standing,
 )
 from oms._core.state.sessions cimport Session, hear
-from oms._core.state.state cimport State, add_event
+from oms._core.state.state cimport State
 from oms._core.trading.changes cimport cancel_live, replace_found
 from oms._core.trading.mass_cancel cimport ask_for_orders, mass_cancel
 from oms._core.trading.named_request cimport (
-    Request, ask, find_asker, find_echo, find_order, may, name_before, owner_of, refuse,
-    write_refused, write_status, answer_status,
+    Request, answer_status, ask, find_asker, find_echo, find_order, may, name_before, owner_of,
+    refuse, write_answered, write_refused, write_status,
 )
 from oms._core.trading.orders cimport enter_order
 from oms._core.trading.phase_change cimport pause_trading
@@ -42,7 +42,6 @@ cdef inline void perform_named(
     cdef uint64_t first_event = state.numbers.event_seq + state.buffer.count + 1
     cdef Session* asker = find_asker(state, session, record, own.asker_session_id)
     cdef Request request
-    cdef EventRecord* event
     hear(session, own.msg_seq)
     memset(&request, 0, sizeof(Request))
     request.record = record
@@ -70,14 +69,7 @@ cdef inline void perform_named(
         apply_or_refuse(state, &request)
     state.naming.has_echo = 0
     if asker != NULL and request.is_for_another:
-        event = add_event(state, EVENT_ANSWERED)
-        event.reason = request.reason
-        event.session_id = record.session_id
-        event.client_seq = record.client_seq
-        event.conn_epoch = record.conn_epoch
-        event.order_id = request.order_id
-        event.price = <int64_t>first_event
-        event.qty = request.plain.session_id
+        write_answered(state, record, &request, first_event)
 
 
 cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
@@ -106,7 +98,7 @@ cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
         refuse(state, request, NAME_REJECT_TOO_LATE)
     elif not has_id(own.client_order_id):
         change_order(state, request, 0)
-    elif not make_room_for(state, owner):
+    elif not make_room_for(state, owner, 1):
         refuse(state, request, REJECT_CAPACITY)
     else:
         place = new_name(state, owner, own, request.fingerprint)
@@ -115,14 +107,15 @@ cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
         else:
             change_order(state, request, place)
         if request.reason:
-            keep_refusal(state, request, &state.order_names.names[place])
+            keep_sent(state, request, &state.order_names.names[place])
+        if request.reason and is_new:
+            keep_refused_order(state, request.record, &state.order_names.names[place])
 
 
-cdef inline void keep_refusal(State* state, const Request* request, OrderName* name) noexcept nogil:
+cdef inline void keep_sent(State* state, const Request* request, OrderName* name) noexcept nogil:
     """Store a refused request under its id, with what the asker may know."""
     cdef const OrderRecord* record = request.record
     cdef const Standing* known = &request.known
-    cdef OrderNames* names = &state.order_names
     cdef Standing sent
     memset(&sent, 0, sizeof(Standing))
     sent.order_id = known.order_id
@@ -138,8 +131,13 @@ cdef inline void keep_refusal(State* state, const Request* request, OrderName* n
     sent.status = ORD_STATUS_REJECTED
     sent.reason = request.reason
     keep_standing(name, &sent)
-    if record.kind != COMMAND_NAMED_NEW_ORDER:
-        return
+
+
+cdef inline void keep_refused_order(
+    State* state, const OrderRecord* record, OrderName* name
+) noexcept nogil:
+    """Store the terms and the text to echo of a refused new order."""
+    cdef OrderNames* names = &state.order_names
     if are_terms_kept(state, &names.terms[name.root], record, True):
         name.said = NAME_SAYS_TERMS
     if state.naming.has_echo and state.numbers.rule_version >= RULES_SAY_TERMS:
@@ -221,7 +219,7 @@ cdef inline void enter_named(State* state, Request* request, uint32_t place) noe
         refuse(state, request, REJECT_CAPACITY)
         return
     ask(state, request)
-    name_next(state, place)
+    name_next(state, place, state.numbers.order_id + 1)
     request.asker.last_user_ref_num = request.plain.user_ref_num
     enter_order(state, request.asker, &request.plain)
     state.naming.flags = 0

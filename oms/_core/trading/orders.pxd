@@ -9,12 +9,15 @@ from libc.string cimport memset
 
 from oms._core.books.levels cimport Level
 from oms._core.books.order_book cimport reach_to, tradable_level
-from oms._core.books.order_pool cimport ORDER_PEG, ORDER_STOP, Order, is_lasting
+from oms._core.books.order_pool cimport (
+    ORDER_DORMANT, ORDER_MARKET, ORDER_PEG, ORDER_STOP, Order, is_lasting,
+)
 from oms._core.books.peg_list cimport Peg
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.fees cimport settle_terms
 from oms._core.checks.hidden cimport first_level
 from oms._core.checks.numbering cimport free_number, next_number, use_number
+from oms._core.checks.phases cimport waits_for_call
 from oms._core.checks.refusals cimport Refusal, measure
 from oms._core.checks.risk cimport check_new
 from oms._core.checks.stop_terms cimport is_peg, is_stop
@@ -32,7 +35,8 @@ from oms._core.state.ledger cimport position_make
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, add_event
 from oms._core.trading.matcher cimport (
-    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_in_call, rest_order,
+    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_dormant, rest_in_call,
+    rest_order,
 )
 from oms._core.trading.pegs cimport match_peg, rest_peg, write_peg_terms
 from oms._core.trading.placing cimport put_aside_order, slide, stay_behind, take_slot, write_order
@@ -64,28 +68,38 @@ cdef inline void enter_order(
 ) noexcept nogil:
     """Enter a new order of any kind on the full path."""
     cdef Terms terms
+    cdef uint8_t reason
+    free_number(state, session, record.session_id, record.user_ref_num)
+    reason = check_new(state, session, record, &terms)
+    if UNLIKELY(reason != 0):
+        refuse_order(state, session, reason, &terms, record)
+    else:
+        accept_order(state, session, record, &terms)
+
+
+cdef inline void accept_order(
+    State* state, Session* session, const OrderRecord* record, Terms* terms
+) noexcept nogil:
+    """Accept a new order that has passed every check. It trades, rests, waits or is canceled."""
     cdef Order aside
     cdef Order* order = &aside
     cdef Top before
     cdef Instrument* instrument
     cdef uint32_t slot = 0
     cdef uint32_t best
-    cdef uint8_t reason
     cdef bint may_rest
-    free_number(state, session, record.session_id, record.user_ref_num)
-    reason = check_new(state, session, record, &terms)
-    if UNLIKELY(reason != 0):
-        refuse_order(state, session, reason, &terms, record)
-        return
     if UNLIKELY(terms.position == 0):
         terms.position = position_make(&state.positions, record.account_id, record.instrument_id)
     if UNLIKELY(record.ord_type > TYPE_LIMIT):
         if is_stop(record.ord_type):
-            new_stop(state, session, record, &terms)
+            new_stop(state, session, record, terms)
             return
         if is_peg(record.ord_type):
-            new_peg(state, session, record, &terms)
+            new_peg(state, session, record, terms)
             return
+    if waits_for_call(state, record.instrument_id, record.time_in_force):
+        new_dormant(state, session, record, terms)
+        return
     instrument = &state.instruments[record.instrument_id]
     top_of(&before, state, instrument)
     may_rest = is_lasting(record.time_in_force) & (record.ord_type == TYPE_LIMIT)
@@ -104,11 +118,11 @@ cdef inline void enter_order(
     if UNLIKELY(state.accounts[record.account_id].fee_schedule != 0):
         settle_terms(state, order, True)
     if UNLIKELY(record.ord_type == TYPE_MARKET_TO_LIMIT):
-        market_to_limit(state, session, order, best, &terms, record)
+        market_to_limit(state, session, order, best, terms, record)
         top_changed(state, instrument, record.instrument_id, &before)
         return
     if UNLIKELY(best and record.post_only):
-        if record.post_only == POST_ONLY_SLIDE and slide(state, instrument, order, best, &terms):
+        if record.post_only == POST_ONLY_SLIDE and slide(state, instrument, order, best, terms):
             slot = take_slot(state, session, &state.accounts[order.account_id])
             put_aside_order(state, order, slot)
             order = &state.pool.orders[slot]
@@ -119,7 +133,7 @@ cdef inline void enter_order(
     if slot:
         rest_order(state, instrument, slot, terms.price_key, record)
     else:
-        trade_new_order(state, session, order, &terms, record)
+        trade_new_order(state, session, order, terms, record)
     top_changed(state, instrument, record.instrument_id, &before)
 
 
@@ -158,6 +172,28 @@ cdef inline void new_stop(
     write_stop(state, slot, terms, record)
     order_opened(state, EVENT_ORDER_ACCEPTED, order, record.ord_type, 0, &limited)
     wait_for(state, slot, terms, record)
+
+
+cdef inline void new_dormant(
+    State* state, Session* session, const OrderRecord* record, const Terms* terms
+) noexcept nogil:
+    """Let an accepted limit or market order wait for its entry or its call."""
+    cdef uint32_t slot = take_slot(state, session, &state.accounts[record.account_id])
+    cdef Order* order = &state.pool.orders[slot]
+    cdef Instrument* instrument = &state.instruments[record.instrument_id]
+    cdef Top before
+    rare()
+    top_of(&before, state, instrument)
+    write_order(state, order, record, terms.position)
+    order.flags |= ORDER_DORMANT
+    if state.accounts[record.account_id].fee_schedule:
+        settle_terms(state, order, True)
+    order_opened(state, EVENT_ORDER_ACCEPTED, order, record.ord_type, 0, record)
+    if record.ord_type == TYPE_MARKET:
+        order.flags |= ORDER_MARKET
+        order.price = <uint32_t>terms.worst
+    rest_dormant(state, slot, record)
+    top_changed(state, instrument, record.instrument_id, &before)
 
 
 cdef inline void new_peg(

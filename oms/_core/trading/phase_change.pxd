@@ -6,8 +6,9 @@ in an entry.
 """
 
 from oms._core.books.calls cimport Call, STAGE_NONE, STAGE_QUEUED, call_queue_add
+from oms._core.books.dormant cimport due_in
 from oms._core.books.timers cimport next_due, timer_add, timer_drop
-from oms._core.books.triggers cimport market_moved
+from oms._core.books.triggers cimport market_moved, set_waiting
 from oms._core.checks.bands cimport CLAMP_NONE, clamp_of
 from oms._core.checks.gate cimport instrument_gate
 from oms._core.checks.hidden cimport is_crossed
@@ -66,18 +67,21 @@ cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phas
     instrument.gate = instrument_gate(instrument)
     if instrument.followers:
         market_moved(&state.triggers, instrument_id)
+    if state.dormant[instrument_id].count:
+        set_waiting(&state.triggers, instrument_id)
     write_phase(state, instrument_id)
 
 
 cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase) noexcept nogil:
     """Change the phase, after an uncross where one is due."""
     cdef Call* call = &state.calls.calls[instrument_id]
-    cdef bint is_end = phase == PHASE_CONTINUOUS or (
-        phase == PHASE_CLOSED and is_call(state.instruments[instrument_id].phase)
-    )
+    cdef uint8_t present = state.instruments[instrument_id].phase
+    cdef bint is_end = phase == PHASE_CONTINUOUS or (phase == PHASE_CLOSED and is_call(present))
     if call.stage != STAGE_NONE:
         call.next_phase = phase
-    elif is_end and has_left(state, instrument_id):
+    elif is_end and (
+        has_left(state, instrument_id) or due_in(&state.dormant[instrument_id], present)
+    ):
         timer_drop(&state.calls.timers, instrument_id)
         call.stage = STAGE_QUEUED
         call.next_phase = phase

@@ -5,8 +5,9 @@ Called by the commands that enter and change orders. Promises: only this file co
 order at its session and account.
 """
 
+from oms._core.books.links cimport member_follows
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_NAMED, Order, pool_take,
+    ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_LINKED, ORDER_NAMED, Order, pool_take,
 )
 from oms._core.checks.terms cimport Terms
 from oms._core.checks.ticks cimport price_down, price_up
@@ -44,6 +45,8 @@ cdef inline void put_aside_more(State* state, const Order* order, uint32_t slot)
         state.pool.terms[slot] = state.pool.terms[0]
     if order.flags & ORDER_NAMED:
         name_follows(&state.order_names, slot)
+    if order.flags & ORDER_LINKED:
+        member_follows(&state.links, slot)
     if order.flags & ORDER_HAS_ECHO:
         state.order_names.echoes[slot] = state.order_names.echoes[0]
 

@@ -6,10 +6,12 @@ except for `leaves` until its slot is used again.
 """
 
 from oms._core.books.calls cimport call_list_remove
+from oms._core.books.dormant cimport dormant_remove
 from oms._core.books.order_book cimport book_unlink
 from oms._core.books.order_index cimport index_remove
 from oms._core.books.order_pool cimport (
-    ORDER_FOR_CALL, ORDER_HIDDEN, ORDER_MARKET, ORDER_PEG, ORDER_STOP, Order, pool_free,
+    ORDER_DORMANT, ORDER_FOR_CALL, ORDER_HIDDEN, ORDER_MARKET, ORDER_PEG, ORDER_STOP, Order,
+    pool_free,
 )
 from oms._core.books.timers cimport timer_drop
 from oms._core.books.triggers cimport Watch, market_moved, unpark
@@ -82,7 +84,12 @@ cdef inline void release_and_unlink(State* state, uint32_t slot) noexcept nogil:
         -<int64_t>order.leaves,
     )
     if UNLIKELY(order.flags | state.instruments[order.instrument_id].is_crossable):
-        if order.flags & ORDER_STOP:
+        if order.flags & ORDER_DORMANT:
+            hold_fees(state, order, 0)
+            dormant_remove(
+                &state.dormant[order.instrument_id], state.pool.orders, state.triggers.stops, slot
+            )
+        elif order.flags & ORDER_STOP:
             hold_fees(state, order, 0)
             leave_watch(state, slot)
         else:
@@ -125,8 +132,8 @@ cdef inline void reduce_in_place(
         -<int64_t>cut,
     )
     order.leaves -= cut
-    if UNLIKELY(order.flags & (ORDER_STOP | ORDER_PEG)) and (
-        order.flags & ORDER_STOP or state.pegs.pegs[slot].price == 0
+    if UNLIKELY(order.flags & (ORDER_STOP | ORDER_DORMANT | ORDER_PEG)) and (
+        not order.flags & ORDER_PEG or state.pegs.pegs[slot].price == 0
     ):
         hold_fees(state, order, order.leaves)  # it is in no level of the book
         return

@@ -6,43 +6,43 @@ WORK_STEPS_MAX of them, the rest follow in the next entries.
 """
 
 from libc.stdlib cimport qsort
-from libc.string cimport memset
 
+from oms._core.books.dormant cimport dormant_remove, due_in
 from oms._core.books.ladder cimport Ladder
 from oms._core.books.levels cimport Level, level_drop
+from oms._core.books.links cimport is_leg
 from oms._core.books.order_index cimport index_add, index_remove
 from oms._core.books.order_pool cimport (
-    ORDER_CALLED, ORDER_COLD, ORDER_HAS_FEES, ORDER_STOP, Order, has_time, is_lasting,
+    ORDER_COLD, ORDER_DORMANT, ORDER_HAS_FEES, ORDER_KEPT, ORDER_STOP, Order, has_time,
 )
 from oms._core.books.peg_list cimport set_due
-from oms._core.books.timers cimport timer_drop, timer_due
+from oms._core.books.timers cimport timer_drop
 from oms._core.books.triggers cimport (
     Elected, Stop, Triggers, Watch, clear_waiting, collect, park, queue_add, set_waiting,
     trailing_add, waiting_words,
 )
 from oms._core.checks.fees cimport hold_fees, settle_terms
-from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.prints cimport note_prints
-from oms._core.checks.restriction cimport Asked
-from oms._core.checks.risk cimport limit_reach
 from oms._core.checks.stop_terms cimport follows_trigger, has_limit
-from oms._core.checks.terms cimport Terms, collar_price
+from oms._core.checks.terms cimport Terms
 from oms._core.checks.trailing cimport base_of, collect_trailing, moved_along
 from oms._core.events.name_events cimport note_type
-from oms._core.events.order_events cimport (
-    Top, order_canceled, order_opened, order_restated, top_changed, top_of,
-)
+from oms._core.events.order_events cimport order_opened, order_restated
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport FOLLOWED_BY_PEGS, Instrument, price_key
 from oms._core.state.ledger cimport ledger_hold
 from oms._core.state.state cimport State, balance_of, may_match
-from oms._core.trading.matcher cimport (
-    cancel_remainder, match_order, needs_another_slice, rest_order, start_timer,
+from oms._core.trading.day_limits cimport trip_accounts
+from oms._core.trading.late_entry cimport (
+    cancel_if_stopped, enter_late, protect_sale, take_for_entry,
 )
+from oms._core.trading.links cimport cancel_other_leg, settle_links
+from oms._core.trading.mass_cancel cimport work_on
+from oms._core.trading.matcher cimport rest_dormant, start_timer
 from oms._core.trading.pegs cimport follow_prices
-from oms._core.trading.phase_change cimport pause_trading
-from oms._core.trading.removal cimport join_watch, leave_watch, order_freed, reduce_in_place
-from oms._core.trading.sliced_orders cimport wait_for_slice, waits_for_slice, show_anew
+from oms._core.trading.release cimport release_for_call, release_legs
+from oms._core.trading.removal cimport join_watch, leave_watch, reduce_in_place
+from oms._core.trading.sliced_orders cimport waits_for_slice
 
 
 # ---- waiting
@@ -53,6 +53,9 @@ cdef inline void wait_for(
 ) noexcept nogil:
     """Let an accepted order, in its slot, wait; an elected one is in the queue already."""
     cdef Order* order = &state.pool.orders[slot]
+    if order.flags & ORDER_DORMANT:
+        rest_dormant(state, slot, record)
+        return
     ledger_hold(
         balance_of(state, order), &state.positions.positions[order.position], order,
         order.leaves,
@@ -106,10 +109,14 @@ cdef inline void replace_stop(
             -<int64_t>order.leaves,
         )
         hold_fees(state, order, 0)
-        if not stop.is_elected:
+        if order.flags & ORDER_DORMANT:
+            dormant_remove(
+                &state.dormant[order.instrument_id], state.pool.orders, state.triggers.stops, slot
+            )
+        elif not stop.is_elected:
             leave_watch(state, slot)
         had_fees = order.flags & ORDER_HAS_FEES
-        order.flags = order.flags & ORDER_CALLED | ORDER_STOP
+        order.flags &= ORDER_KEPT | ORDER_DORMANT | ORDER_STOP
         if had_fees or state.accounts[order.account_id].fee_schedule:
             settle_terms(state, order, not had_fees)
         state.numbers.order_id += 1
@@ -210,22 +217,8 @@ cdef inline void elect(State* state, uint32_t instrument_id) noexcept nogil:
     watch.base = 0
 
 
-cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by) noexcept nogil:
-    """Lower a triggered sale's protection price to the collar of the price that triggered it."""
-    cdef Order* order = &state.pool.orders[slot]
-    cdef Stop* stop = &state.triggers.stops[slot]
-    cdef const Instrument* instrument = &state.instruments[order.instrument_id]
-    cdef int64_t price = order.price
-    if stop.trail:
-        price = moved_along(state, instrument, order, stop)
-        stop.first = stop.price
-    price = min(price, collar_price(state, instrument, False, triggered_by))
-    balance_of(state, order).exposure += (price - order.price) * order.leaves
-    order.price = <uint32_t>price
-
-
 cdef inline uint32_t next_waiting(State* state) noexcept nogil:
-    """The first instrument that trades now and has an elected order; 0: none."""
+    """The first instrument that has an order to enter or to release now; 0: none."""
     cdef Triggers* triggers = &state.triggers
     cdef uint32_t words = <uint32_t>waiting_words(triggers.instruments_max)
     cdef uint32_t word = 0
@@ -236,18 +229,24 @@ cdef inline uint32_t next_waiting(State* state) noexcept nogil:
         id = word * 64
         while not (triggers.waiting[word] >> (id & 63)) & 1:
             id += 1
-        if triggers.watches[id].queue_head and is_running(state, &state.instruments[id]):
+        if due_in(&state.dormant[id], state.instruments[id].phase) or (
+            (triggers.watches[id].queue_head or state.dormant[id].released)
+            and is_running(state, &state.instruments[id])
+        ):
             return id
         clear_waiting(triggers, id)
     return 0
 
 
 cdef inline void follow(State* state) noexcept nogil:
-    """Elect what the last command triggered, enter what this entry still may, then move pegs."""
+    """Do what follows from a command, as far as this entry's steps go: settle links, enter stop
+    orders and released orders, move pegs, and trip accounts.
+    """
     cdef Triggers* triggers = &state.triggers
     cdef uint32_t id
     rare()
     while True:
+        settle_links(state)
         if triggers.touched_count:
             note_prints(state)
         while triggers.touched_count:
@@ -260,95 +259,45 @@ cdef inline void follow(State* state) noexcept nogil:
         id = next_waiting(state)
         if id and triggers.steps_left and may_match(state):
             triggers.steps_left -= 1
-            let_in(state, id)
+            enter_next(state, id)
         elif not follow_prices(state):
-            return
+            if state.day_usage.limited == 0 or not trip_accounts(state):
+                return
+            work_on(state)
 
 
 # ---- entering
 
 
-cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept nogil:
-    """Why an elected order, whose holds are released, may not enter any more, or NONE."""
-    cdef const Instrument* instrument = &state.instruments[order.instrument_id]
-    cdef uint32_t gate = gate_of(
-        state, &state.sessions[order.session_id], &state.accounts[order.account_id], instrument,
-        order.account_id,
-    )
-    cdef Asked asked
-    asked.account_id = order.account_id
-    asked.instrument_id = order.instrument_id
-    asked.added = order.leaves
-    asked.side = order.side
-    return check_gate(state, instrument, gate, &asked) if gate else 0
+cdef inline void enter_next(State* state, uint32_t instrument_id) noexcept nogil:
+    if due_in(&state.dormant[instrument_id], state.instruments[instrument_id].phase):
+        release_for_call(state, instrument_id)
+    elif state.dormant[instrument_id].released:
+        release_legs(state, instrument_id)
+    else:
+        let_in(state, state.triggers.watches[instrument_id].queue_head)
 
 
-cdef inline void let_in(State* state, uint32_t instrument_id) noexcept nogil:
-    """Enter the first elected order as if it came now, or cancel it if new orders are stopped."""
-    cdef uint32_t slot = state.triggers.watches[instrument_id].queue_head
+cdef inline void let_in(State* state, uint32_t slot) noexcept nogil:
+    """Enter an elected order as if it came now, or cancel it if new orders are stopped."""
     cdef Order* order = &state.pool.orders[slot]
-    cdef Instrument* instrument = &state.instruments[instrument_id]
-    cdef Stop* stop = &state.triggers.stops[slot]
-    cdef EventRecord* event
-    cdef OrderRecord record
-    cdef Top before
-    cdef uint32_t qty = order.leaves
+    cdef const Stop* stop = &state.triggers.stops[slot]
     cdef bint is_limit = has_limit(stop.ord_type) or stop.ord_type == TYPE_LIMIT
     cdef bint was_here = waits_for_slice(state, slot)
-    cdef uint8_t reason
-    cdef Terms terms
-    memset(&record, 0, sizeof(OrderRecord))
+    cdef OrderRecord record
+    take_for_entry(state, slot, &record)
     record.self_trade = stop.self_trade
-    record.time_in_force = order.time_in_force
-    if has_time(order.time_in_force):
-        record.time_in_force = TIF_GTD
-        record.expire_ns = timer_due(&state.timers, slot)
-    top_of(&before, state, instrument)
-    ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order,
-        -<int64_t>qty,
-    )
-    hold_fees(state, order, 0)
-    leave_watch(state, slot)
-    index_remove(&state.index, state.pool.orders, slot)
-    timer_drop(&state.timers, slot)
     if stop.trail:
         state.pool.terms[slot].stop_price = stop.price  # its last one
     order.flags &= ORDER_COLD
-    reason = why_stopped(state, order)
-    if reason:
-        order_freed(state, slot)
-        event = order_canceled(state, order, order.price, qty, 0, CANCELED_SYSTEM, NULL)
-        event.reject_reason = reason
+    if cancel_if_stopped(state, slot):
         return
     if stop.trail:
-        order.price = moved_along(state, instrument, order, stop)
-    record.price = order.price
+        order.price = moved_along(state, &state.instruments[order.instrument_id], order, stop)
     if not was_here:
+        if is_leg(&state.links, &state.pool, order):
+            cancel_other_leg(state, slot)
         state.numbers.order_id += 1  # in public data it is a new order
-        order_restated(state, slot, qty, state.numbers.order_id, RESTATED_ELECTED)
+        order_restated(state, slot, order.leaves, state.numbers.order_id, RESTATED_ELECTED)
         note_type(state, order, TYPE_LIMIT if is_limit else TYPE_MARKET)
-    terms.worst = order.price
-    if instrument.gate:
-        limit_reach(state, instrument_id, &record, order.side == SIDE_BUY, &terms)
-    match_order(state, instrument, order, terms.worst, &record)
-    if (
-        order.leaves and not is_limit and not was_here
-        and state.numbers.rule_version >= RULES_PROTECT_STOPS
-    ):
-        is_limit = True
-        note_type(state, order, TYPE_LIMIT)
-        order_restated(state, slot, order.leaves, 0, RESTATED_PROTECTED)
-    if needs_another_slice(state, order, terms.worst):
-        wait_for_slice(state, slot, TYPE_LIMIT if is_limit else TYPE_MARKET, terms.worst, &record)
-    elif order.leaves and is_limit and is_lasting(order.time_in_force):
-        if was_here:
-            show_anew(state, slot, order.leaves)
-        rest_order(state, instrument, slot, price_key(instrument, order.price), &record)
-    else:
-        if order.leaves:
-            cancel_remainder(state, instrument, order, not is_limit, &record)
-        order_freed(state, slot)
-    top_changed(state, instrument, instrument_id, &before)
-    if UNLIKELY(state.stopped_id != 0):
-        pause_trading(state)
+    enter_late(state, slot, &record, is_limit, was_here)

@@ -1,0 +1,216 @@
+"""The table of links between orders, and what has happened to them since they were last settled.
+
+A link has an optional entry and one or two legs, and lasts as long as one of its legs. It refers to
+its orders by slot. An order does not leave its link when it ends, so `slot_at` checks that a slot
+still has the same order. Orders without the flag ORDER_LINKED never touch this memory. A link's
+index in the table is not part of the state.
+"""
+
+from libc.string cimport memset
+
+from oms._core.books.order_pool cimport ORDER_LINKED, Order, OrderPool, slot_of_any
+from oms._core.layout.types cimport *
+
+# The bits that describe an order's membership (oms/messages/links.py).
+cdef enum:
+    LINK_SHAPE = POLICY_LINK_HAS_ENTRY | POLICY_LINK_REDUCES | POLICY_LINK_PROTECTS
+    LINK_PLACE = 3  # These two bits count the orders from 1.
+    LINK_HAS_THREE = 4
+
+# What orders reserve of an account's cash, exposure and position.
+cdef struct Holds:
+    int64_t cash
+    int64_t exposure
+    int64_t open_buy_qty
+    int64_t open_sell_qty
+    int64_t held_qty
+
+cdef struct LinkChange:
+    int64_t entry_lost
+    int64_t busted  # The quantity of the entry's fills that was busted.
+    int64_t traded[LINK_ORDERS_MAX]  # By place.
+    uint32_t next  # The next link to settle, or 0.
+    uint8_t is_listed
+    uint8_t is_leg_canceled
+    uint8_t is_by_owner
+
+cdef struct Link:
+    uint64_t link_id  # 0: the record is free.
+    Holds correction  # It is added to the legs' own holds (link_holds.pxd).
+    LinkChange change
+    uint32_t slots[LINK_ORDERS_MAX]  # By place.
+    uint32_t account_id
+    uint32_t instrument_id
+    uint32_t next  # Its neighbors in the queue of released links, or the next free record.
+    uint32_t prev
+    uint8_t shape  # The bits of LINK_SHAPE.
+    uint8_t closes  # The legs are on the other side than the entry.
+    uint8_t has_entry  # Its entry had not ended when the link was last settled.
+    uint8_t is_released  # Its entry has ended, and its legs wait in that queue.
+
+cdef struct Member:
+    uint64_t link_id
+    uint32_t link  # The index in the table.
+    uint8_t bits
+
+# One side of a trade that can be busted, if that side was the entry of a link.
+cdef struct EntryFill:
+    uint64_t match_id
+    uint64_t link_id
+    uint32_t link
+
+cdef struct Links:
+    Link* links
+    Member* members  # By slot. Slot 0 has that of the incoming order.
+    uint32_t count
+    uint32_t highest
+    uint32_t free_head
+    uint32_t first_changed
+    uint32_t last_changed
+    uint32_t orders_max
+
+
+cdef inline void links_open(Links* links, uint32_t orders_max) noexcept nogil:
+    links.orders_max = orders_max
+    links.links = <Link*>take_pages((<size_t>orders_max + 1) * sizeof(Link))
+    links.members = <Member*>take_pages((<size_t>orders_max + 1) * sizeof(Member))
+
+
+cdef inline void links_close(Links* links) noexcept nogil:
+    release_pages(links.links, (<size_t>links.orders_max + 1) * sizeof(Link))
+    release_pages(links.members, (<size_t>links.orders_max + 1) * sizeof(Member))
+
+
+cdef inline Link* link_take(Links* links) noexcept nogil:
+    """Take a cleared record. There is always one, because each link has an order of its own."""
+    cdef uint32_t index = links.free_head
+    if index:
+        links.free_head = links.links[index].next
+    else:
+        links.highest += 1
+        index = links.highest
+    INVARIANT(index <= links.orders_max)
+    links.count += 1
+    memset(&links.links[index], 0, sizeof(Link))
+    return &links.links[index]
+
+
+cdef inline uint32_t link_index(const Links* links, const Link* link) noexcept nogil:
+    return <uint32_t>(link - <const Link*>links.links)
+
+
+cdef inline void link_free(Links* links, Link* link) noexcept nogil:
+    link.link_id = 0
+    link.next = links.free_head
+    links.free_head = link_index(links, link)
+    links.count -= 1
+
+
+# ---- members
+
+
+cdef inline uint8_t link_bits_at(uint32_t policy, uint32_t place, uint32_t size) noexcept nogil:
+    """The byte that describes the order at `place` of a link with that many orders."""
+    cdef uint32_t has_three = LINK_HAS_THREE if size == LINK_ORDERS_MAX else 0
+    return <uint8_t>(policy & LINK_SHAPE | has_three | place + 1)
+
+
+cdef inline uint32_t link_place(uint8_t bits) noexcept nogil:
+    return (bits & LINK_PLACE) - 1
+
+
+cdef inline uint32_t first_leg(uint32_t shape) noexcept nogil:
+    """The place of a link's first leg."""
+    return shape & POLICY_LINK_HAS_ENTRY != 0
+
+
+cdef inline const Member* member_of(
+    const Links* links, const OrderPool* pool, const Order* order
+) noexcept nogil:
+    """The membership of an order with the flag. The order is live, incoming or has just ended."""
+    return &links.members[slot_of_any(pool, order)]
+
+
+cdef inline Link* link_of(
+    const Links* links, const OrderPool* pool, const Order* order
+) noexcept nogil:
+    return &links.links[member_of(links, pool, order).link]
+
+
+cdef inline bint is_leg(
+    const Links* links, const OrderPool* pool, const Order* order
+) noexcept nogil:
+    cdef uint8_t bits
+    if not order.flags & ORDER_LINKED:
+        return False
+    bits = member_of(links, pool, order).bits
+    return link_place(bits) >= first_leg(bits)
+
+
+cdef inline void member_follows(Links* links, uint32_t slot) noexcept nogil:
+    """Move the incoming order's membership to the slot that the order has got."""
+    cdef const Member* member = &links.members[0]
+    links.members[slot] = member[0]
+    links.links[member.link].slots[link_place(member.bits)] = slot
+
+
+cdef inline uint32_t slot_at(
+    const Links* links, const OrderPool* pool, const Link* link, uint32_t place
+) noexcept nogil:
+    """The slot of the link's order at that place, or 0 if that order is not live."""
+    cdef uint32_t slot = link.slots[place]
+    cdef const Member* member = &links.members[slot]
+    if (
+        slot and pool.orders[slot].leaves and pool.orders[slot].flags & ORDER_LINKED
+        and member.link_id == link.link_id and link_place(member.bits) == place
+    ):
+        return slot
+    return 0
+
+
+cdef inline uint32_t entry_slot(
+    const Links* links, const OrderPool* pool, const Link* link
+) noexcept nogil:
+    """The slot of the link's entry, or 0 if it has no live entry."""
+    return slot_at(links, pool, link, 0) if link.has_entry else 0
+
+
+cdef inline uint32_t leg_slots(
+    const Links* links, const OrderPool* pool, const Link* link, uint32_t* slots
+) noexcept nogil:
+    """Store the slots of the live legs in an array of LINK_ORDERS_MAX. Returns their number."""
+    cdef uint32_t count = 0
+    cdef uint32_t place
+    for place in range(first_leg(link.shape), <uint32_t>LINK_ORDERS_MAX):
+        slots[count] = slot_at(links, pool, link, place)
+        count += slots[count] != 0
+    return count
+
+
+# ---- changes
+
+
+cdef inline LinkChange* change_of(Links* links, Link* link) noexcept nogil:
+    """The notes about a link, which is settled after the present step."""
+    cdef uint32_t index = link_index(links, link)
+    if not link.change.is_listed:
+        link.change.is_listed = 1
+        if links.first_changed:
+            links.links[links.last_changed].change.next = index
+        else:
+            links.first_changed = index
+        links.last_changed = index
+    return &link.change
+
+
+cdef inline void note_loss(
+    Links* links, const OrderPool* pool, const Order* order, uint32_t qty, bint is_all,
+    bint is_by_owner,
+) noexcept nogil:
+    """Note that `qty` of an order was canceled for another reason than its link."""
+    cdef LinkChange* change = change_of(links, link_of(links, pool, order))
+    if not is_leg(links, pool, order):
+        change.entry_lost += qty
+    elif is_all:
+        change.is_leg_canceled = 1
+        change.is_by_owner |= is_by_owner

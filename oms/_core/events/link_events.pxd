@@ -1,0 +1,44 @@
+"""Notes what the events of a linked order mean for its link.
+
+order_events.pxd calls it only for orders with the flag. trading/links.pxd acts on the notes.
+"""
+
+from oms._core.books.links cimport (
+    EntryFill, Member, change_of, is_leg, link_place, member_follows, member_of, note_loss,
+)
+from oms._core.books.order_pool cimport Order, slot_of_any
+from oms._core.layout.types cimport *
+from oms._core.state.state cimport State, spend_matches
+from oms._core.state.trades cimport side_place
+
+
+cdef inline void join_link(State* state, Order* order) noexcept nogil:
+    """Give a new order the order_id that its link has reserved, and return the one that it took."""
+    cdef const Member* member = &state.links.members[0]
+    cdef uint32_t slot = <uint32_t>slot_of_any(&state.pool, order)
+    order.order_id = member.link_id + link_place(member.bits)
+    state.numbers.order_id -= 1
+    if slot:
+        member_follows(&state.links, slot)
+
+
+cdef inline void note_link_event(
+    State* state, const EventRecord* event, const Order* order
+) noexcept nogil:
+    cdef const Member* member = member_of(&state.links, &state.pool, order)
+    cdef uint64_t match_id = event.cl_ord_id[0]
+    if event.kind == EVENT_ORDER_CANCELED and event.reason != CANCELED_LINKED:
+        note_loss(
+            &state.links, &state.pool, order, event.qty, event.leaves_qty == 0,
+            event.reason == CANCELED_USER,
+        )
+    if event.kind != EVENT_ORDER_EXECUTED:
+        return
+    change_of(&state.links, &state.links.links[member.link]).traded[link_place(member.bits)] += (
+        event.qty
+    )
+    spend_matches(state, LINKED_MATCH_COST)
+    if state.trades_max and not is_leg(&state.links, &state.pool, order):
+        state.entry_fills[side_place(state, match_id, order.side != SIDE_BUY)] = EntryFill(
+            match_id, member.link_id, member.link
+        )

@@ -1,0 +1,209 @@
+"""Daily limits on an account's loss, traded value and number of fills.
+
+After a command and all that follows from it, the new fills and busts are counted, and an account
+that has reached a limit is tripped. oms/reference/day_limits.py has the rule.
+"""
+
+from libc.stdlib cimport qsort
+
+from oms._core.checks.breach cimport BREACH_OF_TRIP
+from oms._core.checks.gate cimport account_gate
+from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport (
+    DAY_LIMITS, DayLimits, DayUsage, clear_trip, has_day_limit, has_day_state, set_day_due,
+    skip_realised,
+)
+from oms._core.state.ledger cimport Account, position_find
+from oms._core.state.state cimport State, add_event, bad
+from oms._core.trading.auction cimport compare_ids
+from oms._core.trading.mass_cancel cimport search_all
+
+# ---- setting them
+
+
+cdef inline uint8_t apply_set_day_limits(
+    State* state, const DayLimitsRecord* record
+) noexcept nogil:
+    cdef const int64_t* values = &record.max_day_loss  # The three limits are neighbors.
+    cdef uint32_t id = record.account_id
+    cdef DayLimits* limits
+    cdef uint32_t i
+    if id > state.numbers.account_count:
+        return REJECT_UNKNOWN_ID
+    if record.fields & ~DAY_LIMIT_ALL:
+        return bad(state, &record.fields)
+    if record.defaults & (~DAY_LIMIT_ALL | record.fields) or (record.defaults and id == 0):
+        return bad(state, &record.defaults)
+    for i in range(<uint32_t>DAY_LIMITS):
+        if values[i] < 0:
+            return bad(state, &values[i])
+    limits = &state.day_usage.limits[id]
+    if id:
+        state.day_usage.limited -= has_day_limit(limits)
+        copy_day_limits(limits, record.fields, values)
+        state.day_usage.limited += has_day_limit(limits)
+        limits.own = (limits.own | record.fields) & ~<uint64_t>record.defaults
+        follow_day_defaults(state, id)
+        count_account_from_now(state, id)
+    else:
+        copy_day_limits(limits, record.fields, values)
+        for i in range(1, state.numbers.account_count + 1):
+            follow_day_defaults(state, i)
+        count_from_now(state)
+    return REJECT_NONE
+
+
+cdef inline void copy_day_limits(
+    DayLimits* target, uint64_t fields, const int64_t* values
+) noexcept nogil:
+    cdef uint32_t i
+    for i in range(<uint32_t>DAY_LIMITS):
+        if fields >> i & 1:
+            target.most[i] = values[i]
+
+
+cdef inline void follow_day_defaults(State* state, uint32_t account_id) noexcept nogil:
+    """Take the limits that are not the account's own from the defaults, and check the account."""
+    cdef DayUsage* usage = &state.day_usage
+    cdef DayLimits* limits = &usage.limits[account_id]
+    usage.limited -= has_day_limit(limits)
+    copy_day_limits(limits, ~limits.own, usage.limits[0].most)
+    usage.limited += has_day_limit(limits)
+    usage.events_seen = state.buffer.count  # Earlier fills have been counted, if they had to be.
+    if has_day_limit(limits):
+        set_day_due(usage, account_id)
+    else:
+        clear_counts(state, account_id)
+
+
+cdef inline void count_account_from_now(State* state, uint32_t account_id) noexcept nogil:
+    cdef uint32_t slot, i
+    for i in range(1, state.numbers.instrument_count + 1):
+        slot = position_find(&state.positions, account_id, i)
+        if slot:
+            skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
+
+
+cdef inline void count_from_now(State* state) noexcept nogil:
+    cdef uint32_t slot, i
+    for i in range(state.positions.count):
+        slot = state.positions.made[i]
+        skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
+
+
+cdef inline void clear_counts(State* state, uint32_t account_id) noexcept nogil:
+    cdef uint32_t i
+    state.day_usage.limits[account_id].fills = 0
+    for i in range(1, state.currency_count + 1):
+        state.balances[i][account_id].day_loss = 0
+        state.balances[i][account_id].day_value = 0
+
+
+cdef inline void clear_day_usage(State* state) noexcept nogil:
+    """Clear the counts and the trips of all accounts."""
+    cdef uint32_t i
+    for i in range(1, state.numbers.account_count + 1):
+        if has_day_state(&state.day_usage.limits[i]):
+            clear_counts(state, i)
+            clear_trip(&state.day_usage.limits[i])
+            state.accounts[i].gate = account_gate(state, i)
+
+
+# ---- counting
+
+
+cdef inline void count_fills(State* state) noexcept nogil:
+    """Count the fills and busts among the events that have not been counted yet."""
+    cdef DayUsage* usage = &state.day_usage
+    cdef const EventRecord* event
+    while usage.events_seen < state.buffer.count:
+        event = &state.buffer.events[usage.events_seen]
+        usage.events_seen += 1
+        if (event.kind == EVENT_ORDER_EXECUTED or event.kind == EVENT_TRADE_BUSTED) and (
+            has_day_limit(&usage.limits[event.account_id])
+        ):
+            count_fill(state, event, 1 if event.kind == EVENT_ORDER_EXECUTED else -1)
+
+
+cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign) noexcept nogil:
+    cdef DayUsage* usage = &state.day_usage
+    cdef DayLimits* limits = &usage.limits[event.account_id]
+    cdef Account* balance = &state.instruments[event.instrument_id].balances[event.account_id]
+    cdef uint32_t slot = position_find(&state.positions, event.account_id, event.instrument_id)
+    cdef int64_t realised = state.positions.positions[slot].realised
+    cdef int64_t fee = <int64_t>event.cl_ord_id[1]  # A bust has the refund as a negative fee.
+    balance.day_loss += <wide>usage.counted[slot] - realised + fee
+    usage.counted[slot] = realised
+    # Counting may have begun after a trade that is busted now.
+    balance.day_value = max(balance.day_value + sign * event.price * event.qty, <wide>0)
+    limits.fills = max(limits.fills + sign, 0)
+    set_day_due(usage, event.account_id)
+
+
+cdef inline void day_used(const State* state, uint32_t account_id, int64_t* used) noexcept nogil:
+    """Store the usage of each limit. Money is converted to the first currency."""
+    cdef wide loss = 0
+    cdef wide value = 0
+    cdef uint32_t i
+    for i in range(1, state.currency_count + 1):
+        loss += in_first_currency(state.balances[i][account_id].day_loss, state.currencies[i].rate)
+        value += in_first_currency(
+            state.balances[i][account_id].day_value, state.currencies[i].rate
+        )
+    used[0] = within_64_bits(loss)
+    used[1] = within_64_bits(value)
+    used[2] = state.day_usage.limits[account_id].fills
+
+
+cdef inline int64_t within_64_bits(wide amount) noexcept nogil:
+    return <int64_t>max(min(amount, <wide>INT64_MAX), -<wide>INT64_MAX)
+
+
+cdef inline wide in_first_currency(wide amount, int64_t rate) noexcept nogil:
+    """Convert an amount, rounded away from zero."""
+    cdef int64_t bounded = within_64_bits(amount)
+    return converted(bounded, rate) if bounded >= 0 else -converted(-bounded, rate)
+
+
+# ---- tripping
+
+
+cdef inline bint trip_accounts(State* state) noexcept nogil:
+    """Trip the accounts that have reached a limit since the last call. Returns whether any has."""
+    cdef DayUsage* usage = &state.day_usage
+    cdef bint has_tripped = False
+    cdef uint32_t i
+    count_fills(state)
+    if usage.due_count > 1:
+        qsort(usage.due, usage.due_count, sizeof(uint32_t), compare_ids)
+    for i in range(usage.due_count):
+        usage.is_due[usage.due[i]] = 0
+        has_tripped |= trip_if_reached(state, usage.due[i])
+    usage.due_count = 0
+    return has_tripped
+
+
+cdef inline bint trip_if_reached(State* state, uint32_t account_id) noexcept nogil:
+    cdef DayLimits* limits = &state.day_usage.limits[account_id]
+    cdef int64_t used[DAY_LIMITS]
+    cdef EventRecord* event
+    cdef uint32_t which = 0
+    if limits.tripped_by:
+        return False
+    day_used(state, account_id, used)
+    while not 0 < limits.most[which] <= used[which]:
+        which += 1
+        if which == DAY_LIMITS:
+            return False
+    limits.tripped_by = <uint64_t>1 << which
+    limits.tripped_used = used[which]
+    limits.tripped_limit = limits.most[which]
+    state.accounts[account_id].gate = account_gate(state, account_id)
+    event = add_event(state, EVENT_ACCOUNT_TRIPPED)
+    event.reason = <uint8_t>limits.tripped_by
+    event.account_id = account_id
+    event.order_id = <uint64_t>limits.tripped_limit
+    event.price = limits.tripped_used
+    if state.accounts[account_id].live_orders:
+        search_all(state, BREACH_OF_TRIP)
+    return True

@@ -1,0 +1,118 @@
+"""Keeps the orders of a link in step: what one of them trades or loses changes the others.
+
+Links are settled after each command, each step of an uncross, each triggered or released order,
+each peg that moves and each cancel by the venue. oms/reference/links.py has the rule.
+"""
+
+from libc.string cimport memset
+
+from oms._core.books.dormant cimport Dormant, released_add, released_remove
+from oms._core.books.links cimport (
+    Link, LinkChange, change_of, entry_slot, first_leg, leg_slots, link_free, link_of, slot_at,
+)
+from oms._core.books.order_pool cimport Order
+from oms._core.books.triggers cimport set_waiting
+from oms._core.checks.link_holds cimport correct_holds
+from oms._core.events.order_events cimport Top, order_canceled, top_changed, top_of
+from oms._core.layout.types cimport *
+from oms._core.state.directory cimport Instrument
+from oms._core.state.state cimport State
+from oms._core.trading.removal cimport reduce_in_place, remove_order
+
+cdef enum:
+    WHOLE = ORDER_QTY_MAX  # No order has more to cancel.
+
+
+cdef inline void settle_links(State* state) noexcept nogil:
+    """Settle the links of which an order has changed, in the order of their first change."""
+    while UNLIKELY(state.links.first_changed != 0):
+        settle_link(state, &state.links.links[state.links.first_changed])
+
+
+cdef inline void settle_link(State* state, Link* link) noexcept nogil:
+    cdef Dormant* dormant = &state.dormant[link.instrument_id]
+    cdef uint32_t slots[LINK_ORDERS_MAX]
+    cdef uint32_t legs
+    rare()
+    state.links.first_changed = link.change.next
+    pass_on_losses(state, link)
+    pass_on_fills(state, link)
+    memset(&link.change, 0, sizeof(LinkChange))
+    legs = leg_slots(&state.links, &state.pool, link, slots)
+    if legs == 0:
+        cut_linked(state, entry_slot(&state.links, &state.pool, link), WHOLE)
+    if link.has_entry and entry_slot(&state.links, &state.pool, link) == 0:
+        link.has_entry = 0
+        released_add(dormant, &state.links, link)
+        set_waiting(&state.triggers, link.instrument_id)
+    correct_holds(state, link)
+    if legs:
+        return
+    if link.is_released:
+        released_remove(dormant, &state.links, link)
+    link_free(&state.links, link)
+
+
+cdef inline void pass_on_losses(State* state, const Link* link) noexcept nogil:
+    """The legs lose what the entry loses, and an entry does not go on without one of its legs."""
+    cdef const LinkChange* change = &link.change
+    cdef uint32_t entry = entry_slot(&state.links, &state.pool, link)
+    cdef bint protects = link.shape & POLICY_LINK_PROTECTS
+    cdef int64_t lost = change.entry_lost
+    cdef bint is_dropped, is_ended
+    cdef uint32_t place
+    if entry and change.is_leg_canceled:
+        lost += state.pool.orders[entry].leaves
+        cut_linked(state, entry, WHOLE)
+        entry = 0
+    is_dropped = link.has_entry and lost and entry == 0 and not protects
+    is_ended = change.is_leg_canceled and (change.is_by_owner or not protects)
+    for place in range(first_leg(link.shape), <uint32_t>LINK_ORDERS_MAX):
+        cut_linked(
+            state, slot_at(&state.links, &state.pool, link, place),
+            WHOLE if is_dropped or is_ended else lost + change.busted,
+        )
+
+
+cdef inline void pass_on_fills(State* state, const Link* link) noexcept nogil:
+    """A leg loses what the other leg has traded, or everything."""
+    cdef uint32_t first = first_leg(link.shape)
+    cdef int64_t by_other
+    cdef uint32_t i
+    for i in range(2):
+        by_other = link.change.traded[first + 1 - i]
+        if by_other:
+            cut_linked(
+                state, slot_at(&state.links, &state.pool, link, first + i),
+                by_other if link.shape & POLICY_LINK_REDUCES else WHOLE,
+            )
+
+
+cdef inline void cancel_other_leg(State* state, uint32_t triggered) noexcept nogil:
+    """Cancel the other leg, before the triggered leg in that slot enters the book."""
+    cdef Link* link = link_of(&state.links, &state.pool, &state.pool.orders[triggered])
+    cdef uint32_t slots[LINK_ORDERS_MAX]
+    cdef uint32_t i
+    change_of(&state.links, link)
+    for i in range(leg_slots(&state.links, &state.pool, link, slots)):
+        if slots[i] != triggered:
+            cut_linked(state, slots[i], WHOLE)
+
+
+cdef inline void cut_linked(State* state, uint32_t slot, int64_t most) noexcept nogil:
+    """Cancel up to `most` of an order because of its link. Slot 0 stands for an ended order."""
+    cdef Order* order = &state.pool.orders[slot]
+    cdef Instrument* instrument
+    cdef uint32_t qty
+    cdef Top before
+    if slot == 0 or most == 0:
+        return
+    instrument = &state.instruments[order.instrument_id]
+    qty = <uint32_t>min(most, <int64_t>order.leaves)
+    top_of(&before, state, instrument)
+    if qty == order.leaves:
+        remove_order(state, slot)
+    else:
+        reduce_in_place(state, order, slot, qty)
+    order_canceled(state, order, order.price, qty, order.leaves, CANCELED_LINKED, NULL)
+    top_changed(state, instrument, order.instrument_id, &before)
