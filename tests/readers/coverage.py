@@ -5,7 +5,7 @@ or until `EXEMPT` states why it cannot concern a reader of orders.
 """
 
 from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType, TimeInForce
-from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 
 ENUMERATIONS = (
     CommandKind, LaterKind, EventKind, OrdType, TimeInForce, CancelReason, RestatedReason,
@@ -19,8 +19,15 @@ EXEMPT = {
 }
 
 
+SITUATIONS = {
+    "a named link", "a numbered link", "a released leg", "a released order for an auction",
+    "a rejected link", "a rejection after a trip", "a cancel by a trip",
+}  # fmt: skip
+
+
 def required():
-    return {_name(member) for kind in ENUMERATIONS for member in kind} - EXEMPT.keys()
+    values = {_name(member) for kind in ENUMERATIONS for member in kind}
+    return (values | SITUATIONS) - EXEMPT.keys()
 
 
 def produced_by(stage, truth):
@@ -35,7 +42,24 @@ def produced_by(stage, truth):
             found.add((CancelReason, event.reason))
         elif event.kind == EventKind.ORDER_RESTATED:
             found.add((RestatedReason, event.reason))
-    return {_name(kind(value)) for kind, value in found}
+    situations = {_situation(event, truth) for event in truth.events} & SITUATIONS
+    return {_name(kind(value)) for kind, value in found} | situations
+
+
+def _situation(event, truth):
+    match event.kind, event.reason:
+        case EventKind.ORDER_ACCEPTED, _ if truth.lives[event.order_id].link.bits:
+            return "a named link" if truth.lives[event.order_id].is_named else "a numbered link"
+        case EventKind.ORDER_RESTATED, RestatedReason.RELEASED:
+            is_leg = truth.lives[event.order_id].link.is_leg
+            return "a released leg" if is_leg else "a released order for an auction"
+        case EventKind.ORDER_REJECTED, RejectReason.LINK_REFUSED:
+            return "a rejected link"
+        case EventKind.ORDER_REJECTED, RejectReason.DAY_LIMIT:
+            return "a rejection after a trip"
+        case EventKind.ORDER_CANCELED, _ if event.reject_reason == RejectReason.DAY_LIMIT:
+            return "a cancel by a trip"
+    return ""
 
 
 def _name(member):

@@ -1,4 +1,4 @@
-"""Chooses the lines of one seed from the kinds in `order_lines.py` and `venue_lines.py`.
+"""Chooses the lines of one seed from the kinds in the files `*_lines.py`.
 
 Each seed has its own weights, so that some features meet often in it and others are absent.
 """
@@ -6,10 +6,10 @@ Each seed has its own weights, so that some features meet often in it and others
 import random
 
 from oms.messages.enums import Phase
-from tests.readers import order_lines, venue_lines
+from tests.readers import link_lines, order_lines, venue_lines
 from tests.scenarios import world
 
-KINDS = order_lines.KINDS | venue_lines.KINDS
+KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
 
 
 class Generator(random.Random):

@@ -38,7 +38,7 @@ def _enter(dice, who, order, terms=""):
         dice.names[[*dice.truth.lives.values()][known]] = f"c{number}"
 
 
-def _lifetime(dice, who):
+def lifetime(dice, who):
     if who == "alice":  # OUCH has only DAY and a number of seconds.
         return dice.choice(("", "", "gtt for=1000", "gtt for=900000"))
     now_ms = (dice.truth.stage.now_ns - world.START_NS) // world.STEP_NS
@@ -50,26 +50,38 @@ def _limit(dice, who, sign):
     price, lot = dice.price(sign * dice.randint(-4, 3)), dice.instrument.lot_size
     if dice.instrument.phase in AUCTION_TIMES and dice.chance(0.4):
         return price, AUCTION_TIMES[dice.instrument.phase]
+    if dice.chance(0.06):
+        return price, _for_an_auction(dice)
     if dice.chance(0.12):
         return price, dice.choice(("ioc", "fok", f"ioc min={lot}"))
     post = "post=cancel" if who == "alice" or dice.chance(0.5) else "post=slide"
     attribute = dice.choice(("",) * 5 + (f"show={lot}", f"show={lot}", "hidden=1", post))
     return (
         price,
-        f"{_lifetime(dice, who)} {f'min={lot}' if dice.chance(0.03) else attribute}".strip(),
+        f"{lifetime(dice, who)} {f'min={lot}' if dice.chance(0.03) else attribute}".strip(),
     )
 
 
 def _market(dice, who, _sign):
     if who == "carol" and dice.chance(0.6):  # OUCH has no market-to-limit order.
-        return "best", _lifetime(dice, who)
+        return "best", lifetime(dice, who)
+    if dice.chance(0.2):
+        return "market", _for_an_auction(dice)
     return "market", AUCTION_TIMES.get(dice.instrument.phase, "ioc")
+
+
+def _for_an_auction(dice):
+    """The order is dormant until its auction begins, which it often does soon."""
+    phase = dice.choice([*AUCTION_TIMES])
+    if dice.chance(0.6):
+        dice.soon(f"admin phase {dice.symbol} {phase.name}")
+    return AUCTION_TIMES[phase]
 
 
 def _stop(dice, who, sign):
     ticks = dice.randint(1, 4)
     limit = dice.choice(("market", dice.price(sign * (ticks + dice.randint(0, 2)))))
-    terms = f"{_lifetime(dice, who)} stop={dice.price(sign * ticks)}"
+    terms = f"{lifetime(dice, who)} stop={dice.price(sign * ticks)}"
     if dice.chance(0.35):
         terms += f" trail={dice.distance(ticks)}"
     if dice.chance(0.3):
@@ -79,7 +91,7 @@ def _stop(dice, who, sign):
 
 def _peg(dice, who, sign):
     peg = dice.choice(("primary", "market", "mid"))
-    terms = f"{_lifetime(dice, who)} peg={peg}"
+    terms = f"{lifetime(dice, who)} peg={peg}"
     if peg != "mid" and dice.chance(0.5):
         terms += f" offset={dice.distance(dice.choice((-2, -1, 1)))}"
     if peg != "primary" or dice.chance(0.4):
@@ -133,7 +145,7 @@ def replace(dice, view, who, target):
     if view.ord_type in WITHOUT_LIMIT and view.stop_price:
         price = "0"
     route = dice.choice(ROUTES) if who == "carol" else ""
-    terms = "" if route else _lifetime(dice, who)
+    terms = "" if route else lifetime(dice, who)
     if who == "alice" and dice.chance(0.6):
         terms = "terms=own"
     elif view.stop_price and dice.chance(0.6):

@@ -9,6 +9,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from fractions import Fraction
 
+from oms.bounds import EVENT_BYTES
 from oms.messages.enums import (
     CommandKind,
     EventFlag,
@@ -20,6 +21,7 @@ from oms.messages.enums import (
     Side,
     TimeInForce,
 )
+from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import CancelReason
 from oms.reference import engine as reference
 from oms.reference import stop_terms
@@ -59,6 +61,7 @@ class Life:
 
     first: object  # the event of its acceptance
     last: object  # the event of its acceptance or latest replace
+    link: Membership
     fills: dict = field(default_factory=dict)  # price and quantity by match ID, including busts
     replaced_by: set = field(default_factory=set)  # session IDs
     busted: int = 0
@@ -122,13 +125,14 @@ class Truth:
     def shares(self, units, instrument_id):
         return Fraction(units, 10 ** self.instruments[instrument_id].quantity_scale)
 
-    def _hear(self, _data, events):
-        for event in events:
+    def _hear(self, data, events):
+        for index, event in enumerate(events):
             self.events.append(event)
             self._follow_trades(event)
             number = event.session_id, event.user_ref_num
             if event.kind == EventKind.ORDER_ACCEPTED:
-                self.lives[event.order_id] = self._by_number[number] = Life(event, event)
+                life = Life(event, event, membership_at(data, index * EVENT_BYTES))
+                self.lives[event.order_id] = self._by_number[number] = life
             elif event.kind == EventKind.ORDER_REPLACED:
                 before = event.session_id, event.orig_user_ref_num
                 life = self.lives.get(event.order_id) or self._by_number[before]
@@ -214,6 +218,9 @@ class Truth:
             "is_hidden": view.is_hidden,
             "peg_offset": self.price(view.peg_offset, of),
             "public_id": view.public_id or view.order_id,
+            "link_id": view.link_id,
+            "link_role": view.link.role,
+            "is_dormant": view.is_dormant,
         }
         if view.ord_type in WITHOUT_LIMIT and self.instruments[of].phase != Phase.CONTINUOUS:
             # A triggered stop sale has a new protection price, which is reported when it enters.

@@ -1,6 +1,7 @@
 """The operator's commands. Each function yields the lines of one step; `KINDS` has the weights."""
 
 from oms.messages.enums import EventKind
+from tests.readers import order_lines
 
 
 def auction(dice):
@@ -96,6 +97,16 @@ def limits(dice):
     dice.soon(f"admin limits {who} short=10000")
 
 
+def day_limits(dice):
+    """A limit that a few fills reach. The trip is cleared after a few steps."""
+    who = dice.person()
+    limit = dice.choice(("fills=1", "fills=2", "value=50.00", "loss=0.01"))
+    yield f"admin day limits {who} {limit}"
+    yield from order_lines.gap(dice)
+    dice.soon(f"admin day limits {who} default=loss,value,fills")
+    dice.soon(f"admin revives account {who}")
+
+
 def self_trade(dice):
     yield f"admin self-trade {dice.person()} self={dice.choice(('newest', 'oldest', 'decrement'))}"
 
@@ -122,5 +133,5 @@ def wait(dice):
 KINDS = {
     auction: 3, halt: 1, bands: 1, bust: 5, split: 4, new_day: 2, ticks_and_lots: 2, scales: 0.3,
     last_price: 2, fees: 2, posting: 2, kill_switch: 0.5, restriction: 0.5, limits: 0.5,
-    self_trade: 1, mass_cancel: 0.5, reference_data: 2, wait: 1,
+    day_limits: 1.5, self_trade: 1, mass_cancel: 0.5, reference_data: 2, wait: 1,
 }  # fmt: skip
