@@ -1,9 +1,12 @@
 """The longest single entry: one order that thousands of others follow.
 
     python perf/worst_entry.py [--stops 10000] [--pegs 16384] [--trailing 512] [--shown 512]
-                               [--rounds 9]
+                               [--links 10000] [--rounds 9]
     python perf/worst_entry.py --fill 1000000 [--instruments 5000] [--depth 20] [--rounds 9]
     python perf/worst_entry.py --call 200000 [--depth 50000] [--rounds 9]
+
+`--links`: one sale fills the entries of so many brackets, which releases their legs. Then either one
+purchase fills all limit legs, or one trade triggers all stop legs. Both cancel the other legs.
 
 A print elects stop orders, each of which trades. A new best price moves pegs at a hundred prices;
 then a halt suspends them all in one entry, and its end brings them back. An entry of a thousand
@@ -21,6 +24,7 @@ by one; then the uncross.
 import argparse
 import sys
 import time
+from functools import partial
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
@@ -35,6 +39,7 @@ from oms.local.samples import demo_config
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
+from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
 from perf.live_venue import DEPTH, LiveVenue, entries_of
@@ -42,7 +47,7 @@ from perf.live_venue import DEPTH, LiveVenue, entries_of
 ADMIN, SESSION = 1, 2
 FIRST_NS = 1_800_000_000_000_000_000
 NEVER = 1 << 62
-BATCH = 512
+BATCH = BATCH_COMMANDS_MAX // bounds.LINK_ORDERS_MAX
 
 
 class Followers:
@@ -52,6 +57,7 @@ class Followers:
         self.engine = Engine()
         self.log_index = 0
         self.number = 0
+        self.client_seq = 0
         self.admin_number = 0
         config = demo_config(seed=1)
         widest = structs.replace(
@@ -72,7 +78,8 @@ class Followers:
         """All of it, in batches; all of it rests or waits."""
         for start in range(0, len(made), BATCH):
             self.apply(pack_batch(0, made[start : start + BATCH]))
-        if self.engine.open_orders != len(made):
+        orders = sum(len(one.orders) if isinstance(one, c.NewLink) else 1 for one in made)
+        if self.engine.open_orders != orders:
             raise SystemExit("the venue refused an order")
 
     def order(
@@ -87,11 +94,12 @@ class Followers:
     ) -> c.NewOrder:
         """The session's next order, so many ticks from the reference price."""
         self.number += 1
+        self.client_seq += 1
         tick = self.instrument.tick_size
         price = (self.instrument.reference_price // tick + ticks) * tick
         is_stop = kind == OrdType.STOP
         return c.NewOrder(
-            session_id=SESSION, conn_epoch=1, client_seq=self.number, not_after_ns=NEVER,
+            session_id=SESSION, conn_epoch=1, client_seq=self.client_seq, not_after_ns=NEVER,
             policy=OUCH_POLICY, user_ref_num=self.number, account_id=1, instrument_id=1, side=side,
             ord_type=kind, time_in_force=TimeInForce.DAY, order_qty=qty,
             price=0 if is_stop else price, cl_ord_id=b"", firm=b"",
@@ -102,6 +110,17 @@ class Followers:
             else -tick * (self.number % 100),
             trail=trail_ticks * tick,
         )  # fmt: skip
+
+    def bracket(self) -> c.NewLink:
+        """A purchase one tick below the reference price, with legs ten ticks above and below."""
+        client_seq = self.client_seq + 1
+        orders = (
+            self.order(Side.BUY, -1, 1),
+            self.order(Side.SELL, 10, 1),
+            self.order(Side.SELL, -10, 1, OrdType.STOP),
+        )
+        self.client_seq = client_seq
+        return c.NewLink(SESSION, 1, client_seq, NEVER, link_policy(has_entry=True), orders)
 
     def phase(self, phase: Phase) -> ac.SetPhase:
         """The administrator moves the instrument."""
@@ -132,6 +151,18 @@ def cascade(stops: int) -> list[float]:
     waiting = [venue.order(Side.SELL, -1 - n % 100, 1, OrdType.STOP) for n in range(stops)]
     venue.enter([*bids, *waiting])
     return venue.steps(venue.order(Side.SELL, -100, 100))
+
+
+def brackets(links: int, *, is_stopped: bool) -> list[float]:
+    """Fill all entries, and then either the stop legs or the limit legs."""
+    venue = Followers()
+    venue.enter([venue.order(Side.BUY, -10, links + 1), *(venue.bracket() for _ in range(links))])
+    steps = venue.steps(venue.order(Side.SELL, -1, links))
+    last = venue.order(Side.SELL, -10, 1) if is_stopped else venue.order(Side.BUY, 10, links)
+    steps += venue.steps(last)
+    if venue.engine.open_orders != (0 if is_stopped else 1):
+        raise SystemExit("the brackets have not ended")
+    return steps
 
 
 def storm(pegs: int) -> list[float]:
@@ -223,6 +254,7 @@ def main() -> None:
     parser.add_argument("--pegs", type=int, default=16_384)
     parser.add_argument("--trailing", type=int, default=512)
     parser.add_argument("--shown", type=int, default=512)
+    parser.add_argument("--links", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--fill", type=int, metavar="ORDERS")
     parser.add_argument("--call", type=int, metavar="ORDERS")
@@ -237,6 +269,8 @@ def main() -> None:
         return
     for what, many, run in (
         ("stop orders", asked.stops, cascade),
+        ("brackets that take profit", asked.links, partial(brackets, is_stopped=False)),
+        ("brackets that are stopped", asked.links, partial(brackets, is_stopped=True)),
         ("pegs", asked.pegs, storm),
         ("trailing stops", asked.trailing, climb),
         ("displayed pegs", asked.shown, show),

@@ -8,7 +8,7 @@ from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdlib cimport free
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
-from oms._core.books.links cimport Link
+from oms._core.books.link_table cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_HAS_FEES, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,

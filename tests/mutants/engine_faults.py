@@ -7,6 +7,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 from typing import Final
 
 from tests.mutants.engine_faults_corrections import CORRECTIONS
+from tests.mutants.engine_faults_links import LINKS
 from tests.mutants.engine_faults_money import MONEY
 from tests.mutants.engine_faults_names import NAMES
 from tests.mutants.engine_faults_pegs import PEGS
@@ -124,7 +125,7 @@ MATCHING: Final = [
         "refused replace cancels nothing", "an invalid replace leaves the original, always",
         "changes.pxd",
         "record.policy & POLICY_INVALID_REPLACE_CANCELS", "0",
-        "if terms != NULL and record.policy & POLICY_INVALID_REPLACE_CANCELS:",
+        "terms == NULL or not record.policy & POLICY_INVALID_REPLACE_CANCELS",
     ),
 ]
 
@@ -194,5 +195,5 @@ QUEUES: Final = [
 ]
 
 CHANGES: Final = [
-    *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS,
+    *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS, *LINKS,
 ]

@@ -7,13 +7,13 @@ from tests.mutants.planting import Change
 # fmt: off
 CORRECTIONS: Final = [
     Change(
-        "stop rest canceled", "the rest of a triggered stop order leaves the book", "stops.pxd",
-        "state.numbers.rule_version >= RULES_PROTECT_STOPS", "0",
+        "stop rest canceled", "the rest of a triggered stop order leaves the book",
+        "late_entry.pxd", "state.numbers.rule_version >= RULES_PROTECT_STOPS", "0",
         "and state.numbers.rule_version >= RULES_PROTECT_STOPS",
     ),
     Change(
         "collar from the stop price", "a sale's collar ignores the price that triggered it",
-        "stops.pxd", "triggered_by", "stop.price",
+        "late_entry.pxd", "triggered_by", "stop.price",
         "collar_price(state, instrument, False, triggered_by)",
     ),
     Change(

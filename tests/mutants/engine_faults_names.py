@@ -36,8 +36,8 @@ NAMES: Final = [
     ),
     Change(
         "all the room", "one owner may have every place", "known_names.pxd",
-        "2 * <uint64_t>names.held[owner] < names.names_max", "1",
-        "2 * <uint64_t>names.held[owner] < names.names_max",
+        "2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max", "1",
+        "2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max",
     ),
     Change(
         "old ids stay", "nobody looks for ids that are over", "known_names.pxd",

@@ -85,6 +85,6 @@ PEGS: Final = [
     ),
     Change(
         "hidden comes to show", "a replace makes more pegs show than may", "risk_replace.pxd",
-        "reason = REJECT_CAPACITY", "pass",
+        "return REJECT_CAPACITY", "pass",
     ),
 ]

@@ -31,9 +31,9 @@ STOPS: Final = [
         "return instrument.phase == PHASE_CONTINUOUS and state.numbers.is_day_open",
     ),
     Change(
-        "stop hold kept", "a stop order that enters does not give back what it held", "stops.pxd",
-        "-<int64_t>qty", "0",
-        "positions[order.position], order,\n        -<int64_t>qty,",
+        "stop hold kept", "a stop order that enters does not give back what it held", "removal.pxd",
+        "-<int64_t>order.leaves", "(0 if order.flags & ORDER_STOP else -<int64_t>order.leaves)",
+        "positions[order.position], order,\n        -<int64_t>order.leaves,",
     ),
     Change(
         "cascade without end", "an entry lets in as many stop orders as are elected", "stops.pxd",
@@ -41,9 +41,7 @@ STOPS: Final = [
     ),
     Change(
         "stop enters though killed", "an elected order enters where new orders are stopped",
-        "stops.pxd",
-        "check_gate(state, instrument, gate, &asked) if gate else 0", "0",
-        "return check_gate(state, instrument, gate, &asked) if gate else 0",
+        "late_entry.pxd", "return REJECT_ENTRY_OFF", "pass",
     ),
     Change(
         "trail away from the market", "a trailing sale's stop price falls with the market",
@@ -70,9 +68,9 @@ STOPS: Final = [
     ),
     Change(
         "one trailing stop more", "more trailing stops wait than may", "stop_terms.pxd",
-        "watch.trailing_count >= state.capacities.trailing_stops_max",
-        "watch.trailing_count > state.capacities.trailing_stops_max",
-        "is_trailing(ord_type) and watch.trailing_count >= state.capacities.trailing_stops_max",
+        "trailing_in(state, instrument_id) >= state.capacities.trailing_stops_max",
+        "trailing_in(state, instrument_id) > state.capacities.trailing_stops_max",
+        "and trailing_in(state, instrument_id) >= state.capacities.trailing_stops_max",
     ),
     Change(
         "matches without end", "an order for very many makes way for nobody", "state.pxd",
@@ -84,11 +82,11 @@ STOPS: Final = [
         "changes.pxd", "waits_for_slice(state, slot)", "0", "or waits_for_slice(state, slot):",
     ),
     Change(
-        "old number", "who has made way comes to rest under the number it had", "stops.pxd",
+        "old number", "who has made way comes to rest under the number it had", "late_entry.pxd",
         "was_here", "0", "if was_here:\n            show_anew",
     ),
     Change(
-        "rests against its will", "an IOC order that has made way rests", "stops.pxd",
+        "rests against its will", "an IOC order that has made way rests", "late_entry.pxd",
         "is_lasting(order.time_in_force)", "1",
         "elif order.leaves and is_limit and is_lasting(order.time_in_force):",
     ),
@@ -98,6 +96,6 @@ STOPS: Final = [
     ),
     Change(
         "cheap prevention", "own orders that go are no work", "matcher.pxd",
-        "state.match_end -= 1", "pass",
+        "spend_matches(state, 1)", "pass",
     ),
 ]

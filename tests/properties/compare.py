@@ -1,6 +1,6 @@
 """Compare the engines on any number of random commands.
 
-    python -m tests.properties.compare --commands 200000 --seed 7 [--processes 2]
+    python -m tests.properties.compare --commands 200000 --seed 7 [--processes 2] [--links]
 
 After every entry the events and the incremental digest are compared, and the whole state every few
 entries, as often as --state-every sets it. Prints the seed, the rate and the mix of events, so
@@ -18,7 +18,7 @@ import time
 from typing import NamedTuple
 
 from tests.properties.comparison import Comparison, EngineDisagreement, EngineFactory, Mix
-from tests.properties.generator import Generator
+from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.minimise import failure_of, minimise, scenario_of
 from tests.properties.steps import Step
 from tests.scenarios.core_lacks import CORE_HAS
@@ -69,19 +69,26 @@ def compare_one_venue(
 
 
 class Job(NamedTuple):
-    """One venue for another process. Shape: seed, commands, module of the engine, state_every."""
+    """One venue for another process. `engine` is the module of the engine under test."""
 
     seed: str
     commands: int
     engine: str
     state_every: int
+    generator: type[Generator]
 
 
 def compare_job(job: Job) -> Mix | str:
     """What happened, or what is different."""
     make_engine = engine_factory(job.engine)
     try:
-        return compare_one_venue(job.seed, job.commands, make_engine, state_every=job.state_every)
+        return compare_one_venue(
+            job.seed,
+            job.commands,
+            make_engine,
+            state_every=job.state_every,
+            make_generator=job.generator,
+        )
     except EngineDisagreement as error:
         return str(error)
 
@@ -94,6 +101,7 @@ def main() -> int:
     parser.add_argument("--engine", default=CORE, help="module with the engine under test")
     parser.add_argument("--processes", type=int, default=1)
     parser.add_argument("--state-every", type=int, default=0, metavar="ENTRIES")
+    parser.add_argument("--links", action="store_true", help="venues in which most links trade")
     asked = parser.parse_args()
     print(f"seed {asked.seed}, {asked.commands} commands, {asked.engine} against the oracle")
     mix: Mix = Mix()
@@ -105,6 +113,7 @@ def main() -> int:
             min(COMMANDS_OF_ONE_VENUE, asked.commands - number * COMMANDS_OF_ONE_VENUE),
             asked.engine,
             asked.state_every,
+            LinkGenerator if asked.links else Generator,
         )
         for number in range(venues)
     ]

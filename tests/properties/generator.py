@@ -9,9 +9,12 @@ import itertools
 from collections.abc import Callable
 from random import Random
 
+from msgspec.structs import replace
+
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import KillScope, Phase
+from oms.messages.records import RULES_KNOWN
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties import operations, orders, venues, wrong
@@ -24,6 +27,7 @@ from tests.scenarios.core_lacks import CORE_HAS
 
 CALL_REPAIRS = 0.02  # calls last, so that orders come together in them
 TRIP_REPAIRS = 0.1
+TAKER_SHARE = 0.45
 CALLING_SHARE = 0.25  # venues whose calls begin and end all the time
 DEEP_SHARE = 0.2
 CROWDED_SHARE = 0.2  # of the deep ones
@@ -163,6 +167,41 @@ class Generator:
         if quiet:
             return ac.SetPhase(*sign, rng.choice((0, rng.choice(quiet))), Phase.CONTINUOUS)
         return None
+
+
+class LinkGenerator(Generator):
+    """A venue of rule version 9 with room, money and shares, in which links are accepted and trade.
+
+    In most other venues, a limit or a lack of funds rejects the majority of the links.
+    """
+
+    def __init__(self, rng: Random, *, parts: frozenset[str] = CORE_HAS) -> None:
+        super().__init__(rng, parts=parts)
+        opening = venues.opening(rng, is_deep=True)
+        self._opening = [
+            step._replace(planned=tuple(_for_links(planned) for planned in step.planned))
+            for step in (self._naming.opened(opening) if self._naming else opening)
+        ]
+        self._is_crowded = self._dice.is_deep = False
+        self._linking.link_share = 0.35
+
+    def _repair(self, venue: Venue) -> c.Command | None:
+        """Add plain orders that trade, so that entries and legs are filled."""
+        command = super()._repair(venue)
+        if command is None and self._dice.rng.random() < TAKER_SHARE:
+            return orders.taker(self._dice, venue)
+        return command
+
+
+def _for_links(planned: Planned) -> Planned:
+    if not isinstance(planned.command, c.Genesis) or planned.command.records_following == 0:
+        return planned
+    return Planned(
+        replace(
+            planned.command, rule_version=RULES_KNOWN, trades_max=50, stops_max=0,
+            trailing_stops_max=0, client_order_ids_max=0,
+        )
+    )  # fmt: skip
 
 
 def _cut(rng: Random, order: Order) -> c.CutOrder:

@@ -27,7 +27,7 @@ class Linking:
 
     def __init__(self, rng: Random, dice: Dice) -> None:
         self._rng, self._dice = rng, dice
-        self._link_share = rng.choice((0.05, 0.2, 0.4))
+        self.link_share = rng.choice((0.05, 0.2, 0.4))
         self._call_share = rng.choice((0.0, 0.03, 0.15))
         self._limit_share = rng.choice((0.0, 0.0, 0.01))
 
@@ -44,7 +44,7 @@ class Linking:
             return command
         if command.ord_type <= OrdType.LIMIT and rng.random() < self._call_share:
             command = replace(command, time_in_force=rng.choice(CALL_TIMES), expire_ns=0)
-        return self._link(venue, command) if rng.random() < self._link_share else command
+        return self._link(venue, command) if rng.random() < self.link_share else command
 
     def _link(self, venue: Venue, order: c.NewOrder) -> c.NewLink:
         """A link with the order as its entry, or legs like the order."""

@@ -13,7 +13,7 @@ from oms._core.admin.split_ratio cimport (
 )
 from oms._core.admin.split_stops cimport StopPrices, added_hold, leaves_after, stop_prices_in
 from oms._core.books.calls cimport Call
-from oms._core.books.links cimport link_of
+from oms._core.books.link_table cimport link_of
 from oms._core.books.order_book cimport book_link, book_unlink
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP,

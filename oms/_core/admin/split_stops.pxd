@@ -5,7 +5,7 @@ nothing. oms/reference/split_stops.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
-from oms._core.books.links cimport Link, entry_slot, is_leg, link_of
+from oms._core.books.link_table cimport Link, entry_slot, is_leg, link_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.fees cimport fee_at_most

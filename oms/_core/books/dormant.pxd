@@ -5,7 +5,7 @@ waits for its entry, or an order that waits for its call. The lists are in order
 use the fields `next` and `prev`, which an order in the book uses for its level.
 """
 
-from oms._core.books.links cimport Link, Links, link_index
+from oms._core.books.link_table cimport Link, Links, link_index
 from oms._core.books.order_pool cimport ORDER_STOP, Order
 from oms._core.books.triggers cimport Stop
 from oms._core.layout.types cimport *

@@ -58,7 +58,7 @@ cdef enum:
     ORDER_NAMED = 512  # has a client order id (order_names.pxd)
     ORDER_HAS_ECHO = 1024  # has text to echo before its events
     ORDER_HAS_TERMS = 2048  # has terms, which are repeated before its events
-    ORDER_LINKED = 4096  # is in a link (links.pxd)
+    ORDER_LINKED = 4096  # is in a link (link_table.pxd)
     ORDER_DORMANT = 8192  # waits for its entry or its call, in no book or watch (dormant.pxd)
     ORDER_CALLED = ORDER_NAMED | ORDER_HAS_ECHO
     ORDER_KEPT = ORDER_CALLED | ORDER_LINKED  # the bits that a replace keeps

@@ -4,7 +4,7 @@ Called by mass cancels. Promises: changes nothing; uses the state at the moment 
 examined, so that each canceled order makes room for the others.
 """
 
-from oms._core.books.links cimport is_leg
+from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_book cimport side_of
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_STOP, Order
 from oms._core.checks.limit_checks cimport exposure_of, is_position_beyond, is_short

@@ -5,7 +5,7 @@ shares or room. Nothing changes here but used order rates and recent orders. Unl
 single order, these compute the figures of a rejection at once (oms/reference/link_checks.py).
 """
 
-from oms._core.books.links cimport Holds, Link, entry_slot, first_leg, is_leg, leg_slots, link_of
+from oms._core.books.link_table cimport Holds, Link, entry_slot, first_leg, is_leg, leg_slots, link_of
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MARKET, ORDER_STOP, Order, is_lasting
 from oms._core.checks.hidden cimport is_hiding
@@ -144,18 +144,17 @@ cdef inline bint is_member_refused(
     cdef const OrderRecord* entry = &link.records[0]
     cdef Terms* terms = &link.terms[place]
     cdef bint has_entry = first_leg(link.policy)
-    cdef Instrument* instrument
-    cdef Market market
+    cdef Instrument* instrument = &state.instruments[0]  # Scratch, unless the leg is dormant.
+    cdef Market market = Market(0, 0)
     cdef uint32_t gate = 0
     cdef uint8_t reason = check_admission(state, session, record, terms, &gate)
-    cdef bint is_ahead = has_entry and place > 0 and reason == REJECT_NONE
-    if is_ahead:
+    if has_entry and place > 0 and reason == REJECT_NONE:
         instrument = &state.instruments[record.instrument_id]
         market = market_at_release(
             instrument, entry.ord_type, entry.side == SIDE_BUY,
             link.terms[0].stop_price if is_stop(entry.ord_type) else entry.price,
         )
-        swap_market(instrument, &market)
+    swap_market(instrument, &market)
     if reason == REJECT_NONE:
         reason = check_new_terms(state, record, gate, terms)
     if reason == REJECT_NONE and has_entry and place == 0:
@@ -165,8 +164,7 @@ cdef inline bint is_member_refused(
     link.refusal.reason = reason
     if reason:
         measure(state, session, record, NULL, terms, &link.refusal)
-    if is_ahead:
-        swap_market(instrument, &market)
+    swap_market(instrument, &market)
     return reason != REJECT_NONE
 
 

@@ -4,7 +4,7 @@ Each leg holds like any other order, and the link adds a correction, so that not
 know whether an order is linked. oms/reference/link_holds.py has the rule.
 """
 
-from oms._core.books.links cimport Holds, Link, entry_slot, leg_slots
+from oms._core.books.link_table cimport Holds, Link, entry_slot, leg_slots
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, Order
 from oms._core.checks.fees cimport fee_at_most

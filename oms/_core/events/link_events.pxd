@@ -3,7 +3,7 @@
 order_events.pxd calls it only for orders with the flag. trading/links.pxd acts on the notes.
 """
 
-from oms._core.books.links cimport (
+from oms._core.books.link_table cimport (
     EntryFill, Member, change_of, is_leg, link_place, member_follows, member_of, note_loss,
 )
 from oms._core.books.order_pool cimport Order, slot_of_any

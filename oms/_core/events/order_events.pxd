@@ -7,7 +7,7 @@ to a resting order.
 """
 
 from oms._core.books.levels cimport Level
-from oms._core.books.links cimport member_of
+from oms._core.books.link_table cimport member_of
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_HAS_FEES, ORDER_HAS_PUBLIC_ID, ORDER_HIDDEN, ORDER_LINKED, ORDER_NAMED,

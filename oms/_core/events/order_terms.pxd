@@ -6,7 +6,7 @@ before rule version 7 only entries and refusals have them.
 
 from libc.string cimport memmove, memset
 
-from oms._core.books.links cimport link_place, member_of
+from oms._core.books.link_table cimport link_place, member_of
 from oms._core.books.order_pool cimport (
     ORDER_HAS_TERMS, ORDER_LINKED, ORDER_STOP, Order, slot_of_any,
 )

@@ -5,7 +5,7 @@ every replica for the same log; no address and no arrangement of a table enters 
 """
 
 from oms._core.books.calls cimport Call, call_queue_at
-from oms._core.books.links cimport Link, link_of
+from oms._core.books.link_table cimport Link, link_of
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_TERMS, ORDER_LINKED,
     ORDER_MARKET, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, free_slots, public_id_of,

@@ -5,7 +5,7 @@ later parts refer to it by the slot of one of its orders. Its holds are computed
 """
 
 from oms._core.books.dormant cimport released_add
-from oms._core.books.links cimport (
+from oms._core.books.link_table cimport (
     EntryFill, LINK_HAS_THREE, LINK_PLACE, LINK_SHAPE, Link, Member, first_leg, leg_slots,
     link_index, link_of, link_place, link_take, slot_at,
 )

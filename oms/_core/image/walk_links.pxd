@@ -7,7 +7,7 @@ broken invariant.
 from libc.string cimport memcmp
 
 from oms._core.books.dormant cimport DORMANT_LEGS, DORMANT_LISTS, Dormant, dormant_list
-from oms._core.books.links cimport Holds, Link, entry_slot, is_leg, leg_slots
+from oms._core.books.link_table cimport Holds, Link, entry_slot, is_leg, leg_slots
 from oms._core.books.order_index cimport is_indexed
 from oms._core.books.order_pool cimport (
     ORDER_COLD, ORDER_DORMANT, ORDER_MARKET, ORDER_ON_AUCTION, ORDER_STOP, Order, has_time,

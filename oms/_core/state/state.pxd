@@ -12,7 +12,7 @@ from oms._core.books.chain_table cimport ChainTable, chain_close, chain_open
 from oms._core.books.dormant cimport Dormant
 from oms._core.books.ladder cimport ladder_close
 from oms._core.books.levels cimport LevelPool, levels_close, levels_open
-from oms._core.books.links cimport EntryFill, Links, links_close, links_open
+from oms._core.books.link_table cimport EntryFill, Links, links_close, links_open
 from oms._core.books.order_book cimport Book
 from oms._core.books.order_pool cimport Order, OrderPool, pool_close, pool_open
 from oms._core.books.peg_list cimport Pegs, pegs_close, pegs_open

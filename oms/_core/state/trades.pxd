@@ -7,7 +7,7 @@ its trades can be busted. Promises: reads only.
 
 from libc.stdint cimport uint32_t, uint64_t
 
-from oms._core.books.links cimport EntryFill, Link
+from oms._core.books.link_table cimport EntryFill, Link
 from oms._core.state.order_names cimport OrderName
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport TradeRecord

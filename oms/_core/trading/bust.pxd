@@ -5,7 +5,7 @@ dispatcher. Promises: exactly the money, shares and fees of the trade are return
 open again; a trade is busted once.
 """
 
-from oms._core.books.links cimport Link, change_of
+from oms._core.books.link_table cimport Link, change_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_NAMED, Order, fees_of
 from oms._core.events.known_names cimport standing_of
 from oms._core.events.name_events cimport in_force_of, lead, name_event

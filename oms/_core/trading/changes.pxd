@@ -5,7 +5,7 @@ or one outcome for the gateway, then all that follows from it. `link`: the order
 (order_index.pxd). `cancel_order` and `replace_order` return like `new_order` (orders.pxd).
 """
 
-from oms._core.books.links cimport is_leg, note_loss
+from oms._core.books.link_table cimport is_leg, note_loss
 from oms._core.books.order_book cimport reach_to, tradable_level
 from oms._core.books.order_index cimport index_add, index_find, index_remove
 from oms._core.books.order_pool cimport (

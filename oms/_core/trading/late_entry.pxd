@@ -5,7 +5,7 @@ Such an order is checked again only for kill switches and restrictions. It keeps
 
 from libc.string cimport memset
 
-from oms._core.books.links cimport link_of
+from oms._core.books.link_table cimport link_of
 from oms._core.books.order_index cimport index_remove
 from oms._core.books.order_pool cimport ORDER_LINKED, Order, has_time, is_lasting
 from oms._core.books.timers cimport timer_drop, timer_due

@@ -4,7 +4,7 @@ named_links.pxd calls it after the checks, so that it can set each order's clien
 oms/reference/link_entry.py has the rule.
 """
 
-from oms._core.books.links cimport (
+from oms._core.books.link_table cimport (
     LINK_SHAPE, Link, Member, change_of, first_leg, link_bits_at, link_index, link_take,
 )
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_LINKED

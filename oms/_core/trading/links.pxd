@@ -7,7 +7,7 @@ each peg that moves and each cancel by the venue. oms/reference/links.py has the
 from libc.string cimport memset
 
 from oms._core.books.dormant cimport Dormant, released_add, released_remove
-from oms._core.books.links cimport (
+from oms._core.books.link_table cimport (
     Link, LinkChange, change_of, entry_slot, first_leg, leg_slots, link_free, link_of, slot_at,
 )
 from oms._core.books.order_pool cimport Order

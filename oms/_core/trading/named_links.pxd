@@ -6,7 +6,7 @@ is known from the same link. oms/reference/named_links.py has the rule.
 
 from libc.string cimport memset
 
-from oms._core.books.links cimport Link, link_bits_at
+from oms._core.books.link_table cimport Link, link_bits_at
 from oms._core.checks.link_checks cimport NewLink, is_link_refused, refuses
 from oms._core.checks.numbering cimport next_number, use_number
 from oms._core.events.known_names cimport (

@@ -5,7 +5,7 @@ Called by the commands that enter and change orders. Promises: only this file co
 order at its session and account.
 """
 
-from oms._core.books.links cimport member_follows
+from oms._core.books.link_table cimport member_follows
 from oms._core.books.order_pool cimport (
     ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_LINKED, ORDER_NAMED, Order, pool_take,
 )

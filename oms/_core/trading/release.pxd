@@ -5,7 +5,7 @@ the rule.
 """
 
 from oms._core.books.dormant cimport Dormant, dormant_remove, due_in, released_remove
-from oms._core.books.links cimport Link, change_of, leg_slots
+from oms._core.books.link_table cimport Link, change_of, leg_slots
 from oms._core.books.order_pool cimport (
     FeeTerms, ORDER_COLD, ORDER_DORMANT, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_MARKET, ORDER_STOP,
     Order,

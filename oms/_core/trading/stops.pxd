@@ -10,7 +10,7 @@ from libc.stdlib cimport qsort
 from oms._core.books.dormant cimport dormant_remove, due_in
 from oms._core.books.ladder cimport Ladder
 from oms._core.books.levels cimport Level, level_drop
-from oms._core.books.links cimport is_leg
+from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_index cimport index_add, index_remove
 from oms._core.books.order_pool cimport (
     ORDER_COLD, ORDER_DORMANT, ORDER_HAS_FEES, ORDER_KEPT, ORDER_STOP, Order, has_time,

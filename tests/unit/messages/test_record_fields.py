@@ -13,7 +13,8 @@ from oms.messages.record_fields import batch_commands, batch_summary, command_fi
 
 NOW_NS = 1_790_000_000_000_000_000
 UNIONS = (c.OrderCommand, c.SessionCommand, ac.AdminCommand)
-KINDS = [kind for union in UNIONS for kind in get_args(union) if kind is not c.Named] + [c.Genesis]
+GROUPS = (c.Named, c.NewLink)  # These are several records.
+KINDS = [kind for union in UNIONS for kind in get_args(union) if kind not in GROUPS] + [c.Genesis]
 BYTES = {
     "cl_ord_id",
     "firm",
@@ -86,6 +87,16 @@ def test_a_named_command_is_shown_record_by_record() -> None:
         "side": "SELL", "session_id": 2, "conn_epoch": 1, "client_seq": 9, "not_after_ns": 5,
         "order_qty": 7,
     }  # fmt: skip
+
+
+def test_a_link_is_shown_order_by_order() -> None:
+    link = c.NewLink(2, 1, 9, 5, 32, (example(c.NewOrder), example(c.NewOrder)))
+    (alone,) = batch_commands(pack_batch(NOW_NS, [example(c.NewOrder)]))
+    first, last = batch_commands(pack_batch(NOW_NS, [link]))
+    assert (first.kind, last.kind) == ("LINK_MEMBER", "NEW_LINK")
+    assert first.fields == last.fields
+    assert last.fields.keys() == alone.fields.keys()
+    assert (last.fields["client_seq"], last.fields["price"]) == (9, alone.fields["price"])
 
 
 def test_a_batch_is_summed_up_by_kinds() -> None:

@@ -97,6 +97,7 @@ SAMPLES: dict[CommandKind | LaterKind, c.Command] = {
         3 << 40, 4 << 40, 5 << 40, 6 << 40, 7 << 40,
     ),
     CommandKind.SET_RESTRICTION: ac.SetRestriction(*SIGN, 7, 9, 12, 1),
+    LaterKind.SET_DAY_LIMITS: ac.SetDayLimits(*SIGN, 0x21222324, 3, 4, 0x31323334, -5, 6),
     CommandKind.SET_SELF_TRADE: ac.SetSelfTrade(*SIGN, 9, 0x21222324, 4),
     CommandKind.ADMIN_MASS_CANCEL: ac.AdminMassCancel(
         *SIGN, 0x21222324, 0x31323334, 0x41424344, 2
@@ -127,6 +128,11 @@ NAMED: dict[CommandKind, c.Named] = {
         b"E" * 64 + b"F" * 64,
     ),
 }  # fmt: skip
+LINK = c.NewLink(
+    *SIGN, 0x70, (NAMED[CommandKind.NAMED_NEW_ORDER].request,) * 2,
+    (c.LinkName(b"ENTRY", b"DESK-7"), c.LinkName(b"LEG")), *NAME[1:],
+)  # fmt: skip
+LINK_KINDS = (CommandKind.LINK_MEMBER, CommandKind.NEW_LINK)
 
 
 def test_login_may_have_a_time_limit() -> None:
@@ -137,7 +143,7 @@ def test_login_may_have_a_time_limit() -> None:
 
 def test_every_kind_has_a_sample() -> None:
     """A kind that is added later must be pinned here too."""
-    assert {*SAMPLES, *NAMED, CommandKind.ORDER_NAME} == {*CommandKind, *LaterKind}
+    assert {*SAMPLES, *NAMED, *LINK_KINDS, CommandKind.ORDER_NAME} == {*CommandKind, *LaterKind}
 
 
 @pytest.mark.parametrize("kind", NAMED)
@@ -156,12 +162,19 @@ def test_named_command_is_a_group_of_records(kind: CommandKind) -> None:
     assert [*group[1 : 1 - COMMAND_BYTES : COMMAND_BYTES]] == [*range(count - 1, 0, -1)]  # roles
 
 
+def test_each_order_of_a_link_follows_its_own_names() -> None:
+    name, (member, last) = CommandKind.ORDER_NAME, LINK_KINDS
+    assert [*pack_batch(0, [LINK])[32::COMMAND_BYTES]] == [name, name, member, name, last]
+    assert record_count(LINK) == 5
+
+
 def test_commands_equal_the_golden_file() -> None:
     """A log written by this version stays readable."""
     golden = json.loads(GOLDEN.read_text())
     assert golden["version"] == records.BATCH_VERSION
     packed = {kind.name: pack_batch(0, [SAMPLES[kind]])[32:].hex() for kind in SAMPLES}
     packed |= {kind.name: pack_batch(0, [NAMED[kind]])[32:].hex() for kind in NAMED}
+    packed["NEW_LINK"] = pack_batch(0, [LINK])[32:].hex()
     assert packed == golden["commands"]
 
 
