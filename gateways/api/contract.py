@@ -10,6 +10,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
+from oms.bounds import LINK_ORDERS_MAX
 from oms.gateways.api import fields
 
 ENTER_WITHIN_MS: Final = 5_000  # after its arrival a request takes effect within this time or never
@@ -21,8 +22,8 @@ DEPTH_MAX: Final = 100
 # ---- requests
 
 
-class OrderEntry(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """A new order."""
+class LinkedOrder(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+    """One new order of a link."""
 
     symbol: fields.Name
     side: fields.Side
@@ -43,6 +44,23 @@ class OrderEntry(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
     trigger: fields.Trigger | None = None  # for stop orders; the default is LAST_TRADE
     trail: fields.Decimal | None = None  # for trailing stops: the distance from the market's price
     peg_offset: fields.SignedDecimal | None = None
+
+
+class OrderEntry(LinkedOrder, frozen=True, kw_only=True):
+    """A new order."""
+
+    enter_within_ms: Annotated[int, Meta(ge=1, le=ENTER_WITHIN_MS)] = ENTER_WITHIN_MS
+    take_profit: fields.Decimal | None = None  # This or `stop_loss` makes it the entry of a link.
+    stop_loss: fields.Decimal | None = None
+
+
+class LinkEntry(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+    """A new link: an entry with one or two legs, or two legs without an entry."""
+
+    entry: LinkedOrder | None = None
+    legs: Annotated[list[LinkedOrder], Meta(min_length=1, max_length=LINK_ORDERS_MAX - 1)]
+    reduces: bool = True
+    protects: bool = True
     enter_within_ms: Annotated[int, Meta(ge=1, le=ENTER_WITHIN_MS)] = ENTER_WITHIN_MS
 
 
@@ -112,6 +130,20 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     trail: str | None = None
     peg_offset: str | None = None
     is_triggered: bool = False  # a stop order that has entered the book
+    link_id: str | None = None
+    link_role: fields.LinkRole | None = None
+    is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
+
+
+class Link(msgspec.Struct, frozen=True, kw_only=True):
+    """The current state of a link's orders."""
+
+    link_id: str
+    entry: Order | None
+    legs: list[Order]
+    reduces: bool
+    protects: bool
+    is_open: bool
 
 
 class Orders(msgspec.Struct, frozen=True):
@@ -159,6 +191,7 @@ class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", ta
     last_qty: str | None = None
     last_price: str | None = None
     reason: str | None = None  # why a request was refused
+    cause: str | None = None  # why the order was canceled, reduced or restated
 
 
 class OrderEvents(msgspec.Struct, frozen=True):
@@ -205,6 +238,26 @@ class Limit(msgspec.Struct, frozen=True):
     symbol: str | None = None  # for LONG and SHORT
 
 
+DayLimitName = Literal["LOSS", "VALUE", "FILLS"]
+
+
+class DayLimit(msgspec.Struct, frozen=True):
+    """A daily limit of an account, and how much of it has been used today."""
+
+    name: DayLimitName
+    used: str
+    most: str
+
+
+class Trip(msgspec.Struct, frozen=True):
+    """The daily limit that has made an account close-only."""
+
+    name: DayLimitName
+    used: str  # This and `most` are the figures at the moment of the trip.
+    most: str
+    detail: str
+
+
 class Account(msgspec.Struct, frozen=True, kw_only=True):
     """The current state of an account."""
 
@@ -215,6 +268,8 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     is_killed: bool
     seq: str
     limits: list[Limit] = []  # only those that are set
+    day_limits: list[DayLimit] = []  # likewise
+    trip: Trip | None = None
 
 
 class Accounts(msgspec.Struct, frozen=True):

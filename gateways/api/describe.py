@@ -16,12 +16,23 @@ from oms.gateways.api.names import Label, Names
 from oms.gateways.api.order_states import Fill
 from oms.gateways.api.text import write_decimal, write_time
 from oms.messages import words
-from oms.messages.enums import EventKind
+from oms.messages.enums import DayLimit, EventKind
 from oms.messages.event_records import unpack_auction, unpack_book_top, unpack_event
 from oms.messages.history import report_number
-from oms.messages.order import BUSTED, EXECUTED, REFUSALS, Happened, OrderState, StoredOrder
+from oms.messages.order import (
+    BUSTED,
+    CANCELED,
+    EXECUTED,
+    REFUSALS,
+    RESTATED,
+    Happened,
+    OrderState,
+    StoredOrder,
+)
+from oms.messages.reasons import RestatedReason
+from oms.messages.refusals import trip_text
 from oms.messages.terms import Unit, named_terms
-from oms.messages.views import AccountView, BookView, InstrumentView, LevelView
+from oms.messages.views import AccountView, BookView, DayLimitsView, InstrumentView, LevelView
 from oms.messages.words import MONEY_DIGITS
 
 _AVERAGE_DIGITS: Final = 6
@@ -33,6 +44,7 @@ _SIDES = cast("dict[int, fields.Side]", words.SIDES)
 _STATUSES = cast("dict[int, fields.OrdStatus]", words.STATUSES)
 _ORD_TYPES = cast("dict[int, fields.OrdType]", words.ORD_TYPES)
 _TIMES = cast("dict[int, fields.TimeInForce]", words.TIMES_IN_FORCE)
+_CAUSES: Final = {CANCELED: words.CANCELS, RESTATED: words.Words(RestatedReason)}
 
 
 def _unless_0(units: int, scale: int) -> str | None:
@@ -62,7 +74,9 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         fee=write_decimal(state.fee, MONEY_DIGITS), ord_status=_STATUSES[state.status],
         reason=state.reason or None, created_at=write_time(state.created_ns),
         updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
-        is_hidden=state.is_hidden,
+        is_hidden=state.is_hidden, is_dormant=state.is_dormant,
+        link_id=str(state.link_id) if state.link_id else None,
+        link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
     )  # fmt: skip
     return replace(found, **_terms(state, label)) if any(state.terms) else found
 
@@ -79,6 +93,19 @@ def _terms(state: OrderState, label: Label) -> dict[str, str | bool]:
             scale = label.price_scale if is_price else label.quantity_scale
             found[term.name] = write_decimal(value, scale)
     return found
+
+
+def link(orders: list[tuple[OrderState, c.Order]]) -> c.Link:
+    """A link, from the states and descriptions of its orders in the order of the request."""
+    shape = orders[0][0].link
+    return c.Link(
+        link_id=str(shape.link_id),
+        entry=None if shape.is_leg else orders[0][1],
+        legs=[described for state, described in orders if state.link.is_leg],
+        reduces=shape.reduces,
+        protects=shape.protects,
+        is_open=any(not state.is_over for state, _ in orders),
+    )
 
 
 def average(value: int, quantity: int, price_scale: int) -> str:
@@ -119,6 +146,7 @@ def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
         last_qty=write_decimal(event.qty, quantity_scale) if is_trade else None,
         last_price=write_decimal(event.price, price_scale) if is_trade else None,
         reason=words.REFUSALS[event.reason] if event.kind in REFUSALS else None,
+        cause=_CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None,
     )  # fmt: skip
 
 
@@ -211,7 +239,32 @@ def account(found: AccountView, names: Names, event_seq: int) -> c.Account:
         is_killed=found.is_killed,
         seq=str(event_seq),
         limits=_limits_used(found, names),
+        day_limits=[] if found.day_limits is None else _day_limits_used(found.day_limits),
+        trip=None if found.day_limits is None else _trip(found.day_limits),
     )
+
+
+def _day_limits_used(day: DayLimitsView) -> list[c.DayLimit]:
+    rows = (
+        (DayLimit.LOSS, day.day_loss, day.max_day_loss),
+        (DayLimit.VALUE, day.day_value, day.max_day_value),
+        (DayLimit.FILLS, day.day_fills, day.max_day_fills),
+    )
+    return [c.DayLimit(*_day_figures(limit, used, most)) for limit, used, most in rows if most]
+
+
+def _trip(day: DayLimitsView) -> c.Trip | None:
+    if not day.tripped_by:
+        return None
+    used, most = day.tripped_used, day.tripped_limit
+    detail = trip_text(day.tripped_by, used=used, most=most)
+    return c.Trip(*_day_figures(DayLimit(day.tripped_by), used, most), detail)
+
+
+def _day_figures(limit: DayLimit, used: int, most: int) -> tuple[c.DayLimitName, str, str]:
+    digits = 0 if limit == DayLimit.FILLS else MONEY_DIGITS
+    name = cast("c.DayLimitName", limit.name)
+    return name, write_decimal(used, digits), write_decimal(most, digits)
 
 
 def _limits_used(found: AccountView, names: Names) -> list[c.Limit]:

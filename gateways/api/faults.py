@@ -67,25 +67,32 @@ _IN_WORDS: Final = (
     (re.compile(r"Expected `int` <= (\d+)"), r"must be at most \1"),
     (re.compile(r"Expected `str` of length >= (\d+)"), r"must not be empty"),
     (re.compile(r"Expected `str` of length <= (\d+)"), r"must have at most \1 characters"),
+    (re.compile(r"Expected `array` of length >= (\d+)"), r"must not be empty"),
+    (re.compile(r"Expected `array` of length <= (\d+)"), r"must have at most \1 items"),
     (re.compile(r"Expected `(\w+).*`, got `(\w+)`"), r"must be of type \1, not \2"),
 )
 _OURS: Final = others_words("fields")
 
 
 def read_json(text: bytes, decoder: msgspec.json.Decoder[_T]) -> _T:
-    """Decode a request: an object without nested ones, each key once. Raises: Refusal."""
+    """Decode a request: an object in which no key is repeated, at any depth. Raises: Refusal."""
     try:
         found = decoder.decode(text)
     except msgspec.ValidationError as error:
         raise wrong(str(error), decoder.type) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise Refusal("MALFORMED", f"the request is not valid JSON: {error}") from None
-    if text.count(b":") != len(_by_key(text)):  # a key is there twice, or a value contains a colon
-        keys = [key for key, _ in json.loads(text, object_pairs_hook=list)]
-        for key in keys:
-            if keys.count(key) > 1:
-                raise wrong_field(key, "appears twice")
+    if text.count(b":") != len(_by_key(text)):  # A key is repeated, or a value contains a colon.
+        json.loads(text, object_pairs_hook=_reject_repeated_keys)
     return found
+
+
+def _reject_repeated_keys(pairs: list[tuple[str, object]]) -> None:
+    seen = set()
+    for key, _ in pairs:
+        if key in seen:
+            raise wrong_field(key, "appears twice")
+        seen.add(key)
 
 
 def read_query(text: bytes) -> dict[str, str]:
@@ -107,9 +114,9 @@ def wrong(text: str, kind: type[msgspec.Struct] | None = None) -> Refusal:
         detail = "is required"
     elif unknown := _UNKNOWN.search(detail):
         name = unknown[1]
-        detail = f"is not a known field{_suggest_field(unknown[1], kind)}"
-    elif (value := _ENUM.search(detail)) and kind is not None:
-        allowed = ", ".join(_allowed_words(kind, path.lstrip(".")))
+        detail = f"is not a known field{_suggest_field(unknown[1], _class_at(path, kind))}"
+    elif (value := _ENUM.search(detail)) and (owner := _class_at(path.rpartition(".")[0], kind)):
+        allowed = ", ".join(_allowed_words(owner, path.rpartition(".")[2]))
         detail = f"must be one of {allowed}, not {value[1]}"
     else:
         found = ((pattern.search(detail), words) for pattern, words in _IN_WORDS)
@@ -120,6 +127,14 @@ def wrong(text: str, kind: type[msgspec.Struct] | None = None) -> Refusal:
         pointer += "/" + name.replace("~", "~0").replace("/", "~1")  # RFC 6901
     field = f"{path}.{name}".strip(".") or "the body"
     return Refusal("MALFORMED", f"{field} {detail}", errors=(Fault(pointer, detail),))
+
+
+def _class_at(path: str, kind: type[msgspec.Struct] | None) -> type[msgspec.Struct] | None:
+    """The class of the object at a path such as `.legs[1]` within a request of that class."""
+    for field in re.findall(r"\.(\w+)", path):
+        hints = get_args(get_type_hints(kind).get(field)) if kind else ()
+        kind = next((hint for hint in hints if hasattr(hint, "__struct_fields__")), None)
+    return kind
 
 
 def _suggest_field(name: str, kind: type[msgspec.Struct] | None) -> str:

@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Meta
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe
+from oms.gateways.api import describe, link_members, links
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route, since_ns
 from oms.gateways.api.fields import ClientOrderId, Name, Time, TradingDate
 from oms.gateways.api.order_life import order_life
@@ -25,7 +25,7 @@ from oms.messages.enums import Entitlement
 Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
 _NAME_BYTES: Final = 18
 _T = TypeVar("_T")
-_R = TypeVar("_R", c.OrderEntry, c.OrderChange)
+_R = TypeVar("_R", c.OrderEntry, c.OrderChange, c.LinkEntry)
 
 
 class ExecutionsWanted(NoParameters, frozen=True, kw_only=True):
@@ -56,22 +56,30 @@ async def _enter(call: Call) -> Answer:
     """Place an order.
 
     Returns the order after matching, with status 201. A repeated request with the same
-    `client_order_id` places no second order, and returns the first order with status 200.
+    `client_order_id` places no second order, and returns the first order with status 200. With
+    `take_profit` or `stop_loss`, the order becomes the entry of a link, and has a `link_id`.
     """
-    entry = _in_time(call, call.expect(c.OrderEntry))
-    name = entry.client_order_id or _made_up_name(call.signed)
-    order, is_repeat = await call.venue.enter(call.asker, entry, name)
+    entry = in_time(call, call.expect(c.OrderEntry))
+    name = entry.client_order_id or made_up_name(call.signed)
+    bracket = link_members.of_order(entry, name)
+    if bracket is None:
+        order, is_repeat = await call.venue.enter(call.asker, entry, name)
+    else:
+        link, is_repeat = await links.enter(call.venue, call.asker, bracket)
+        if link.entry is None:
+            raise Refusal("NOT_FOUND", f"the entry of link {link.link_id} is no longer kept")
+        order = link.entry
     return Answer(order, 200 if is_repeat else 201, is_repeat)
 
 
-def _in_time(call: Call, request: _R) -> _R:
+def in_time(call: Call, request: _R) -> _R:
     """Shorten the time within which a request may take effect to that of its call."""
     if request.enter_within_ms <= call.within_ms:
         return request
     return msgspec.structs.replace(request, enter_within_ms=call.within_ms)
 
 
-def _made_up_name(signed: bytes) -> str:
+def made_up_name(signed: bytes) -> str:
     """An id for an order without one. A copied signed request gets the same, and enters nothing."""
     seed = blake2b(signed, digest_size=_NAME_BYTES).digest() if signed else None
     return "made-" + urlsafe_b64encode(seed or os.urandom(_NAME_BYTES)).decode()
@@ -103,7 +111,7 @@ async def _change(call: Call) -> Answer:
     the request safe to repeat.
     """
     order = await _order(call, is_target=True)
-    change = _in_time(call, call.expect(c.OrderChange))
+    change = in_time(call, call.expect(c.OrderChange))
     order, is_repeat = await call.venue.change(call.asker, order, change)
     return Answer(order, is_repeat=is_repeat)
 
@@ -130,10 +138,15 @@ async def _order(call: Call, *, is_target: bool = False) -> c.Order:
     if isinstance(call.parameters, NamedOrder):
         name = call.parameters.client_order_id
         return await call.venue.order_by_name(call.asker, name, is_target=is_target)
-    text = call.path["order_id"]
+    return await call.venue.order(call.asker, id_in_path(call, "order_id"), reads=not is_target)
+
+
+def id_in_path(call: Call, variable: str) -> int:
+    """The order ID or link ID in the request's path. Raises: Refusal."""
+    text = call.path[variable]
     if not text.isascii() or not text.isdigit() or len(text) > 20:
-        raise Refusal("NOT_FOUND", f"order_id must be a number, not {text!r}")
-    return await call.venue.order(call.asker, int(text), reads=not is_target)
+        raise Refusal("NOT_FOUND", f"{variable} must be a number, not {text!r}")
+    return int(text)
 
 
 async def _cancel_all(call: Call) -> Answer:
@@ -230,8 +243,8 @@ def _past(call: Call, wanted: ExecutionsWanted) -> DayQuery | None:
     )  # fmt: skip
 
 
-_ENTRY: Final = ("CLIENT_ORDER_ID_USED", "TOO_LATE", "OUTCOME_UNKNOWN", "UNAVAILABLE")
-_CHANGE: Final = (*_ENTRY, "NOT_FOUND", "ORDER_NOT_CANCELABLE")
+ENTRY_PROBLEMS: Final = ("CLIENT_ORDER_ID_USED", "TOO_LATE", "OUTCOME_UNKNOWN", "UNAVAILABLE")
+CHANGE_PROBLEMS: Final = (*ENTRY_PROBLEMS, "NOT_FOUND", "ORDER_NOT_CANCELABLE")
 _BY_ID: Final = "/v1/orders/{order_id}"
 _BY_NAME: Final = "/v1/orders/by-client-order-id"
 
@@ -241,12 +254,12 @@ def _changes(path: str, parameters: type[NoParameters]) -> tuple[Route, Route]:
     return (
         Route(
             "PATCH", path, _change, c.Order, takes=c.OrderChange, parameters=parameters,
-            needs=Entitlement.ENTER, counts_as="orders", problems=_CHANGE,
+            needs=Entitlement.ENTER, counts_as="orders", problems=CHANGE_PROBLEMS,
         ),
         Route(
             "DELETE", path, _cancel_by_name if path == _BY_NAME else _cancel, c.Order,
             parameters=parameters,
-            needs=Entitlement.CANCEL, counts_as="cancels", problems=_CHANGE,
+            needs=Entitlement.CANCEL, counts_as="cancels", problems=CHANGE_PROBLEMS,
         ),
     )  # fmt: skip
 
@@ -255,7 +268,7 @@ _OF_DAY: Final = ("NOT_OFFERED",)
 ORDER_ROUTES: Final = (
     Route(
         "POST", "/v1/orders", _enter, c.Order, takes=c.OrderEntry, needs=Entitlement.ENTER,
-        counts_as="orders", statuses=(201, 200), problems=_ENTRY,
+        counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS,
     ),
     Route(
         "GET", "/v1/orders", _orders, c.Orders,

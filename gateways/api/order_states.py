@@ -12,6 +12,7 @@ from typing import Final
 import msgspec
 from sortedcontainers import SortedDict
 
+from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.event_records import Event
 from oms.messages.order import BUSTED, EXECUTED, Happened, Orders, OrderState, named_order, recall
 from oms.messages.terms import TERMS
@@ -123,6 +124,23 @@ class OrderStates(Orders):
         ends = (None, order_id or None) if is_newest_first else (order_id, None)
         found: Iterator[int] = self._sorted.irange(*ends, (False, False), reverse=is_newest_first)
         return found
+
+    @staticmethod
+    def first_ids(link_id: int) -> range:
+        """The order IDs with which the orders of that link can have been accepted."""
+        return range(link_id, link_id + LINK_ORDERS_MAX)
+
+    def of_link(self, link_id: int) -> list[OrderState]:
+        """The orders of a link that are still kept here, in the order of the request."""
+        if not link_id:
+            return []
+        near = filter(None, map(self.by_id.get, self.first_ids(link_id)))
+        found = [order for order in near if order.link_id == link_id]
+        if not (found and (found[0].is_named or len(found) == found[0].link.size)):
+            # A replace over OUCH gives an order a new, higher order ID.
+            later = map(self.by_id.__getitem__, self._sorted.irange(link_id))
+            found = [order for order in later if order.link_id == link_id]
+        return sorted(found, key=lambda order: order.link.place)
 
     def request_of(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
         """The order as it was right after a request with that id from one of these sessions."""

@@ -22,7 +22,7 @@ _TOP: Final = int(EventKind.BOOK_TOP)
 _PHASE: Final = int(EventKind.PHASE_CHANGED)
 _PHASE_AT: Final = place_of("reason")
 _BOOK_TOP: Final = pick("bid_price", "ask_price")
-_LEADS: Final = frozenset((int(EventKind.ORDER_NAME), int(EventKind.ORDER_TERMS)))
+LEADS: Final = frozenset((int(EventKind.ORDER_NAME), int(EventKind.ORDER_TERMS)))
 
 Handle = Callable[[bytes, int], object]
 
@@ -90,6 +90,6 @@ class EventReader:
 def _lead_at_end(data: bytes) -> bytes:
     """The records that lead the next frame's first event."""
     start = len(data)
-    while start and data[start - EVENT_BYTES] in _LEADS:
+    while start and data[start - EVENT_BYTES] in LEADS:
         start -= EVENT_BYTES
     return data[start:]

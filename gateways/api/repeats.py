@@ -42,11 +42,14 @@ class Repeats:
         return self._day_began_ns >= self._oldest_ns
 
     def entered(
-        self, states: OrderStates, session_ids: Iterable[int], name: str, request: NewOrder
-    ) -> OrderState | None:
-        """The order that the same request entered a moment ago, on the day before."""
+        self, states: OrderStates, session_ids: Iterable[int], name: str, request: NewOrder,
+        link_bits: int = 0,
+    ) -> OrderState | None:  # fmt: skip
+        """The order that the same request entered a moment ago, on the day before. `link_bits` are
+        those that the request would give to the order.
+        """
         then = self._before_today(states, session_ids, name) if self.is_day_young else None
-        if then is None or then.updated_ns < self._oldest_ns:
+        if then is None or then.updated_ns < self._oldest_ns or then.link_bits != link_bits:
             return None
         return states.by_id.get(then.order_id) if translate.is_entry_of(request, then) else None
 

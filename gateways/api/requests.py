@@ -9,10 +9,12 @@ import asyncio
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.reader import EventReader
+from oms.gateways.api.reader import LEADS, EventReader
 from oms.gateways.api.text import write_time
 from oms.link.asking import Answer, AskingSession, NoRoom
 from oms.link.commands import VenueLink
@@ -22,6 +24,7 @@ from oms.messages import words
 from oms.messages.enums import EventKind, NameOption, Policy, StatusFlag
 from oms.messages.event_records import figures_of, pick
 from oms.messages.order import REFUSALS
+from oms.messages.reasons import RejectReason
 from oms.messages.words import NS_PER_MS
 from oms.process_log import Log
 
@@ -29,9 +32,13 @@ OUTCOME_GRACE_S: Final = 1.0  # after a request's time is over, its outcome may 
 SURVEY_WITHIN_MS: Final = 5_000
 MASS_CANCEL_WITHIN_S: Final = 30.0  # a million orders take some seconds
 _REPEATED: Final = int(StatusFlag.REPEATED)
-_SESSION: Final = pick("session_id")
+_ANSWERS_REPEAT: Final = int(NameOption.ANSWERS_REPEAT)
+_ANSWERS: Final = REFUSALS | {int(EventKind.ORDER_STATUS)}
+_ANSWERED: Final = pick("reason", "session_id")
+_REASON: Final = pick("reason")
 _STATUS: Final = pick("flags", "session_id", "account_id")
 _MASS: Final = pick("session_id", "user_ref_num", "qty")
+_NO_CAUSE: Final[tuple[bytes, int | None]] = b"", None
 
 Learn = Callable[[bytes, int], object]
 Request = c.NewOrder | c.ReplaceOrder | c.CancelOrder | c.MassCancel | c.OrderStatusQuery
@@ -49,6 +56,7 @@ class Outcome(NamedTuple):
     is_repeat: bool
     canceled: "asyncio.Future[int] | None" = None
     refusal: bytes = b""  # the refusal's event with the record of its figures before it, if any
+    later_orders: int | None = None  # How many orders of a link follow the rejected one, if known.
 
 
 class Requests:
@@ -62,7 +70,7 @@ class Requests:
         self._loop = asyncio.get_running_loop()
         self._asking: AskingSession | None = None
         self._heard = 0, 0  # the log's last known time, and the monotonic clock's at that moment
-        self._refusal = b""  # the refusal with figures just before the answer that is being read
+        self._cause = _NO_CAUSE  # It belongs to the answer that is being read.
         self._status = (0, 0, 0)  # event_seq, flags and account_id of the last one
         self._mass_cancel = (0, (0, 0))  # event_seq; session_id and user_ref_num of the last one
         self._mass_cancels: dict[tuple[int, int], asyncio.Future[int]] = {}
@@ -109,15 +117,28 @@ class Requests:
         """Send a request that takes effect within that time or never, and return its outcome. The
         log repeats `echo` before each event of its order. Raises: Refusal.
         """
+        named = c.Named(
+            0, 0, 0, 0, request, client_order_id.encode(), _ANSWERS_REPEAT,
+            asker_session_id=asker.session_id, enter_before_ns=self._deadline_ns(within_ms),
+            meant=meant, echo=echo,
+        )  # fmt: skip
+        return await self._ask(named, within_ms)
+
+    async def submit_link(self, asker: Asker, link: c.NewLink, within_ms: int) -> Outcome:
+        """Like `submit`, for linked orders. The outcome's `order_id` is the link's ID."""
+        named = replace(
+            link, options=_ANSWERS_REPEAT, asker_session_id=asker.session_id,
+            enter_before_ns=self._deadline_ns(within_ms),
+        )  # fmt: skip
+        return await self._ask(named, within_ms)
+
+    def _deadline_ns(self, within_ms: int) -> int:
+        return self.log_ns() + within_ms * NS_PER_MS
+
+    async def _ask(self, named: c.Named | c.NewLink, within_ms: int) -> Outcome:
         asking = self._asking
         if asking is None or self._link.events.leader.leader_id is None:
             raise Refusal("UNAVAILABLE", "there is no leader; nothing was sent", retry_after_s=1)
-        enter_before_ns = self.log_ns() + within_ms * NS_PER_MS
-        named = c.Named(
-            0, 0, 0, 0, request, client_order_id.encode(), int(NameOption.ANSWERS_REPEAT),
-            asker_session_id=asker.session_id, enter_before_ns=enter_before_ns, meant=meant,
-            echo=echo,
-        )  # fmt: skip
         outcome: asyncio.Future[Outcome | None] = self._loop.create_future()
 
         def take(answer: Answer) -> None:
@@ -136,7 +157,7 @@ class Requests:
         finally:
             timer.cancel()
         if found is None:
-            certain_at = write_time(enter_before_ns)
+            certain_at = write_time(named.enter_before_ns)
             text = f"the request was not acknowledged in time; query the order after {certain_at}"
             raise Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
         return found
@@ -145,10 +166,9 @@ class Requests:
         reason = words.REFUSALS[answer.reason] if answer.reason else ""
         event_seq, flags, account_id = self._status
         if not event_seq >= answer.event_seq > 0:
-            canceled = self._await_canceled(answer)
-            return Outcome(reason, answer.order_id, 0, False, canceled, self._refusal)
-        is_repeat = bool(flags & _REPEATED)
-        return Outcome(reason, answer.order_id, account_id, is_repeat, self._await_canceled(answer))
+            flags = account_id = 0
+        is_repeat, canceled = bool(flags & _REPEATED), self._await_canceled(answer)
+        return Outcome(reason, answer.order_id, account_id, is_repeat, canceled, *self._cause)
 
     def _await_canceled(self, answer: Answer) -> "asyncio.Future[int] | None":
         event_seq, number = self._mass_cancel
@@ -184,12 +204,11 @@ class Requests:
             del self._surveys[account_id]
 
     def _on_answered(self, data: bytes, offset: int) -> None:
-        (session_id,) = _SESSION.unpack_from(data, offset)
+        reason, session_id = _ANSWERED.unpack_from(data, offset)
         if self._asking is not None and session_id == self._asking.session_id:
-            at = offset - EVENT_BYTES
-            is_measured = at > 0 and data[at] in REFUSALS and figures_of(data, at) is not None
-            self._refusal = bytes(data[at - EVENT_BYTES : offset]) if is_measured else b""
+            self._cause = _cause_before(data, offset) if reason else _NO_CAUSE
             self._asking.answered(data, offset)
+            self._cause = _NO_CAUSE
 
     def _on_status(self, data: bytes, offset: int) -> None:
         flags, session_id, account_id = _STATUS.unpack_from(data, offset)
@@ -217,6 +236,26 @@ class Requests:
         done = self._mass_cancels.pop((session_id, user_ref_num), None)
         if done is not None and not done.done():
             done.set_result(count)
+
+
+def _cause_before(data: bytes, offset: int) -> tuple[bytes, int | None]:
+    """Find the cause of the refusal that the ANSWERED event at `offset` reports.
+
+    Returns the last two fields of `Outcome`. Each order of a link has an answer of its own, and all
+    but one of them have the reason LINK_REFUSED.
+    """
+    later_orders = 0
+    for at in range(offset - EVENT_BYTES, 0, -EVENT_BYTES):
+        if data[at] in LEADS:
+            continue
+        if data[at] not in _ANSWERS:
+            break
+        if _REASON.unpack_from(data, at)[0] != RejectReason.LINK_REFUSED:
+            is_measured = data[at] in REFUSALS and figures_of(data, at) is not None
+            refusal = bytes(data[at - EVENT_BYTES : at + EVENT_BYTES]) if is_measured else b""
+            return refusal, later_orders
+        later_orders += 1
+    return _NO_CAUSE
 
 
 def _end_unanswered(outcome: "asyncio.Future[Outcome | None]") -> None:

@@ -12,6 +12,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.bars import BarsWanted, bars, statistics
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route
 from oms.gateways.api.hours import CalendarWanted, calendar, clock
+from oms.gateways.api.link_routes import LINK_ROUTES
 from oms.gateways.api.order_routes import ORDER_ROUTES
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.state_channels import cluster
@@ -116,6 +117,7 @@ _ONE: Final = "/v1/instruments/{symbol}"
 _NOT_FOUND: Final = ("NOT_FOUND",)
 ROUTES: Final = (
     *ORDER_ROUTES,
+    *LINK_ROUTES,
     Route("GET", "/v1/accounts", _accounts, c.Accounts),
     Route("GET", "/v1/accounts/{account}", _account, c.Account, needs=Entitlement.READ),
     Route("GET", "/v1/instruments", _instruments, c.Instruments),

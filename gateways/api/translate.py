@@ -9,8 +9,8 @@ from typing import Final
 
 from oms.bounds import ORDER_QTY_MAX
 from oms.gateways.api import ticks
+from oms.gateways.api.contract import LinkedOrder, Order, OrderChange
 from oms.gateways.api.contract import MassCancel as MassCancelRequest
-from oms.gateways.api.contract import Order, OrderChange, OrderEntry
 from oms.gateways.api.names import NO_INSTRUMENT, Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_decimal, read_time
@@ -58,7 +58,7 @@ class _Units:
         scale, reason = self._scales.quantity_scale, RejectReason.BAD_QUANTITY
         return 0 if text is None else self._in_units(text, scale, ORDER_QTY_MAX, reason)
 
-    def terms(self, request: OrderEntry | OrderChange) -> dict[str, int]:
+    def terms(self, request: LinkedOrder | OrderChange) -> dict[str, int]:
         """The terms that a request names, but for times, which have other fields."""
         found = {}
         for term in TERMS:
@@ -81,7 +81,7 @@ class _Units:
         return units
 
 
-def new_order(entry: OrderEntry, account_id: int, instrument: InstrumentView | None) -> NewOrder:
+def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | None) -> NewOrder:
     if entry.ord_type in _WITHOUT_PRICE and entry.price is not None:
         raise wrong_field("price", f"is not allowed for a {entry.ord_type} order")
     for field, types in _NEEDED.items():
@@ -178,7 +178,8 @@ def is_entry_of(request: NewOrder, then: OrderState) -> bool:
     asked = request.instrument_id, request.side, request.order_qty, request.time_in_force
     has_price = request.ord_type == OrdType.LIMIT and not request.post_only  # else the venue's
     is_priced_so = not has_price or request.price == then.price
-    return is_priced_so and asked == (
+    has_same_stop = request.stop_price in {0, then.terms.stop_price}
+    return is_priced_so and has_same_stop and asked == (
         then.instrument_id, then.side, then.order_qty, then.time_in_force,
     )  # fmt: skip
 

@@ -81,7 +81,7 @@ class Venue:
             self.reader, self.requests, self._questions, self._live_orders, lambda: self.names, log
         )
         self._minutes: dict[str, Minutes] = {}  # by symbol
-        self._repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
+        self.repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
         self.reader.handlers[int(EventKind.DAY_STARTED)] = self._day_started
         self.reader.event_seq = link.events.event_seq
         self._books = Books(link.events, self._questions, log)
@@ -101,7 +101,7 @@ class Venue:
 
     def _day_started(self, data: bytes, offset: int) -> None:
         """Drop what ended before yesterday: a gateway that starts now has two days, too."""
-        self._repeats.day_started(data, offset)
+        self.repeats.day_started(data, offset)
         before_seq = self.reader.know_day(self.reader.event_seq)
         for states in self._channels.accounts.values():
             states.forget(before_seq)
@@ -138,12 +138,12 @@ class Venue:
         account_id = self.account_id(asker, entry.account, reads=False)
         view = self.names.symbols.get(entry.symbol)
         request = translate.new_order(entry, account_id, view)
-        states = await self._orders_of(asker, account_id)
-        known = self._repeats.entered(states, self.names.sharing(asker), name, request)
-        if known is not None and not await self._is_known(asker, name):
+        states = await self.orders_of(asker, account_id)
+        known = self.repeats.entered(states, self.names.sharing(asker), name, request)
+        if known is not None and not await self.is_known(asker, name):
             return describe.order(known, self.names), True
         problem = None if view is None else await self.check_steps(request, account_id, view)
-        if problem is not None and not await self._is_known(asker, name):
+        if problem is not None and not await self.is_known(asker, name):
             raise problem
         outcome = await self.requests.submit(
             asker,
@@ -152,11 +152,8 @@ class Venue:
             echo=kept_terms.text_of(request, name, log_ns=self.requests.log_ns),
             within_ms=entry.enter_within_ms,
         )
-        if outcome.reason == "UNKNOWN_INSTRUMENT":
-            detail = self.names.no_instrument(entry.symbol).removeprefix("symbol ")
-            raise wrong_field("symbol", detail, code=outcome.reason)
         if outcome.reason:
-            raise await self._refused(asker, outcome, name, view)
+            raise await self.entry_refused(asker, outcome, entry.symbol, name)
         return self._describe_outcome(states, outcome), outcome.is_repeat
 
     async def change(
@@ -165,7 +162,7 @@ class Venue:
         """Change an order. Returns it, and whether the request is a repeat."""
         state, states = await self._known_state(asker, order)
         view = self.names.instruments[state.instrument_id]
-        if self._repeats.changed(states, state, change, view):
+        if self.repeats.changed(states, state, change, view):
             return describe.order(state, self.names), True
         translate.check_changeable(state, order)
         if not change.client_order_id and await self._changes_nothing(asker, state, change, view):
@@ -184,9 +181,9 @@ class Venue:
         )  # fmt: skip
         if outcome.reason:  # perhaps the first of two equal requests was still on its way
             is_today = outcome.reason == "CLIENT_ORDER_ID_USED"
-            if self._repeats.changed(states, state, change, view, is_today=is_today):
+            if self.repeats.changed(states, state, change, view, is_today=is_today):
                 return describe.order(state, self.names), True
-            raise await self._refused(asker, outcome, name, view, state)
+            raise await self.refused(asker, outcome, name, view, state)
         return self._describe_outcome(states, outcome), outcome.is_repeat
 
     async def check_steps(
@@ -232,7 +229,7 @@ class Venue:
             )
             state = states.by_id.get(state.order_id, state)
             if outcome.reason and state.status != OrdStatus.CANCELED:
-                raise await self._refused(asker, outcome, order=state)
+                raise await self.refused(asker, outcome, order=state)
         return describe.order(state, self.names)
 
     async def cancel_all(self, asker: Asker, request: c.MassCancel, within_ms: int) -> int:
@@ -243,14 +240,14 @@ class Venue:
     async def order(self, asker: Asker, order_id: int, *, reads: bool = True) -> c.Order:
         """An order by its number; `reads` False: of any account that the user has a right for."""
         for account_id in asker.rights:
-            if not _has_right(asker, account_id, reads=reads):
+            if not has_right(asker, account_id, reads=reads):
                 continue
-            states = await self._orders_of(asker, account_id)
+            states = await self.orders_of(asker, account_id)
             state = states.by_id.get(order_id)
             if state is not None:
                 return await self._look(states, state, is_target=not reads)
         for row in await self.past_days.recall([order_id]) if reads else ():
-            if _has_right(asker, row.order.account_id, reads=True):
+            if has_right(asker, row.order.account_id, reads=True):
                 return describe.past_order(row, self.names)
         raise Refusal("NOT_FOUND", f"order {order_id} does not exist, or the user may not read it")
 
@@ -260,7 +257,7 @@ class Venue:
         """
         outcome = await self._ask_log_about(asker, name)
         if outcome.order_id and outcome.account_id:
-            states = await self._orders_of(asker, outcome.account_id)
+            states = await self.orders_of(asker, outcome.account_id)
             if outcome.order_id in states.by_id:
                 return await self._look(states, states.by_id[outcome.order_id], is_target=is_target)
         if outcome.reason and outcome.reason != "UNKNOWN_ID":
@@ -303,32 +300,41 @@ class Venue:
             asker, query, meant=translate.refer_by_name(name), within_ms=within_ms
         )
 
-    async def _is_known(self, asker: Asker, name: str) -> bool:
+    async def is_known(self, asker: Asker, name: str) -> bool:
         """Whether the log knows a request with this id; then its outcome counts, not our checks."""
         return (await self._ask_log_about(asker, name)).reason != "UNKNOWN_ID"
 
     async def _named_the_day_before(
         self, asker: Asker, name: str, *, is_target: bool
     ) -> OrderState | None:
-        if not self._repeats.is_day_young:
+        if not self.repeats.is_day_young:
             return None
         sessions = self.names.sharing(asker)
         for account_id in asker.rights:
-            if _has_right(asker, account_id, reads=False):
-                states = await self._orders_of(asker, account_id)
-                state = self._repeats.named(states, sessions, name, is_target=is_target)
+            if has_right(asker, account_id, reads=False):
+                states = await self.orders_of(asker, account_id)
+                state = self.repeats.named(states, sessions, name, is_target=is_target)
                 if state is not None:
                     return state
         return None
 
     async def _known_state(self, asker: Asker, order: c.Order) -> tuple[OrderState, OrderStates]:
-        states = await self._orders_of(asker, self.names.account_id(order.account))
+        states = await self.orders_of(asker, self.names.account_id(order.account))
         return states.by_id[int(order.order_id)], states
 
     def _describe_outcome(self, states: OrderStates, outcome: Outcome) -> c.Order:
         return describe.order(states.by_id[outcome.order_id], self.names)
 
-    async def _refused(
+    async def entry_refused(
+        self, asker: Asker, outcome: Outcome, symbol: str, name: str
+    ) -> Refusal:
+        """The refusal of a new order with that symbol and client order ID."""
+        if outcome.reason == "UNKNOWN_INSTRUMENT":
+            detail = self.names.no_instrument(symbol).removeprefix("symbol ")
+            return wrong_field("symbol", detail, code=outcome.reason)
+        return await self.refused(asker, outcome, name, self.names.symbols.get(symbol))
+
+    async def refused(
         self, asker: Asker, outcome: Outcome, name: str = "", view: InstrumentView | None = None,
         order: OrderState | None = None,
     ) -> Refusal:  # fmt: skip
@@ -356,9 +362,9 @@ class Venue:
     # ---- accounts
 
     async def states(self, asker: Asker, account: str | None) -> OrderStates:
-        return await self._orders_of(asker, self.account_id(asker, account))
+        return await self.orders_of(asker, self.account_id(asker, account))
 
-    async def _orders_of(self, asker: Asker, account_id: int) -> OrderStates:
+    async def orders_of(self, asker: Asker, account_id: int) -> OrderStates:
         if account_id not in self._channels.accounts:
             await self._channels.account(asker, account_id)
         return self._channels.accounts[account_id]
@@ -378,7 +384,7 @@ class Venue:
         if name is None:
             return self.names.own_account(asker)
         account_id = self.names.account_id(name)
-        if not _has_right(asker, account_id, reads=reads):
+        if not has_right(asker, account_id, reads=reads):
             others = self.names.list_accounts(self.names.readable(asker))
             text = f"the user lacks this permission on account {name!r}; its accounts: {others}"
             raise Refusal("NOT_ENTITLED", text)
@@ -457,6 +463,6 @@ class Venue:
         return [describe.public_trade(data, 0, self.names) for data in trades]
 
 
-def _has_right(asker: Asker, account_id: int, *, reads: bool) -> bool:
+def has_right(asker: Asker, account_id: int, *, reads: bool) -> bool:
     rights = asker.rights.get(account_id, 0) if account_id else 0
     return topics.may_read(rights) if reads else bool(rights)

@@ -43,7 +43,8 @@ def _read_fields(message: Message) -> JsonObject:
                 )
             found[field.name] = label.name
         elif field.message_type is not None:
-            found[field.name] = _read_fields(value)
+            is_one = isinstance(value, Message)
+            found[field.name] = _read_fields(value) if is_one else [*map(_read_fields, value)]
         else:
             found[field.name] = value
     return found

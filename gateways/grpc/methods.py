@@ -71,6 +71,9 @@ METHODS: Final = {
         pb.OrderWanted, _ROUTES[f"DELETE {_BY_ID}"], lambda said: _of_order("DELETE", said, {})
     ),
     "CancelOrders": _plain(pb.MassCancel, "POST /v1/orders/cancel"),
+    "EnterLink": _plain(pb.LinkEntry, "POST /v1/links"),
+    "GetLink": _plain(pb.LinkWanted, "GET /v1/links/{link_id}"),
+    "CancelLink": _plain(pb.LinkWanted, "DELETE /v1/links/{link_id}"),
     "ListExecutions": _plain(pb.ExecutionsWanted, "GET /v1/executions"),
     "ListAccounts": _plain(pb.AccountsWanted, "GET /v1/accounts"),
     "GetAccount": _plain(pb.AccountWanted, "GET /v1/accounts/{account}"),

@@ -3,6 +3,7 @@
 Called for each call that is refused. Pure. The reasons are the API's closed list of codes.
 """
 
+import re
 from typing import Final
 
 from google.protobuf.duration_pb2 import Duration
@@ -33,6 +34,7 @@ _STATUS: Final = {  # by HTTP's
     503: StatusCode.UNAVAILABLE,
     504: StatusCode.DEADLINE_EXCEEDED,
 }
+_INDEX: Final = re.compile(r"/(\d+)(?=/|$)")  # A pointer has /legs/1 for legs[1].
 _OTHERS: Final = {"CLIENT_ORDER_ID_USED": StatusCode.ALREADY_EXISTS}
 
 
@@ -57,7 +59,7 @@ def details_of(refusal: Refusal) -> bytes:
     if refusal.errors:
         wrong = BadRequest()
         for fault in refusal.errors:
-            field = fault.pointer.strip("/").replace("/", ".")
+            field = _INDEX.sub(r"[\1]", fault.pointer).strip("/").replace("/", ".")
             wrong.field_violations.add(field=field, description=shortened(fault.detail))
         details.append(wrong)
     if refusal.retry_after_s is not None:

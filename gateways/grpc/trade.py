@@ -22,7 +22,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.grpc.calls import caller, refuse, write_until
 from oms.gateways.grpc.messages import read
 from oms.gateways.grpc.methods import part
-from oms.gateways.grpc.trade_messages import Translator, event_of
+from oms.gateways.grpc.trade_messages import Translator, entered_name, event_of
 from oms.gateways.revocation import REVOKED
 from oms.gateways.session_stream import BrokenStream, SessionStream, is_new_day
 from oms.grpc import quorate_pb2 as pb
@@ -195,7 +195,7 @@ class Trade:
                 log_ns, not_after_ns = venue.requests.log_ns(), self._link.not_after_ns()
                 command = translator.command(fields, venue.names, log_ns, not_after_ns)
             except Refusal as refusal:
-                name = str(part(fields, "enter").get("client_order_id", ""))
+                name = entered_name(fields)
                 code, detail = refusal.code, refusal.detail
                 self._refused.append(pb.Refused(client_order_id=name, code=code, detail=detail))
                 self._has_news.set()

@@ -5,11 +5,15 @@ Called by `trade.py`. Pure: a message sent again is the same as the first time.
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe, translate
+from oms.gateways.api import describe, link_members, translate
 from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.link_members import LinkRequest
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.requests import Request
@@ -17,7 +21,7 @@ from oms.gateways.grpc.messages import to_message
 from oms.gateways.grpc.methods import part
 from oms.grpc import quorate_pb2 as pb
 from oms.messages import kept_terms
-from oms.messages.commands import Named
+from oms.messages.commands import Named, NewLink
 from oms.messages.enums import EventKind, NameOption
 from oms.messages.event_records import pick
 from oms.messages.order import OrderState, happened, named_order
@@ -56,20 +60,26 @@ class Translator:
     _instrument_id: Callable[[str | None], int]  # of a symbol; 0, for all, of None
     _client_seq: int = 0  # of the last command
 
-    def command(self, said: JsonObject, names: Names, log_ns: int, not_after_ns: int) -> Named:
+    def command(
+        self, said: JsonObject, names: Names, log_ns: int, not_after_ns: int
+    ) -> Named | NewLink:
         """The command of a request. Raises: Refusal, if its fields contradict each other."""
         name, meant, echo, within_ms = "", None, b"", c.ENTER_WITHIN_MS
         request: Request
+        if "enter_link" in said:
+            link = convert(part(said, "enter_link"), c.LinkEntry)
+            if not entered_name(said):
+                text = "is required for the first order of a link on the Trade stream"
+                raise wrong_field("client_order_id", text)
+            return self._new_link(link_members.of_link(link, ""), names, log_ns, not_after_ns)
         if "enter" in said:
             entry = convert(part(said, "enter"), c.OrderEntry)
             if entry.client_order_id is None:
                 raise wrong_field("client_order_id", "is required for an order on the Trade stream")
             name, within_ms = entry.client_order_id, entry.enter_within_ms
-            account_id = (
-                names.own_account(self._asker)
-                if entry.account is None
-                else names.account_id(entry.account)  # 0: unknown, which the log refuses
-            )
+            if bracket := link_members.of_order(entry, name):
+                return self._new_link(bracket, names, log_ns, not_after_ns)
+            account_id = self._account_id(names, entry.account)
             request = translate.new_order(entry, account_id, names.symbols.get(entry.symbol))
             echo = kept_terms.text_of(request, name, log_ns=lambda: log_ns)
         elif "change" in said:
@@ -95,13 +105,38 @@ class Translator:
                 raise Refusal("NOT_ENTITLED", f"unknown account {wanted.account!r}")
             request = translate.mass_cancel(wanted, account_id, instrument_id)
         else:
-            raise Refusal("MALFORMED", "the request must set enter, change, cancel or cancel_all")
+            text = "the request must set enter, enter_link, change, cancel or cancel_all"
+            raise Refusal("MALFORMED", text)
         self._client_seq += 1
         return Named(
             self._window.session_id, self._window.conn_epoch, self._client_seq, not_after_ns,
             request, name.encode(), int(NameOption.ANSWERS_REPEAT),
             enter_before_ns=log_ns + within_ms * _MS, meant=meant, echo=echo,
         )  # fmt: skip
+
+    def _new_link(
+        self, request: LinkRequest, names: Names, log_ns: int, not_after_ns: int
+    ) -> NewLink:
+        orders = request.orders(names, partial(self._account_id, names))
+        self._client_seq += 1
+        return replace(
+            request.command(orders, lambda: log_ns), session_id=self._window.session_id,
+            conn_epoch=self._window.conn_epoch, client_seq=self._client_seq,
+            not_after_ns=not_after_ns, options=int(NameOption.ANSWERS_REPEAT),
+            enter_before_ns=log_ns + request.within_ms * _MS,
+        )  # fmt: skip
+
+    def _account_id(self, names: Names, account: str | None) -> int:
+        """The ID of an order's account. It is 0 for an unknown name, which the log rejects."""
+        return names.own_account(self._asker) if account is None else names.account_id(account)
+
+
+def entered_name(said: JsonObject) -> str:
+    """The client order ID of the first order that a request enters, or an empty string."""
+    link = part(said, "enter_link")
+    legs = link.get("legs")
+    first = legs[0] if isinstance(legs, list) and "entry" not in link else part(link, "entry")
+    return str((first or part(said, "enter")).get("client_order_id", ""))
 
 
 def _order_name(request: JsonObject) -> str:

@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.calls import Route
-from oms.gateways.api.contract import Order, Problem
+from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
 from oms.gateways.api.problems import CODES, REFUSED
 from oms.release import installed_version
 
@@ -22,6 +22,7 @@ _ALWAYS: Final = (
     "INTERNAL", "UNAVAILABLE",
 )  # fmt: skip
 _OF_LOGINS: Final = ("UNKNOWN_CREDENTIALS", "CLOCK_SKEW", "TOO_MANY_REQUESTS")
+_BASES: Final = {"OrderEntry": "LinkedOrder"}  # A schema shares the descriptions of its base.
 _REJECTED: Final = "The venue rejected the request. The field `code` contains the reject reason."
 # Both are read at the start, because an upgrade can replace the files while the gateway runs.
 _DESCRIPTIONS: Final = (resources.files("oms.gateways.api") / "descriptions.toml").read_bytes()
@@ -45,20 +46,21 @@ def descriptions() -> Descriptions:
 
 def describe(routes: tuple[Route, ...]) -> Json:
     texts = descriptions()
-    kinds: list[type] = [Problem]
+    kinds: list[type] = [Problem, LinkedOrder]
     for route in routes:
         kinds += [route.answers, route.parameters]
         if route.takes is not None:
             kinds.append(route.takes)
     _, schemas = msgspec.json.schema_components(list(dict.fromkeys(kinds)), ref_template=_REF)
     for name, schema in schemas.items():
-        own = texts.common | texts.schemas.get(name, {})
+        inherited = texts.schemas.get(_BASES.get(name, ""), {})
+        own = texts.common | inherited | texts.schemas.get(name, {})
         for field, of in schema["properties"].items():
             of["description"] = own.get(field, "")
     asked = {route.takes for route in routes}
     parameters = {route.parameters.__name__ for route in routes}
     for kind in kinds:
-        if kind in asked or kind is Problem:
+        if kind in asked or kind in {Problem, LinkedOrder}:
             _describe_defaults(schemas[kind.__name__])
     paths: dict[str, Json] = {}
     for route in routes:
@@ -180,6 +182,14 @@ def _responses(route: Route) -> Json:
                 "parameters": {"order_id": "$response.body#/order_id"},
             }
             for method in ("get", "patch", "delete")
+        }
+    if route.answers is Link:
+        success["links"] = {
+            f"{method}_link": {
+                "operationId": f"{method}_links_link_id",
+                "parameters": {"link_id": "$response.body#/link_id"},
+            }
+            for method in ("get", "delete")
         }
     responses: Json = {str(status): success for status in route.statuses}
     errors = {

@@ -15,7 +15,7 @@ from oms.bounds import SESSION_IN_FLIGHT_MAX
 from oms.link.commands import VenueLink
 from oms.link.events import Clock
 from oms.link.window import LoggedIn
-from oms.messages.commands import Named
+from oms.messages.commands import Named, NewLink
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
@@ -34,7 +34,7 @@ _NOT_ENTITLED: Final = int(RejectReason.NOT_ENTITLED)
 
 class Answer(NamedTuple):
     """What became of a request. Shape: why it was refused (a RejectReason or NameReject; 0: it was
-    not), the order's first order_id, event_seq of the answer's first event.
+    not), the order's first order_id or the link's ID, event_seq of the answer's first event.
     """
 
     reason: int
@@ -42,6 +42,7 @@ class Answer(NamedTuple):
     event_seq: int
 
 
+Request = Named | NewLink
 Decided = Callable[[Answer], None]
 
 
@@ -59,8 +60,8 @@ class AskingSession:
         self._log = log
         self._window: Window | None = None
         self._client_seq = 0
-        self._undecided: dict[int, tuple[Named, Decided]] = {}  # by client_seq, in their order
-        self._waiting: list[tuple[Named, Decided]] = []  # for a login
+        self._undecided: dict[int, tuple[Request, Decided]] = {}  # by client_seq, in their order
+        self._waiting: list[tuple[Request, Decided]] = []  # for a login
         self._login_ns = 0  # when to log in; 0: that is done, or under way
         self._is_over = False
 
@@ -74,7 +75,7 @@ class AskingSession:
         """How many requests are on their way."""
         return len(self._undecided) + len(self._waiting)
 
-    def ask(self, request: Named, decided: Decided) -> None:
+    def ask(self, request: Request, decided: Decided) -> None:
         """Push a request that names its user; `decided` is called once. Raises: NoRoom."""
         if self.undecided >= SESSION_IN_FLIGHT_MAX:
             raise NoRoom
@@ -83,7 +84,7 @@ class AskingSession:
         else:
             self._submit(self._window, [(request, decided)])
 
-    def _submit(self, window: Window, requests: list[tuple[Named, Decided]]) -> None:
+    def _submit(self, window: Window, requests: list[tuple[Request, Decided]]) -> None:
         not_after_ns = self._link.not_after_ns()
         commands = []
         for request, decided in requests:

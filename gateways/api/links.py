@@ -1,0 +1,141 @@
+"""Enters, finds and cancels linked orders.
+
+Called by the routes. A link is one command, so it enters at most once however often and wherever
+it is sent. A refusal names the order that caused it. A user learns nothing about the links of an
+account for which it has no permission.
+"""
+
+from functools import partial
+
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe, translate
+from oms.gateways.api.link_members import LinkRequest
+from oms.gateways.api.names import Asker
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.requests import Outcome
+from oms.gateways.api.venue import Venue, has_right
+from oms.messages.commands import NewOrder
+from oms.messages.enums import OrdStatus
+from oms.messages.links import link_bits
+from oms.messages.order import OrderState
+from oms.messages.reasons import CancelReason
+
+
+async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Link, bool]:
+    """Enter a link. Returns it, and whether the request is a repeat. Raises: Refusal."""
+    orders = request.orders(venue.names, partial(venue.account_id, asker, reads=False))
+    states = await venue.orders_of(asker, orders[0].account_id)
+    first_name = request.members[0].name
+    if _entered_the_day_before(venue, asker, states, request, orders):
+        await venue.is_known(asker, first_name)  # Afterwards, all earlier events are known here.
+        if link_id := _entered_the_day_before(venue, asker, states, request, orders):
+            return await _describe(venue, states, link_id), True
+    problem = await _check_steps(venue, request, orders)
+    if problem is not None and not await venue.is_known(asker, first_name):
+        raise problem
+    command = request.command(orders, venue.requests.log_ns)
+    outcome = await venue.requests.submit_link(asker, command, request.within_ms)
+    if outcome.reason:
+        raise await _refused(venue, asker, request, outcome)
+    return await _describe(venue, states, outcome.order_id), outcome.is_repeat
+
+
+async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
+    """A link of an account that the user may read. Raises: Refusal."""
+    return await _describe(venue, await _states_with(venue, asker, link_id, reads=True), link_id)
+
+
+async def cancel(venue: Venue, asker: Asker, link_id: int, within_ms: int) -> c.Link:
+    """Cancel all open orders of a link, by canceling one of its legs. Raises: Refusal."""
+    states = await _states_with(venue, asker, link_id, reads=False)
+    for order in reversed(states.of_link(link_id)):  # The legs come first.
+        if order.is_over:
+            continue
+        outcome = await venue.requests.submit(
+            asker, translate.cancel_order(), meant=translate.refer_to(order), within_ms=within_ms
+        )
+        if not outcome.reason:
+            return await _describe(venue, states, link_id)
+        if not order.is_over:  # Otherwise it has just ended, and the other leg may still be open.
+            raise await venue.refused(asker, outcome, order=order)
+    link = await _describe(venue, states, link_id)
+    causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
+    last = max(causes, key=lambda one: one.event_seq, default=None)
+    if last is not None and last.status != OrdStatus.CANCELED:
+        order = describe.order(last, venue.names)
+        text = f"the link has already ended, because order {order.order_id} is {order.ord_status}"
+        raise Refusal("ORDER_NOT_CANCELABLE", text, order=order)
+    return link
+
+
+def _entered_the_day_before(
+    venue: Venue, asker: Asker, states: OrderStates, request: LinkRequest, orders: list[NewOrder]
+) -> int:
+    """The ID of the link that the same request entered just before the day changed, or 0."""
+    sessions, link_ids = venue.names.sharing(asker), set()
+    for place, (member, order) in enumerate(zip(request.members, orders, strict=True)):
+        bits = link_bits(request.policy, place=place, size=len(orders))
+        known = venue.repeats.entered(states, sessions, member.name, order, bits)
+        if known is None:
+            return 0
+        link_ids.add(known.link_id)
+    return link_ids.pop() if len(link_ids) == 1 else 0
+
+
+async def _check_steps(
+    venue: Venue, request: LinkRequest, orders: list[NewOrder]
+) -> Refusal | None:
+    """The refusal of the first order with a price off the tick or a quantity off the lot."""
+    for member, order in zip(request.members, orders, strict=True):
+        view = venue.names.instruments.get(order.instrument_id)
+        problem = None if view is None else await venue.check_steps(order, order.account_id, view)
+        if problem is not None:
+            return member.blame(problem)
+    return None
+
+
+async def _refused(venue: Venue, asker: Asker, request: LinkRequest, outcome: Outcome) -> Refusal:
+    member = request.members[-1 - (outcome.later_orders or 0)]
+    if outcome.later_orders is None or outcome.reason == "TOO_LATE":
+        return await venue.refused(asker, outcome._replace(refusal=b""), member.name)
+    refusal = await venue.entry_refused(asker, outcome, member.order.symbol, member.name)
+    if outcome.reason == "CLIENT_ORDER_ID_USED" and member.order.client_order_id is None:
+        refusal.detail = (
+            "the client order ID that was generated for this order belongs to an earlier link"
+            " with the same client_order_id; use a new client_order_id"
+        )
+    return member.blame(refusal)
+
+
+async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool) -> OrderStates:
+    """The orders of the account that has the link. Raises: Refusal."""
+    account_ids = [one for one in asker.rights if has_right(asker, one, reads=reads)]
+    for account_id in account_ids:
+        states = await venue.orders_of(asker, account_id)
+        if states.of_link(link_id):
+            return states
+    for row in await venue.past_days.recall([link_id]) if reads else ():
+        if row.order.link_id == link_id and row.order.account_id in account_ids:
+            return await venue.orders_of(asker, row.order.account_id)
+    raise _not_found(link_id)
+
+
+async def _describe(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
+    """Describe a link. Orders that ended days ago are read from the reporting database."""
+    known = states.of_link(link_id)
+    described = await venue.describe_orders(states, known)
+    found: dict[int, tuple[OrderState, c.Order]] = {
+        state.link.place: (state, order) for state, order in zip(known, described, strict=True)
+    }
+    if not known or len(known) < known[0].link.size:
+        for row in await venue.past_days.recall(list(states.first_ids(link_id))):
+            if row.order.link_id == link_id and row.order.link.place not in found:
+                found[row.order.link.place] = row.order, describe.past_order(row, venue.names)
+    if not found:
+        raise _not_found(link_id)
+    return describe.link([found[place] for place in sorted(found)])
+
+
+def _not_found(link_id: int) -> Refusal:
+    return Refusal("NOT_FOUND", f"link {link_id} does not exist, or the user may not read it")
