@@ -125,6 +125,12 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         self_trade_group: Accounts with the same nonzero number count as one owner for self-trade
             prevention.
         name: A longer name for the account, which FIX and `oms admin` accept.
+        max_day_loss: The daily limit on realized loss plus fees, in the main currency. "0" means no
+            limit. If the key is omitted, the default of `risk.accounts` applies.
+        max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
+            limit. If the key is omitted, the default of `risk.accounts` applies.
+        max_day_fills: The daily limit on the number of fills. 0 means no limit. If the key is
+            omitted, the default of `risk.accounts` applies.
     """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
@@ -141,6 +147,9 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     self_trade: str = "none"
     self_trade_group: Count = 0
     name: Annotated[str, Meta(max_length=32)] = ""
+    max_day_loss: str | None = None
+    max_day_value: str | None = None
+    max_day_fills: Natural | None = None
 
 
 class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -240,11 +249,19 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
         max_exposure: The maximum value of all open orders, in the main currency. "0" means no
             limit.
         short_sale: Whether short sales are allowed, within the account's `short_limit`.
+        max_day_loss: The daily limit on realized loss plus fees, in the main currency. "0" means no
+            limit.
+        max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
+            limit.
+        max_day_fills: The daily limit on the number of fills. 0 means no limit.
     """
 
     duplicate_window_ms: Natural = 0
     max_exposure: str = "0"
     short_sale: bool = True
+    max_day_loss: str = "0"
+    max_day_value: str = "0"
+    max_day_fills: Natural = 0
 
 
 class RiskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

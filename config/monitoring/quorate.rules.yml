@@ -90,6 +90,13 @@ groups:
           summary: '{{ $labels.cluster }} rejects orders because a capacity limit is reached.'
           do: ask participants to cancel unneeded orders; see docs/configuration.md, Capacity
 
+      - alert: AccountTripped
+        expr: max by (cluster, limit) (increase(quorate_account_trips_total[5m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: An account has reached its daily {{ $labels.limit }} limit and is close-only.
+          do: oms admin show risk
+
       - alert: KeysRefused
         expr: increase(quorate_node_keys_refused_total[5m]) > 0
         labels: {severity: warning}

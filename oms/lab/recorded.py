@@ -34,6 +34,7 @@ from oms.lab.tape import (
     rejections_of,
     tape_of,
     trades_of,
+    trips_of,
 )
 from oms.lab.trader import Trader
 from oms.lab.venue import GATEWAY_ID, START_NS, Venue, open_venue
@@ -41,10 +42,13 @@ from oms.local.decimals import SCALE, to_text
 from oms.local.samples import GUEST, GUEST_FIRM, replay_config
 from oms.messages.commands import Login
 from oms.messages.enums import Side
+from oms.messages.event_records import unpack_event
 from oms.messages.printing import object_text
 from oms.messages.refusals import refusal_at
+from oms.messages.trips import trip_at
 from oms.replay import recording, synthetic
 from oms.replay.own_venue import with_us_equity_ticks
+from oms.replay.packets import Integers
 
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file
@@ -79,6 +83,8 @@ class Report:
             the recording. Your own orders are left out of the comparison.
         rejected: The number of your orders that were rejected.
         first_reject_reason: The reason of the first rejection, or an empty string.
+        trips: One text for each time that a daily limit tripped an account in which you traded,
+            with the account, the time of day, the usage and the limit.
     """
 
     symbol: str
@@ -93,6 +99,7 @@ class Report:
     different: float
     rejected: int = 0
     first_reject_reason: str = ""
+    trips: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
         return object_text(self, [field.name for field in fields(self)])
@@ -110,6 +117,7 @@ class Report:
         if self.rejected:
             count = "1 order was" if self.rejected == 1 else f"{self.rejected:,} orders were"
             lines.append(f"Warning: {count} rejected, the first with {self.first_reject_reason}.")
+        lines += [f"Warning: {trip}." for trip in self.trips]
         if self.different > DIFFERENT_SHARE_MAX:
             lines.append("Warning: your orders changed the market, so the result is unreliable.")
         return "\n".join(lines)
@@ -250,6 +258,7 @@ class RecordedDay(Market):
         instrument = self._venue.engine.directory().instruments[tape.instrument_id - 1]
         earned = -int((signed * mine["price"]).sum()) - int(mine["fee"].sum())
         position = int(signed.sum())
+        accounts = fills["account_id"][np.isin(fills["session_id"], own)]
         return Report(
             symbol=instrument.symbol.strip(), fills=len(mine), bought=int(signed[signed > 0].sum()),
             sold=-int(signed[signed < 0].sum()), position=position,
@@ -257,7 +266,17 @@ class RecordedDay(Market):
             not_traded=int(not_traded.sum()), trades=len(recorded),
             different=different_share(best_of(tape), alone.best, now_ns),
             rejected=len(rejections), first_reject_reason=first,
+            trips=self._trips(bytes(events), accounts),
         )  # fmt: skip
+
+    def _trips(self, events: bytes, account_ids: Integers) -> tuple[str, ...]:
+        directory, texts = self._venue.engine.directory(), []
+        for offset in trips_of(events, account_ids):
+            trip = trip_at(events, offset)
+            firm = directory.accounts[trip.account_id - 1].firm.strip("\0 ")
+            time = clock(unpack_event(events, offset).timestamp_ns - directory.midnight_ns)
+            texts.append(f"a daily limit tripped {firm} to close-only at {time}: {trip.figures}")
+        return tuple(texts)
 
     @cached_property
     def _without_strategy(self) -> Alone:

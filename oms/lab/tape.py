@@ -40,7 +40,7 @@ MARK: Final = np.dtype(  # oms/_core/play.pxi: the most that an order may have l
 BEST: Final = np.dtype([("time_ns", "<i8"), ("bid", "<i8"), ("ask", "<i8")])
 _SAID: Final = (  # by an execution
     "kind", "side", "reason", "session_id", "timestamp_ns", "instrument_id", "user_ref_num",
-    "price", "qty", "match_id", "fee",
+    "account_id", "price", "qty", "match_id", "fee",
 )  # fmt: skip
 _EVENT: Final = _numpy_layout({name: PLACES[name] for name in _SAID}, EVENT_BYTES)
 _HEAD: Final = {"marker": (0, "B"), "version": (1, "B"), "count": (2, "H"), "time": (8, "q")}
@@ -148,6 +148,14 @@ def rejections_of(events: bytes | bytearray, is_own: Callable[[int], bool]) -> l
     sessions = records["session_id"][rows]
     own = [one for one in np.unique(sessions).tolist() if is_own(one)]
     return [row * EVENT_BYTES for row in rows[np.isin(sessions, own)].tolist()]
+
+
+def trips_of(events: bytes | bytearray, account_ids: Integers) -> list[int]:
+    """The offsets of the events with which a daily limit tripped one of these accounts."""
+    records = np.frombuffer(bytes(events), _EVENT)
+    rows = np.flatnonzero(records["kind"] == EventKind.ACCOUNT_TRIPPED)
+    own = rows[np.isin(records["account_id"][rows], account_ids)]
+    return [row * EVENT_BYTES for row in own.tolist()]
 
 
 def trades_of(fills: Rows) -> tuple[Rows, Integers]:

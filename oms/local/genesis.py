@@ -36,7 +36,7 @@ from oms.local.decimals import to_currency_rate, to_money
 from oms.local.gateway_kinds import KINDS, Gateway
 from oms.local.holdings import deposits
 from oms.local.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
-from oms.local.limits_and_fees import default_limits, fee_schedules, self_trades
+from oms.local.limits_and_fees import day_limits, default_limits, fee_schedules, self_trades
 from oms.local.trading_day import trading_day
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
@@ -232,6 +232,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         *tick_tables(config.tick_tables, config.instruments, symbols),
         *deposits(config, account_ids, currencies, instruments),
         *default_limits(config.risk),
+        *day_limits(config, account_ids),
         *self_trades(config.accounts, account_ids),
         *fee_schedules(config.fees, config.accounts, account_ids),
     ]

@@ -16,7 +16,7 @@ from oms.local.decimals import quantity_text, to_money, to_rate
 from oms.local.instruments import UNSIGNED
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import RiskField, RiskScope, SelfTrade, ShortSale
+from oms.messages.enums import DayLimit, RiskField, RiskScope, SelfTrade, ShortSale
 
 SELF_TRADE_MODES: Final = {  # by name in a configuration; 0: accounts trade with themselves
     "none": 0,
@@ -135,6 +135,32 @@ def default_limits(risk: RiskConfig) -> list[c.Command]:
     if sessions != SessionLimitsConfig():
         made.append(of_sessions)
     return made
+
+
+def day_limits(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Command]:
+    """SET_DAY_LIMITS for the defaults that are set, and for each account with its own limits."""
+    defaults = _day_limits(config.risk.accounts, 0, "risk.accounts")
+    has_defaults = defaults.max_day_loss or defaults.max_day_value or defaults.max_day_fills
+    made: list[c.Command] = [defaults] if has_defaults else []
+    for account in config.accounts:
+        own = _day_limits(account, account_ids[account.firm], f"account {account.firm}")
+        if own.fields:
+            made.append(own)
+    return made
+
+
+def _day_limits(
+    limits: AccountConfig | AccountLimitsConfig, account_id: int, what: str
+) -> ac.SetDayLimits:
+    loss, value, fills = given = limits.max_day_loss, limits.max_day_value, limits.max_day_fills
+    return ac.SetDayLimits(
+        *UNSIGNED,
+        account_id,
+        fields=sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None),
+        max_day_loss=0 if loss is None else to_money(loss, f"{what}, max_day_loss"),
+        max_day_value=0 if value is None else to_money(value, f"{what}, max_day_value"),
+        max_day_fills=fills or 0,
+    )
 
 
 def _order_rate(limits: SessionLimitsConfig, what: str) -> dict[str, int]:

@@ -20,7 +20,7 @@ from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link, views
-from oms.messages.enums import KillScope, RiskField, RiskScope
+from oms.messages.enums import DayLimit, KillScope, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
 
 TIMEOUT_S: Final = 10.0
@@ -42,6 +42,10 @@ _DEFAULTS: Final = (
     "short_sale", "max_open_orders", "max_exposure", "duplicate_window_ns", "order_rate",
     "cancel_reserve", "rate_window_ns",
 )  # fmt: skip
+_DAY_LIMITS: Final = {
+    DayLimit.LOSS: "max_day_loss", DayLimit.VALUE: "max_day_value", DayLimit.FILLS: "max_day_fills",
+}  # fmt: skip
+_ALL_DAY_LIMITS: Final = sum(DayLimit)
 _PASSING: Final = frozenset(  # refusals that end by themselves, as while a day ends
     {
         RejectReason.WRONG_DAY,
@@ -61,6 +65,7 @@ _Kept = (
     | ac.DepositShares
     | ac.SetRisk
     | ac.SetFees
+    | ac.SetDayLimits
 )
 
 
@@ -117,7 +122,7 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
             )
         directory = session.read(link.GetDirectory(), views.Directory)
     if directory.rule_version >= ac.RULES_OF_LAST_PRICE:
-        session.execute(ac.ForgetNames(*_UNSIGNED))
+        session.execute(ac.ForgetNames(*_UNSIGNED))  # It also clears daily usage and trips.
 
 
 def _next_commands(
@@ -145,6 +150,7 @@ def differences(
         *_reset_instruments(commands, directory),
         *_clear_last_prices(directory),
         *_reset_limits(commands, directory, accounts),
+        *_reset_day_limits(commands, directory, accounts),
         *_grants(commands, directory),
         *_reset_fees(commands, directory, accounts),
         *_reset_holdings(commands, accounts),
@@ -240,6 +246,28 @@ def _reset_limits(
             yield _follow_defaults(RiskScope.SESSION, session.session_id, session.limits.own)
         if session.is_killed:
             yield ac.SetKill(*_UNSIGNED, KillScope.SESSION, session.session_id, 0)
+
+
+def _reset_day_limits(
+    commands: Sequence[_Kept], directory: views.Directory, accounts: Sequence[views.AccountView]
+) -> list[ac.AdminCommand]:
+    first = {one.account_id: one for one in commands if isinstance(one, ac.SetDayLimits)}
+    changes: list[ac.AdminCommand] = []
+    defaults = first.get(0, ac.SetDayLimits(*_UNSIGNED, 0, _ALL_DAY_LIMITS))
+    if _has_other_values(directory.day_limit_defaults, defaults):
+        changes.append(defaults)
+    for account in accounts:
+        wanted = first.get(account.account_id, ac.SetDayLimits(*_UNSIGNED, account.account_id, 0))
+        if account.day_limits.own != wanted.fields or _has_other_values(account.day_limits, wanted):
+            following = _ALL_DAY_LIMITS & ~wanted.fields
+            changes.append(msgspec.structs.replace(wanted, defaults=following))
+    # The usage is cleared first, so that a lower limit does not trip an account during the reset.
+    return [ac.ForgetNames(*_UNSIGNED), *changes] if changes else []
+
+
+def _has_other_values(now: views.DayLimitsView, wanted: ac.SetDayLimits) -> bool:
+    names = [name for bit, name in _DAY_LIMITS.items() if wanted.fields & bit]
+    return any(getattr(now, name) != getattr(wanted, name) for name in names)
 
 
 def _grants(commands: Sequence[_Kept], directory: views.Directory) -> Iterator[ac.AdminCommand]:

@@ -15,6 +15,7 @@ from oms.node.event_log import EventLog
 from oms.node.poison import EntryGuard
 from oms.node.sequencer import Sequencer
 from oms.node.trading_days import TradingDays
+from oms.node.trips import Trips
 from oms.plane.node import ReplicaBase
 from oms.process_log import Log
 
@@ -40,6 +41,8 @@ class Replica(ReplicaBase):
     def __post_init__(self) -> None:
         self.entries_applied = 0  # since the start of this process
         self._prepare()
+        self.trips = Trips(self.say)
+        self.tally.on_trip = self.trips.note
 
     def on_skip(self, log_index: int) -> None:
         """The log's own entry: nothing for the engine."""

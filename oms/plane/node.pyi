@@ -61,6 +61,8 @@ class Tally:
     a restart applies the end of the log again.
     """
 
+    on_trip: Callable[[bytes], None] | None  # It is called with each ACCOUNT_TRIPPED record.
+
     def __init__(self, now_ns: int) -> None: ...
     @property
     def orders(self) -> int: ...

@@ -4,7 +4,9 @@ cimport cython
 from libc.stdint cimport int64_t
 
 from oms._core.layout.event_records cimport EventRecord
-from oms._core.layout.types cimport EVENT_ORDER_ACCEPTED, EVENT_ORDER_EXECUTED, EVENT_ORDER_REJECTED
+from oms._core.layout.types cimport (
+    EVENT_ACCOUNT_TRIPPED, EVENT_ORDER_ACCEPTED, EVENT_ORDER_EXECUTED, EVENT_ORDER_REJECTED,
+)
 from oms.plane.histogram cimport Histogram
 
 from oms.messages.reasons import earlier
@@ -16,6 +18,7 @@ cdef class Tally:
     cdef readonly int64_t orders, executions
     cdef readonly list rejects
     cdef readonly Histogram commits
+    cdef public object on_trip  # It is called with the record of each trip, unless it is None.
 
     def __cinit__(self, int64_t now_ns):
         self.began_ns = now_ns
@@ -34,3 +37,5 @@ cdef class Tally:
             self.executions += events[place].kind == EVENT_ORDER_EXECUTED
             if events[place].kind == EVENT_ORDER_REJECTED:
                 self.rejects[earlier(events[place].reason)] += 1
+            elif events[place].kind == EVENT_ACCOUNT_TRIPPED and self.on_trip is not None:
+                self.on_trip(data[place * sizeof(EventRecord) : (place + 1) * sizeof(EventRecord)])

@@ -94,6 +94,7 @@ def test_a_position_limit_counts_shares_and_its_rejection_is_found(venue):
         assert isinstance(largest.outcome(timeout=ANSWER_S), Accepted)
     venue.terminal.follow("Find out why an order was rejected")
     venue.terminal.follow("Set a rate limit")
+    venue.terminal.follow("Set a daily limit")
 
 
 def test_a_member_is_added(venue):

@@ -12,17 +12,27 @@ from oms.cli.admin.administrator import (
     administrator,
     applied,
     names_of,
+    needs_rules,
     nothing_named,
     units,
     wrong,
 )
 from oms.cli.admin.arguments import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
+from oms.cli.admin.day_limits import (
+    DAY_FIELDS,
+    DayFills,
+    DayLoss,
+    DayValue,
+    set_day_limits,
+    trip_line,
+)
 from oms.cli.options import Data, with_options
 from oms.local.decimals import quantity_text, to_text
 from oms.local.limits_and_fees import smallest_units
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.enums import LimitOption, RiskField, RiskScope, ShortSale
+from oms.messages.records import RULES_OF_LINKS
 
 _DEFAULT = "default"
 _RATE_WINDOW_MS = 1_000
@@ -152,6 +162,9 @@ class RiskLimits:
         bool | None,
         typer.Option("--short-sale/--no-short-sale", help="Allow or forbid short sales."),
     ] = None
+    max_day_loss: DayLoss = None
+    max_day_value: DayValue = None
+    max_day_fills: DayFills = None
     follow: Annotated[
         str,
         typer.Option(
@@ -183,7 +196,7 @@ class RiskLimits:
             scope,
             scope_id,
             fields=sum(bit for value, bit in named if value is not None),
-            defaults=sum(self._fields_to_follow()),
+            defaults=sum(FIELDS.get(name, 0) for name in self._names_to_follow()),
             options=LimitOption.CANCEL_BREACHES if is_cancel else 0,
             short_sale=ShortSale.FORBIDDEN if self.short_sale is False else ShortSale.ALLOWED,
             max_open_orders=self.max_open_orders or 0,
@@ -198,14 +211,21 @@ class RiskLimits:
             short_limit=self.short_limit or 0,
         )
 
-    def _fields_to_follow(self) -> list[RiskField]:
+    def day_command(self, account_id: int) -> ac.SetDayLimits:
+        return set_day_limits(
+            account_id, loss=self.max_day_loss, value=self.max_day_value, fills=self.max_day_fills,
+            follow=self._names_to_follow(),
+        )  # fmt: skip
+
+    def _names_to_follow(self) -> list[str]:
         names = [name.strip() for name in self.follow.split(",") if name.strip()]
-        unknown = [name for name in names if name not in FIELDS]
+        known = [*FIELDS, *DAY_FIELDS]
+        unknown = [name for name in names if name not in known]
         if unknown:
             raise wrong(
-                f"{unknown[0]!r} is not a valid limit", f"the limits are {', '.join(FIELDS)}"
+                f"{unknown[0]!r} is not a valid limit", f"the limits are {', '.join(known)}"
             )
-        return [FIELDS[name] for name in dict.fromkeys(names)]
+        return list(dict.fromkeys(names))
 
 
 @app.command("set-risk")
@@ -226,10 +246,11 @@ def set_risk(
     wanted: RiskLimits,
     cancel: Cancel = False,
 ) -> None:
-    """Set rate limits and other pre-trade risk limits.
+    """Set rate limits, daily limits and other risk limits.
 
     Specify either --account or --user. Sessions only have --order-rate, with its reserve and
-    window, and --max-open-orders. Omitted limits keep their values.
+    window, and --max-open-orders. Omitted limits keep their values. An account that reaches a
+    daily limit can only reduce its positions.
 
     Example: oms admin set-risk --account GST --order-rate 100
     """
@@ -248,12 +269,26 @@ def set_risk(
             ids = [one.session_id for one in names.sessions(name)]
         else:
             ids = [names.account(name).account_id]
-        commands = [wanted.command(scope, number, is_cancel=cancel) for number in ids]
-        if not commands[0].fields and not commands[0].defaults:
+        commands: list[ac.SetRisk | ac.SetDayLimits] = [
+            wanted.command(scope, number, is_cancel=cancel) for number in ids
+        ]
+        daily = wanted.day_command(ids[0])
+        if daily.fields or daily.defaults:
+            if kind == "user":
+                raise wrong("daily limits require --account", "a user has no daily limits")
+            needs_rules(names, RULES_OF_LINKS)
+        commands = [one for one in (*commands, daily) if one.fields or one.defaults]
+        if not commands:
             raise nothing_named("oms admin set-risk")
         events = [session.execute(command) for command in commands]
+        trip = ""
+        if daily in commands and daily.account_id:
+            trip = trip_line(session.read(link.GetAccount(daily.account_id), views.AccountView))
     whose = f"all {kind}s that use the defaults" if name == _DEFAULT else f"{kind} {name}"
     applied(events[-1], f"changed the limits of {whose}")
+    if trip:
+        print(f"{whose} is {trip}")
+        print(f"to clear the trip, run `oms admin unkill account {name}`")
     say_units((wanted.max_order_qty, wanted.long_limit, wanted.short_limit), names)
 
 

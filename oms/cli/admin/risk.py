@@ -35,6 +35,9 @@ def kill(where: Where, data: Data, name: Name = "") -> None:
 def unkill(where: Where, data: Data, name: Name = "") -> None:
     """Turn off a kill switch.
 
+    For an account, this also clears a trip by a daily limit. Raise that limit first, or the next
+    fill trips the account again.
+
     Example: oms admin unkill account GST
     """
     _set_kill(data, where, name, is_killed=False)

@@ -1,7 +1,7 @@
 """`oms admin show`: the leader's state as tables, or as JSON with the integers (10^-4 units)."""
 
 import json
-from typing import Annotated
+from typing import Annotated, Final
 
 import msgspec
 import typer
@@ -9,15 +9,21 @@ from rich.table import Table
 
 from oms.cli.admin.administrator import administrator, names_of, participants_of
 from oms.cli.admin.arguments import Account, Symbol
+from oms.cli.admin.day_limits import day_limit_rows, trip_line
 from oms.cli.admin.directory_tables import currency_names, directory_tables
 from oms.cli.admin.limits import counted_in, limits_rows
-from oms.cli.admin.risk import restriction_names
+from oms.cli.admin.risk_tables import risk_tables
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.local.decimals import price_text, quantity_text, to_text
 from oms.messages import link, views
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS, quantity_ahead
+
+_RISK: Final = (  # The fields of an account in `show risk --json`.
+    "account_id", "is_killed", "max_order_qty", "max_order_value", "long_limit", "short_limit",
+    "limits", "day_limits",
+)  # fmt: skip
 
 app = typer.Typer(help="Show accounts, books, orders, limits and totals.", no_args_is_help=True)
 
@@ -110,34 +116,19 @@ def show_account(
 
 @app.command("risk")
 def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
-    """Show kill switches, restrictions and default risk limits."""
+    """Show kill switches, restrictions, risk limits and trips."""
     with administrator(data) as session:
         found = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
+        accounts = [
+            session.read(link.GetAccount(one.account_id, found.applied_index), views.AccountView)
+            for one in found.accounts
+        ]
     if as_json:
-        _print_json(msgspec.structs.replace(found, users=[]))
+        listed = [{name: _plain_value(getattr(one, name)) for name in _RISK} for one in accounts]
+        plain = _fields(msgspec.structs.replace(found, users=[]))
+        print(json.dumps(plain | {"account_limits": listed}, indent=2))
         return
-    users = {user.user_id: user.name.strip("\0 ") for user in found.users}
-    stopped = table(
-        f"log index {found.applied_index}; venue-wide, new orders are "
-        + ("rejected" if found.is_killed else "accepted"),
-        ("instrument", "new orders", "restriction"),
-        left=3,
-    )
-    for item in found.instruments:
-        said = ", ".join(restriction_names(item.restriction))
-        stopped.add_row(item.symbol.strip("\0 "), _new_orders_text(is_killed=item.is_killed), said)
-    limits = table("", ("of", "new orders", "limit", "value", "from"), left=5)
-    for name, view in (("accounts", found.account_defaults), ("users", found.session_defaults)):
-        for row in _set_rows(view):
-            limits.add_row(f"all {name}", "", *row[:2], "")
-    own = [
-        (users[one.user_id], _new_orders_text(is_killed=one.is_killed), *row)
-        for one in found.sessions
-        for row in _set_rows(one.limits)
-    ]
-    for cells in dict.fromkeys(own):  # most sessions of a login have the same limits
-        limits.add_row(*cells)
-    print_tables(stopped, limits)
+    print_tables(*risk_tables(found, accounts))
 
 
 @app.command("book")
@@ -274,24 +265,19 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
 def _limits_table(found: views.AccountView) -> Table:
     killed = ", new orders are rejected" if found.is_killed else ""
     live = f"{found.live_orders:,} open orders worth {to_text(found.exposure)}{killed}"
-    made = table(live, ("limit", "value", "from"), left=3)
-    for row in limits_rows(found.limits) if found.limits else ():
+    made = table(live, ("limit", "value", "from"), left=3, caption=trip_line(found))
+    rows = limits_rows(found.limits) if found.limits else []
+    for row in (*rows, *day_limit_rows(found.day_limits, has_usage=True)):
         made.add_row(*row)
     return made
 
 
-def _new_orders_text(*, is_killed: bool) -> str:
-    return "rejected" if is_killed else "accepted"
-
-
-def _set_rows(limits: views.LimitsView | None) -> list[tuple[str, str, str]]:
-    """Rows for the limits that are set, or one for none."""
-    rows = limits_rows(limits) if limits else []
-    return [row for row in rows if row[1] not in {"none", "allowed"}] or [("none", "", "")]
-
-
 def _kind_text(order: views.OrderView, scale: int) -> str:
     kind = f"{OrdType(order.ord_type).name} {TimeInForce(order.time_in_force).name}"
+    if order.link_id:
+        kind += f" {order.link.role.lower()} of link {order.link_id}"
+    if order.is_dormant:
+        kind += " dormant"
     if order.is_hidden:
         return f"{kind} hidden"
     if order.display_qty:

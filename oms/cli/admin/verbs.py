@@ -27,7 +27,7 @@ add_later(
         ("unkill", "risk", "Turn off a kill switch."),
         ("restrict", "risk", "Restrict the orders that an instrument accepts."),
         ("self-trade", "risk", "Set an account's self-trade prevention mode."),
-        ("set-risk", "limits", "Set rate limits and other pre-trade risk limits."),
+        ("set-risk", "limits", "Set rate limits, daily limits and other risk limits."),
         ("currency", "currency", "Add currencies and set their exchange rates."),
         ("ticks", "ticks", "Set tick sizes and tick tables."),
         ("feed-key", "feed_key", "Create a user's key for the ZeroMQ feeds."),

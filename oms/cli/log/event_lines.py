@@ -17,6 +17,7 @@ from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType
 from oms.messages.order import REFUSALS, happened, read_event
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
+from oms.messages.trips import trip_at
 from oms.messages.words import Words
 
 _K = EventKind
@@ -35,6 +36,7 @@ WORDS: Final[dict[int, str]] = ORDERS | {
     _K.DAY_STARTED: "day started",
     _K.DAY_ENDED: "day ended",
     _K.RESTORED: "restored",
+    _K.ACCOUNT_TRIPPED: "tripped",
 }
 FILLS: Final = frozenset((_K.ORDER_EXECUTED, _K.TRADE_BUSTED))
 _ADMIN: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))
@@ -102,6 +104,11 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
         directory.symbols.get(event.instrument_id, ""),
     )
     time = utc_text(event.timestamp_ns)
+    if kind == _K.ACCOUNT_TRIPPED:
+        trip = trip_at(data, offset)
+        return EventLine(
+            event.event_seq, time, WORDS[kind], *names, reason="DAY_LIMIT", explanation=trip.text
+        )
     if kind not in ORDERS:
         return EventLine(
             event.event_seq,
@@ -148,6 +155,8 @@ def text_line(line: EventLine) -> str:
     end = f"match {line.match_id}" if line.match_id else line.reason
     if line.what == WORDS[_K.ADMIN_REJECTED]:
         end += f" {line.explanation}"  # the wrong field
+    elif line.what == WORDS[_K.ACCOUNT_TRIPPED]:
+        end += f" {line.explanation.rpartition(': ')[2]}"  # the figures
     owner = f"{line.user:6} {line.account:4}"
     return plain(f"{line.time[_TIME_OF_DAY]} {owner} {line.what:9} {order} {end}".rstrip())
 

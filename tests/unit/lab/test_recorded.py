@@ -285,3 +285,20 @@ def test_the_report_warns_of_rejected_orders():
     report = Market.day().play(misspelled)
     assert (report.rejected, report.first_reject_reason) == (3, "UNKNOWN_INSTRUMENT")
     assert "3 orders were rejected" in str(report)
+
+
+def test_the_report_shows_a_trip_with_its_figures():
+    def loop(client):
+        while True:
+            for side in ("BUY", "SELL"):
+                client.sleep(5)
+                client.enter("AAPL", side, 1, None)
+
+    day = Market.day()
+    day.admin("set-risk", "--account", "GST", "--max-day-fills", 4)
+    report = day.play(loop)
+    [trip] = report.trips
+    assert trip.startswith("a daily limit tripped GST to close-only at ")
+    assert trip.endswith(": fills 4, limit 4")
+    assert f"Warning: {trip}." in str(report)
+    assert report.first_reject_reason == "DAY_LIMIT"

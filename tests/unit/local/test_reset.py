@@ -26,7 +26,17 @@ from oms.local.requests import RequestRefused
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link
-from oms.messages.enums import EventKind, KillScope, OrdType, Phase, RiskField, RiskScope, Side
+from oms.messages.enums import (
+    DayLimit,
+    EventKind,
+    KillScope,
+    OrdType,
+    Phase,
+    RiskField,
+    RiskScope,
+    Side,
+    TimeInForce,
+)
 from oms.messages.event_records import EVENT, Event, unpack_events
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine
@@ -121,12 +131,14 @@ class EngineVenue:
             directory.account_defaults,
             directory.session_defaults,
             directory.fees,
+            directory.day_limit_defaults,
             [user.entitlements for user in directory.users],
             [(item.is_killed, item.live_orders, item.limits) for item in directory.sessions],
             [
                 (
                     item.balances, item.fee_schedule, item.limits, item.is_killed, item.live_orders,
                     item.max_order_qty, item.max_order_value, item.long_limit, item.short_limit,
+                    item.day_limits,
                     [
                         (p.instrument_id, p.qty, p.cost, p.held_qty, p.restriction)
                         for p in item.positions
@@ -193,6 +205,30 @@ def test_next_test_finds_what_is_configured() -> None:
     totals = venue.engine.totals()
     assert totals.shares_issued == totals.shares_total
     assert totals.cash_issued == totals.cash_total
+
+
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_daily_limits_usage_trips_and_dormant_orders_are_reset(is_changed):
+    own = msgspec.structs.replace(CONFIG.accounts[0], max_day_fills=1)
+    risk = RiskConfig(accounts=AccountLimitsConfig(max_day_value="5000"))
+    config = msgspec.structs.replace(CONFIG, accounts=[own, CONFIG.accounts[1]], risk=risk)
+    venue = EngineVenue(config)
+    first = venue.state()
+    if is_changed:
+        administrator = reset.AdminSession(venue)
+        administrator.execute(ac.SetDayLimits(*UNSIGNED, 0, DayLimit.LOSS, max_day_loss=9**9))
+        administrator.execute(ac.SetDayLimits(*UNSIGNED, 1, DayLimit.VALUE, DayLimit.FILLS, 0, 1))
+        administrator.execute(ac.SetDayLimits(*UNSIGNED, 2, DayLimit.FILLS, max_day_fills=50))
+    epoch = venue.trader()
+    for_the_close = msgspec.structs.replace(
+        order(epoch, 3, 2, Side.BUY, 5, 90_000), time_in_force=TimeInForce.AT_THE_CLOSE
+    )
+    trade = [order(epoch, 1, 2, Side.BUY, 9, 100_000), order(epoch, 2, 1, Side.SELL, 9, 100_000)]
+    venue.apply(pack_batch(time.time_ns(), [*trade, for_the_close]))
+    assert venue.engine.account(1).day_limits.tripped_by
+    assert [one.is_dormant for one in venue.engine.session_orders(2)] == [True]
+    venue.reset()
+    assert venue.state() == first
 
 
 def test_nothing_is_sent_where_nothing_differs() -> None:

@@ -193,3 +193,21 @@ tests:
             exp_annotations:
               summary: The continuous backup is 3m 0s behind.
               do: docs/backup.md, Continuous backup
+
+  - interval: 1m
+    name: one trip that two nodes have counted
+    input_series:
+      - {series: 'quorate_account_trips_total{cluster="c", process="n1", limit="loss"}', values: "0 0 0 1 1"}
+      - {series: 'quorate_account_trips_total{cluster="c", process="n2", limit="loss"}', values: "0 0 0 1 1"}
+      - {series: 'quorate_account_trips_total{cluster="c", process="n1", limit="fills"}', values: "0+0x4"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: AccountTripped
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: AccountTripped
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, limit: loss}
+            exp_annotations:
+              summary: An account has reached its daily loss limit and is close-only.
+              do: oms admin show risk

@@ -1,0 +1,99 @@
+"""The tables of `oms admin show risk`: kill switches, restrictions, limits and trips. Pure."""
+
+from collections.abc import Iterator, Sequence
+
+from rich.table import Table
+
+from oms.cli.admin.day_limits import day_limit_rows, trip_line
+from oms.cli.admin.limits import limits_rows
+from oms.cli.admin.risk import restriction_names
+from oms.cli.tables import table
+from oms.local.decimals import to_text
+from oms.messages import views
+
+_BLANKS = "\0 "
+_UNSET = frozenset(("none", "allowed"))
+_Row = tuple[str, str, str]
+
+
+def risk_tables(directory: views.Directory, accounts: Sequence[views.AccountView]) -> list[Table]:
+    firms = {one.account_id: one.firm.strip(_BLANKS) for one in directory.accounts}
+    named = {firms[one.account_id]: one for one in accounts}
+    return [_instruments(directory, named), _sizes(directory, named), _limits(directory, named)]
+
+
+def _instruments(directory: views.Directory, accounts: dict[str, views.AccountView]) -> Table:
+    made = table(
+        f"log index {directory.applied_index}; venue-wide, new orders are "
+        + _new_orders(is_killed=directory.is_killed),
+        ("instrument", "new orders", "restriction"),
+        left=3,
+    )
+    of_accounts: dict[int, list[str]] = {}
+    for firm, account in accounts.items():
+        for position in account.positions:
+            if names := ", ".join(restriction_names(position.restriction)):
+                of_accounts.setdefault(position.instrument_id, []).append(f"{names} for {firm}")
+    for item in directory.instruments:
+        texts = [", ".join(restriction_names(item.restriction))]
+        texts += of_accounts.get(item.instrument_id, [])
+        new_orders = _new_orders(is_killed=item.is_killed)
+        made.add_row(item.symbol.strip(_BLANKS), new_orders, "; ".join(filter(None, texts)))
+    return made
+
+
+def _sizes(directory: views.Directory, accounts: dict[str, views.AccountView]) -> Table:
+    made = table("", ("account", "max value", "max quantity", "long", "short"))
+    rows = {"default": directory.default_limits} if directory.default_limits else {}
+    for firm, one in accounts.items():
+        rows[firm] = [one.max_order_qty, one.max_order_value, one.long_limit, one.short_limit]
+    for name, (qty, value, long, short) in rows.items():
+        made.add_row(name, to_text(value), f"{qty:,}", f"{long:,}", f"{short:,}")
+    return made
+
+
+def _limits(directory: views.Directory, accounts: dict[str, views.AccountView]) -> Table:
+    trips = [f"{firm} is {line}" for firm, one in accounts.items() if (line := trip_line(one))]
+    columns = ("of", "new orders", "limit", "value", "from")
+    made = table("", columns, left=5, caption="\n".join(trips))
+    day_defaults = day_limit_rows(directory.day_limit_defaults, has_usage=False)
+    for name, rows in (
+        ("accounts", [*_rows_of(directory.account_defaults), *day_defaults]),
+        ("users", _rows_of(directory.session_defaults)),
+    ):
+        for row in _set_rows(rows):
+            made.add_row(f"all {name}", "", *row[:2], "")
+    for firm, account in accounts.items():
+        for cells in _account_rows(account):
+            made.add_row(f"account {firm}", *cells)
+    users = {user.user_id: user.name.strip(_BLANKS) for user in directory.users}
+    of_users = [
+        (users[one.user_id], _new_orders(is_killed=one.is_killed), *row)
+        for one in directory.sessions
+        for row in _set_rows(_rows_of(one.limits))
+    ]
+    for cells in dict.fromkeys(of_users):  # Most sessions of a user have the same limits.
+        made.add_row(*cells)
+    return made
+
+
+def _account_rows(account: views.AccountView) -> Iterator[tuple[str, str, str, str]]:
+    new_orders = _new_orders(is_killed=account.is_killed)
+    if account.day_limits.tripped_by and not account.is_killed:
+        new_orders = "close-only"
+    rows = [*_rows_of(account.limits), *day_limit_rows(account.day_limits, has_usage=True)]
+    for row in _set_rows(rows):
+        yield new_orders, *row
+
+
+def _rows_of(limits: views.LimitsView | None) -> list[_Row]:
+    return limits_rows(limits) if limits else []
+
+
+def _set_rows(rows: list[_Row]) -> list[_Row]:
+    """The limits that are set, and the exemptions from a default, or else one row for none."""
+    return [row for row in rows if row[1] not in _UNSET or row[2] == "own"] or [("none", "", "")]
+
+
+def _new_orders(*, is_killed: bool) -> str:
+    return "rejected" if is_killed else "accepted"

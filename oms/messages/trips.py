@@ -1,0 +1,38 @@
+"""Reads the event with which a daily limit trips an account.
+
+The event is on no topic and in no session's stream. Nodes, `oms log`, `oms why` and the lab read it
+from the log's events. This module is pure.
+"""
+
+from typing import Final, NamedTuple
+
+from oms.messages.enums import DayLimit
+from oms.messages.event_records import pick
+from oms.messages.refusals import trip_text
+
+_FIELDS: Final = pick("reason", "account_id", "day_limit", "day_used")
+
+
+class Trip(NamedTuple):
+    """The limit that an account has reached. The figures are in units of money, or in fills."""
+
+    account_id: int
+    kind: DayLimit
+    used: int
+    limit: int
+
+    @property
+    def text(self) -> str:
+        """A sentence that ends with the figures."""
+        return trip_text(self.kind, used=self.used, most=self.limit)
+
+    @property
+    def figures(self) -> str:
+        """For example "loss 102.00, limit 100.00"."""
+        return self.text.rpartition(": ")[2]
+
+
+def trip_at(data: bytes | memoryview, offset: int = 0) -> Trip:
+    """The ACCOUNT_TRIPPED event at `offset`."""
+    kind, account_id, limit, used = _FIELDS.unpack_from(data, offset)
+    return Trip(account_id, DayLimit(kind), used, limit)
