@@ -1,7 +1,6 @@
-"""Alpaca's dialect: orders, positions, money, instruments, prices.
+"""Alpaca's dialect: positions, money, instruments, prices.
 
-Served by the HTTP gateway. Promises: every type, time in force and status
-of ours has a word here, which a test sees to.
+The HTTP gateway serves it, together with the paths of `alpaca_orders.py`.
 """
 
 import hmac
@@ -10,7 +9,6 @@ from collections.abc import Awaitable, Callable, Mapping
 from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Final
-from uuid import UUID
 from zoneinfo import ZoneInfo
 
 import msgspec
@@ -18,21 +16,20 @@ import msgspec
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Asked, JsonObject
 from oms.gateways.api.faults import read_query
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import desk
-from oms.gateways.dialects.table import Answers, Ask, Dialect, Does, number, read_words
+from oms.gateways.dialects.alpaca_orders import ORDERS, cancel_all_orders, order_json
+from oms.gateways.dialects.alpaca_words import WORDS, asset_id, time_ms, uuid_of
+from oms.gateways.dialects.table import Answers, Ask, Dialect, Does, number
 from oms.messages.words import NS_PER_MS
 
-WORDS: Final = read_words("alpaca.toml")
-_OVER: Final = WORDS.events
 _MINUTES: Final = {
     f"{count}{word}": count * minutes
     for word, minutes, most in (("Min", 1, 59), ("Hour", 60, 23), ("Day", 1_440, 1))
     for count in range(1, most + 1)
 }
 _PAGE: Final = 10_000
-_ENTER: Final = "POST /v1/orders"
 _DIGITS: Final = 9  # 271.52000000000004 is 271.52 as a float
 
 
@@ -58,142 +55,6 @@ def _check_secret(asked: Asked, said: Mapping[str, str], secret: str, now_ms: in
     return b""
 
 
-def _uuid(kind: int, number: int) -> str:
-    """The UUID for a number of ours: kind 1 orders, 2 instruments, 3 accounts, 4 executions."""
-    return str(UUID(int=kind << 64 | number))
-
-
-def execution_id(exec_id: str) -> str:
-    return _uuid(4, int(exec_id.replace("-", "")))
-
-
-def _asset_id(symbol: str) -> str:
-    return _uuid(2, int.from_bytes(symbol.encode()))
-
-
-# ---- orders
-
-
-def order_json(one: c.Order) -> dict[str, object]:
-    kind = WORDS.types_shown[one.ord_type]
-    said = dict.fromkeys((*_OVER.values(), "replaced_at", "replaced_by", "replaces", "notional"))
-    if one.ord_status in _OVER:
-        said[_OVER[one.ord_status]] = one.updated_at
-    return said | {
-        "id": _uuid(1, int(one.order_id)), "client_order_id": one.client_order_id or "",
-        "created_at": one.created_at, "submitted_at": one.created_at, "updated_at": one.updated_at,
-        "asset_id": _asset_id(one.symbol), "symbol": one.symbol, "legs": None,
-        "qty": one.order_qty, "filled_qty": one.cum_qty, "filled_avg_price": one.avg_price,
-        "order_type": kind, "type": kind, "side": "buy" if one.side == "BUY" else "sell",
-        "time_in_force": WORDS.times_shown[one.time_in_force], "limit_price": one.price,
-        "stop_price": one.stop_price, "status": one.ord_status.lower(), "trail_percent": None,
-        "trail_price": one.trail, "hwm": None,
-    } | WORDS.same["order"]  # fmt: skip
-
-
-async def _enter_order(ask: Ask) -> object:
-    said, symbol = ask.said, ask.said["symbol"]
-    if said.get("order_class", "simple") != "simple":
-        raise Refusal("NOT_OFFERED", "linked orders are not supported by this venue")
-    is_buy = ask.word("side", {"buy": True, "sell": False})
-    if "trail_percent" in said:
-        ask = ask._replace(said={**said, "trail_price": await _trail_of_percent(ask)})
-    body = WORDS.read_order(ask)
-    if (body["ord_type"], body["time_in_force"]) == ("MARKET", "GTC"):
-        body["time_in_force"] = "DAY"  # it waits for nothing here, however long it may
-    if "notional" in said:
-        if "qty" in said:
-            raise wrong_field("notional", "cannot be combined with qty")
-        body["order_qty"] = await desk.lots_for(ask, "notional", is_buy=is_buy)
-    body["side"] = "BUY"
-    if not is_buy:  # they have one word; a refused order would use up its client order id
-        held = {one.symbol: Decimal(one.qty) for one in (await desk.held(ask)).positions}
-        body["side"] = "SELL" if held.get(symbol, 0) > 0 else "SELL_SHORT"
-    try:
-        return order_json(await ask.do(c.Order, _ENTER, body=body))
-    except Refusal as refusal:
-        if (refusal.code, body["ord_type"]) != ("INSUFFICIENT_CASH", "MARKET"):
-            raise
-        if "client_order_id" in said or not (
-            price := await _affordable_price(ask, body["order_qty"])
-        ):
-            raise  # the refused order has used up its name
-    body |= {"ord_type": "LIMIT", "price": price}  # what nobody sells yet waits
-    return order_json(await ask.do(c.Order, _ENTER, body=body))
-
-
-async def _affordable_price(ask: Ask, qty: object) -> str:
-    """The highest price at which its cash buys `qty`; empty, if nobody sells at that price."""
-    one, tick = await _instrument_and_tick(ask)
-    money = (await desk.held(ask)).balances[0]
-    price = (Decimal(money.cash) - Decimal(money.hold)) / Decimal(str(qty)) // tick * tick
-    return desk.plain(price) if one.ask_price and price >= Decimal(one.ask_price) else ""
-
-
-async def _instrument_and_tick(ask: Ask) -> tuple[c.Instrument, Decimal]:
-    """The request's instrument, and its tick at the last price."""
-    one = await ask.do(c.Instrument, "GET /v1/instruments/{symbol}", {"symbol": ask.said["symbol"]})
-    price = Decimal(one.last_price or one.reference_price or 0)
-    return one, [Decimal(row.tick) for row in one.ticks if Decimal(row.price) <= price][-1]
-
-
-async def _trail_of_percent(ask: Ask) -> str:
-    """`trail_percent` of the last price, rounded to ticks. Raises: Refusal."""
-    one, tick = await _instrument_and_tick(ask)
-    price = Decimal(one.last_price or one.reference_price or 0)
-    ticks = price * desk.amount(ask, "trail_percent") / 100 // tick
-    return desk.plain(max(ticks, Decimal(1)) * tick)
-
-
-async def _list_orders(ask: Ask) -> object:
-    said = ask.said
-    status = said.get("status", "open")
-    symbols = set(filter(None, said.get("symbols", "").split(",")))
-    first, last = _time_ms(said.get("after")), _time_ms(said.get("until")) or desk.now_ms(ask)
-    only = {"open": status == "open"} if status in {"open", "closed"} else {}
-    rows = [
-        order_json(one)
-        async for page in desk.pages(ask, c.Orders, **only)
-        for one in page.orders
-        if (not symbols or one.symbol in symbols) and first <= desk.ms(one.created_at) <= last
-    ]  # fmt: skip
-    if said.get("direction", "desc") == "desc":
-        rows.reverse()
-    return rows[: number(said, "limit", 50)]
-
-
-def _order_number(ask: Ask) -> str:
-    """Our number in the request's `order_id`. Raises: Refusal."""
-    try:
-        return str(UUID(ask.said["order_id"]).int & (1 << 64) - 1)
-    except ValueError:
-        raise Refusal("NOT_FOUND", f"{ask.said['order_id']!r} is not a valid order ID") from None
-
-
-async def _order_by_id(ask: Ask) -> object:
-    return order_json(
-        await ask.do(c.Order, "GET /v1/orders/{order_id}", {"order_id": _order_number(ask)})
-    )
-
-
-async def _order_by_client_id(ask: Ask) -> object:
-    return order_json(await ask.do(c.Order, "GET /v1/orders/by-client-order-id", query=ask.said))
-
-
-async def _cancel_order(ask: Ask) -> object:
-    path = {"order_id": _order_number(ask)}
-    if (await ask.do(c.Order, "GET /v1/orders/{order_id}", path)).ord_status in _OVER:
-        raise Refusal("ORDER_NOT_CANCELABLE", "the order is no longer open")
-    await ask.do(c.Order, "DELETE /v1/orders/{order_id}", path)
-    return {}
-
-
-async def _cancel_all_orders(ask: Ask) -> object:
-    live = await desk.open_orders(ask)
-    await ask.do(c.Canceled, "POST /v1/orders/cancel", body={"account": desk.own_account(ask)})
-    return [{"id": _uuid(1, int(one.order_id)), "status": 200} for one in live]
-
-
 # ---- what the account has
 
 
@@ -214,7 +75,7 @@ async def _account_and_positions(ask: Ask) -> tuple[c.Account, list[JsonObject]]
             "unrealized_intraday_pl": Decimal(one.unrealised),
         }  # fmt: skip
         rows.append({name: desk.plain(amount) for name, amount in amounts.items()} | {
-            "asset_id": _asset_id(one.symbol), "symbol": one.symbol,
+            "asset_id": asset_id(one.symbol), "symbol": one.symbol,
             "side": "long" if qty > 0 else "short",
         } | WORDS.same["position"])  # fmt: skip
     return held, rows
@@ -236,12 +97,12 @@ async def _close_position(ask: Ask) -> object:
     side = "SELL" if row["side"] == "long" else "BUY"
     quantity = ask.said.get("qty", str(row["qty"]).lstrip("-"))
     body = {"symbol": row["symbol"], "side": side, "ord_type": "MARKET", "order_qty": quantity}
-    return order_json(await ask.do(c.Order, _ENTER, body=body))
+    return order_json(await ask.do(c.Order, "POST /v1/orders", body=body))
 
 
 async def _close_all_positions(ask: Ask) -> object:
     if ask.said.get("cancel_orders", "").lower() == "true":
-        await _cancel_all_orders(ask)
+        await cancel_all_orders(ask)
     found = [str(row["symbol"]) for row in (await _account_and_positions(ask))[1]]
     closed = [await _close_position(ask._replace(said={"position": symbol})) for symbol in found]
     return [{"symbol": k, "status": 200, "body": v} for k, v in zip(found, closed, strict=True)]
@@ -259,7 +120,7 @@ async def _describe_account(ask: Ask) -> object:
         "short_market_value": Decimal(sum(one for one in values if one < 0)),
     }  # fmt: skip
     return {name: desk.plain(amount) for name, amount in amounts.items()} | {
-        "id": _uuid(3, ask.call.venue.names.account_id(held.account)),
+        "id": uuid_of(3, ask.call.venue.names.account_id(held.account)),
         "account_number": held.account, "currency": money.currency or desk.CURRENCY,
         "trading_blocked": held.is_killed, "account_blocked": held.is_killed,
     } | WORDS.same["account"]  # fmt: skip
@@ -271,7 +132,7 @@ async def _describe_account(ask: Ask) -> object:
 async def _list_assets(ask: Ask) -> list[dict[str, object]]:
     return [
         {
-            "id": _asset_id(one.symbol), "name": one.symbol, "symbol": one.symbol,
+            "id": asset_id(one.symbol), "name": one.symbol, "symbol": one.symbol,
             "fractionable": one.qty_digits > 0, "min_order_size": one.lot_size,
             "min_trade_increment": one.lot_size, "price_increment": one.ticks[0].tick,
         } | WORDS.same["asset"]
@@ -296,8 +157,8 @@ async def _market_clock(ask: Ask) -> object:
 async def _market_calendar(ask: Ask) -> object:
     """In the timetable's own time; where none is followed, every day is one."""
     now_ms = desk.now_ms(ask)
-    first = _time_ms(ask.said.get("start")) or now_ms
-    last = min(_time_ms(ask.said.get("end")) or now_ms, first + 365 * desk.DAY_MS)
+    first = time_ms(ask.said.get("start")) or now_ms
+    last = min(time_ms(ask.said.get("end")) or now_ms, first + 365 * desk.DAY_MS)
     days = [datetime.fromtimestamp(at / 1_000, UTC) for at in range(first, last + 1, desk.DAY_MS)]
     if not days:
         return []
@@ -316,24 +177,14 @@ async def _market_calendar(ask: Ask) -> object:
     ]
 
 
-def _time_ms(text: str | None, *, is_end: bool = False) -> int:
-    """Since 1970, of a time, or of a day's beginning or end; 0 without `text`. Raises: Refusal."""
-    try:
-        found = datetime.fromisoformat(text or "1970-01-01")
-    except ValueError:
-        raise Refusal("MALFORMED", f"{text!r} is not a time like 2026-03-02T09:30:00Z") from None
-    rest_ms = desk.DAY_MS - 1 if is_end and text and len(text) == len("2026-03-02") else 0
-    return int((found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp() * 1_000) + rest_ms
-
-
 # ---- prices
 
 
 async def bars(ask: Ask, symbol: str) -> list[JsonObject]:
     """The candles of the period that the request names."""
     now_ms = desk.now_ms(ask)
-    first = _time_ms(ask.said.get("start")) or now_ms - now_ms % desk.DAY_MS
-    last = _time_ms(ask.said.get("end"), is_end=True) or now_ms
+    first = time_ms(ask.said.get("start")) or now_ms - now_ms % desk.DAY_MS
+    last = time_ms(ask.said.get("end"), is_end=True) or now_ms
     found = await desk.candles(ask, symbol, ask.word("timeframe", _MINUTES), first)
     rows = [
         dict(zip("ohlcv", map(float, msgspec.structs.astuple(one)[1:]), strict=True))
@@ -359,7 +210,7 @@ def quote(time: str, bid: tuple[str, str], offer: tuple[str, str]) -> JsonObject
 
 async def _trades_of_period(ask: Ask, symbol: str) -> list[JsonObject]:
     found = await ask.do(c.Trades, "GET /v1/instruments/{symbol}/trades", {"symbol": symbol})
-    first, last = _time_ms(ask.said.get("start")), _time_ms(ask.said.get("end"), is_end=True)
+    first, last = time_ms(ask.said.get("start")), time_ms(ask.said.get("end"), is_end=True)
     rows = [
         trade(one.time, one.price, one.qty, one.match_id)
         for one in found.trades
@@ -407,21 +258,10 @@ _PRICES: Final = {
         ("quotes/latest", _best_prices, "quotes", "quote", "", "feed currency"),
     )
 }
-_TERMS: Final = "qty limit_price stop_price trail_price trail_percent client_order_id notional"
 ALPACA: Final = Dialect(
     prefix="/alpaca",
     public={},
-    private=_PRICES | {
-        "POST /v2/orders": Does(
-            _enter_order, "symbol side type time_in_force", f"{_TERMS} order_class extended_hours"
-        ),
-        "GET /v2/orders": Does(
-            _list_orders, takes="status limit after until direction nested symbols"
-        ),
-        "DELETE /v2/orders": Does(_cancel_all_orders),
-        "GET /v2/orders:by_client_order_id": Does(_order_by_client_id, "client_order_id"),
-        "GET /v2/orders/{order_id}": Does(_order_by_id, "order_id", "nested"),
-        "DELETE /v2/orders/{order_id}": Does(_cancel_order, "order_id"),
+    private=_PRICES | ORDERS | {
         "GET /v2/positions": Does(_list_positions),
         "DELETE /v2/positions": Does(_close_all_positions, takes="cancel_orders"),
         "GET /v2/positions/{position}": Does(_find_position, "position"),

@@ -18,6 +18,8 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import alpaca, desk
+from oms.gateways.dialects.alpaca_orders import order_json
+from oms.gateways.dialects.alpaca_words import WORDS, execution_id
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import Ask
 from oms.gateways.dialects.talk import Talk, Told, encode, wait_for_answer
@@ -148,19 +150,19 @@ class AlpacaTalk(Talk):
 
     async def _order_update(self, told: Told) -> Told | None:
         """An order's event in Alpaca's form; None: Alpaca has no word for it."""
-        kind, ask = alpaca.WORDS.letters["updates"][told["event"]], self.owner
+        kind, ask = WORDS.letters["updates"][told["event"]], self.owner
         if not kind or ask is None:
             return None
         await wait_for_answer(ask, desk.ms(told["time"]))
         order = msgspec.convert(told["order"], c.Order)
-        said = {"order": alpaca.order_json(order), "timestamp": told["time"]}
+        said = {"order": order_json(order), "timestamp": told["time"]}
         if kind == "fill":
             held = {
                 one.symbol: one.qty
                 for one in (await _ask_until_answered(partial(desk.held, ask))).positions
             }
             said |= {
-                "execution_id": alpaca.execution_id(told["exec_id"]), "price": told["last_price"],
+                "execution_id": execution_id(told["exec_id"]), "price": told["last_price"],
                 "qty": told["last_qty"], "position_qty": held.get(order.symbol, "0"),
             }  # fmt: skip
             kind = "fill" if order.ord_status == "FILLED" else "partial_fill"

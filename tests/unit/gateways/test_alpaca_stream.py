@@ -10,7 +10,7 @@ import websockets.asyncio.client as ws
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import desk
-from oms.gateways.dialects.alpaca import WORDS
+from oms.gateways.dialects.alpaca_words import WORDS
 from oms.gateways.dialects.table import Ask
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
