@@ -9,6 +9,7 @@ from bisect import bisect_right
 import msgspec
 
 from oms.messages.enums import DayLimit, Restriction, RiskField, ShortSale
+from oms.messages.links import Membership
 from oms.messages.printing import code_text, object_text, price_text, struct_text
 
 
@@ -352,6 +353,10 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
     is_dormant: bool = False  # It waits for its link's entry or for its auction.
     first_stop: int = 0  # The stop price of a trailing stop to which its `price` belongs.
     expires_ns: int = 0  # When a GTD or GTT order expires.
+
+    @property
+    def link(self) -> Membership:
+        return Membership(self.link_id, self.link_bits)
 
 
 class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):
