@@ -14,12 +14,15 @@ _RESTATED_TAGS: Final = frozenset(
 
 
 def as_sent_by_0_28(message: bytes) -> bytes:
-    """The message without the cause of a cancel and without the terms after a split."""
+    """The message without the optional fields that later gateways have added."""
     match ouch.decode_outbound(message):
         case m.Canceled() as canceled:
             return ouch.encode(replace(canceled, appendage=None))
         case m.Restated() as restated:
             kept = [one for one in parse_appendage(restated.appendage) if one.tag in _RESTATED_TAGS]
             return ouch.encode(replace(restated, appendage=build_appendage(kept)))
+        case m.Replaced() as replaced:
+            kept = [one for one in parse_appendage(replaced.appendage) if one.tag != Tag.CROSS_TYPE]
+            return ouch.encode(replace(replaced, appendage=build_appendage(kept)))
         case _:
             return message

@@ -173,8 +173,13 @@ class StreamBase:
     next_out_seq: int
 
 class TranslatorBase:
-    def command(self, packet: bytes, client_seq: int, not_after_ns: int) -> OrderCommand:
-        """Return the command for an unsequenced packet. Raises: ProtocolError."""
+    def command(
+        self, packet: bytes, client_seq: int, not_after_ns: int
+    ) -> OrderCommand | tuple[object, ...]:
+        """Return the command or the part of a link in an unsequenced packet.
+
+        Raises: ProtocolError.
+        """
 
 class OuchSessionBase:
     """gateways/tcp/actions.py describes the methods that a connection calls."""

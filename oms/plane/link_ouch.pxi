@@ -31,6 +31,7 @@ cdef class OuchSessionBase:
     cdef public StreamBase _stream
     cdef public TranslatorBase _translator
     cdef public object session_id, _symbols, _midnight_ns, _heard_ns, _sent_ns
+    cdef public list _link_parts  # The messages of a link whose last message has not arrived.
     cdef bytes incomplete  # The start of a packet whose end has not arrived.
     cdef int64_t position  # The offset of `incomplete` in the stream.
 
@@ -70,7 +71,11 @@ cdef class OuchSessionBase:
 
     cpdef object submit(self, frame, list actions, not_after_ns):
         client_seq = self._stream.client_seq + 1
-        actions.append(self._translator.command(frame, client_seq, not_after_ns))
+        request = self._translator.command(frame, client_seq, not_after_ns)
+        if self._link_parts or isinstance(request, tuple):  # Only a part of a link is a tuple.
+            self._collect(request, actions)
+            return
+        actions.append(request)
         self._stream.client_seq = client_seq
 
     def deliver_run(self, data, start, end):

@@ -52,6 +52,16 @@ class Tag(IntEnum):
     VENUE_REASON = 204  # private
     REJECT_CODE = 205  # private
     REJECTED_USER_REF_NUM = 206  # private
+    LINK_PLACE = 207  # private
+    LINK_SIZE = 208  # private
+    LINK_OPTIONS = 209  # private
+    LINK_ID = 210  # private
+    DORMANT = 211  # private
+    REJECT_REASON = 212  # private
+    REJECT_NEEDED = 213  # private
+    REJECT_HAD = 214  # private
+    REJECT_LIMIT = 215  # private
+    CROSS_TYPE = 216  # private
 
 
 class Option(NamedTuple):
@@ -62,7 +72,11 @@ class Option(NamedTuple):
 
 
 _FORMATS: Final[dict[str, tuple[Tag, ...]]] = {  # all others have one byte
-    "Q": (Tag.SECONDARY_ORD_REF_NUM, Tag.DISCRETION_PRICE, Tag.DISPLAY_PRICE, Tag.STOP_PRICE),
+    "Q": (
+        Tag.SECONDARY_ORD_REF_NUM, Tag.DISCRETION_PRICE, Tag.DISPLAY_PRICE, Tag.STOP_PRICE,
+        Tag.LINK_ID,
+    ),
+    "q": (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT),
     "I": (
         Tag.MIN_QTY, Tag.MAX_FLOOR, Tag.RANDOM_RESERVES, Tag.EXPIRE_TIME, Tag.DISPLAY_QUANTITY,
         Tag.STOP_TRAIL, Tag.EXECUTED_QUANTITY, Tag.REJECTED_USER_REF_NUM,
@@ -101,6 +115,12 @@ def parse_appendage(data: bytes) -> list[Option]:
         options.append(Option(tag, _unpacked(tag, data[start + 2 : end], start)))
         start = end
     return options
+
+
+def numbers_of(appendage: bytes | None) -> dict[int, int]:
+    """The numeric fields of an appendage, by tag. Raises: ProtocolError."""
+    options = parse_appendage(appendage) if appendage else ()
+    return {tag: value for tag, value in options if isinstance(value, int)}
 
 
 def build_appendage(options: list[Option]) -> bytes:

@@ -8,9 +8,11 @@ the list leaves the stream unchanged (docs/protocols/ouch.md, List the open orde
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from oms.messages.enums import OrdType
+from oms.messages.enums import OrdType, TimeInForce
+from oms.messages.links import Membership
 from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
+from oms.messages.words import NS_PER_S
 from oms.wire import ouch, outbound, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
@@ -42,27 +44,40 @@ def write_end(out_seq: int) -> bytes:
 
 
 def write_rows(
-    views: Iterable[OrderView], symbols: outbound.Symbols, firms: dict[int, bytes]
+    views: Iterable[OrderView], symbols: outbound.Symbols, firms: dict[int, bytes], *, now_ns: int
 ) -> bytes:
-    """One packet for each order. `firms` has the Firm field by account ID, where one is needed."""
+    """One packet for each order. `firms` has the Firm field by account ID, where one is needed.
+
+    An order's lifetime is counted from `now_ns`, which is a log time.
+    """
     rows = []
     for view in views:
-        accepted = _accepted(view, symbols[view.instrument_id], firms.get(view.account_id, b"    "))
+        firm = firms.get(view.account_id, b"    ")
+        accepted = _accepted(view, symbols[view.instrument_id], firm, now_ns)
         numbers = b"%d %d " % (view.cum_qty, view.public_id or view.order_id)
         rows.append(packet(ROW + numbers + ouch.encode(accepted).hex().encode()))
     return b"".join(rows)
 
 
-def _accepted(view: OrderView, symbol: bytes, firm: bytes) -> m.Accepted:
+def _accepted(view: OrderView, symbol: bytes, firm: bytes, now_ns: int) -> m.Accepted:
     terms = NO_TERMS._replace(**{term.name: getattr(view, term.name, 0) for term in TERMS})
+    if view.stop_price and view.first_stop:  # The price of a trailing stop belongs to this one.
+        terms = terms._replace(stop_price=view.first_stop)
+    tif = view.time_in_force
+    if view.expires_ns:  # The lifetime is rounded up, so that it is never 0.
+        left_s = max(-((now_ns - view.expires_ns) // NS_PER_S), 1)
+        tif, terms = TimeInForce.GTT, terms._replace(expire_ns=left_s * NS_PER_S)
+    link = Membership(view.link_id, view.link_bits)
+    appendage = outbound.terms_appendage(firm, tif, view.ord_type, terms)
+    appendage += outbound.state_appendage(link, is_dormant=view.is_dormant)
     return m.Accepted(
         timestamp_ns=0, user_ref_num=view.user_ref_num, side=outbound.SIDES[view.side],
         qty=view.leaves_qty, symbol=symbol,
         price=m.PRICE_MARKET if view.ord_type == OrdType.MARKET else view.price,
         time_in_force=outbound.TIFS[view.time_in_force],
         display=m.DISPLAY_HIDDEN if view.is_hidden else m.DISPLAY_VISIBLE, order_id=view.order_id,
-        capacity=_AGENCY, iso=_NO, cross_type=_NO, state=m.STATE_LIVE, cl_ord_id=b"",
-        appendage=outbound.terms_appendage(firm, view.time_in_force, view.ord_type, terms),
+        capacity=_AGENCY, iso=_NO, cross_type=outbound.CROSS_TYPES.get(tif, m.CROSS_CONTINUOUS),
+        state=m.STATE_LIVE, cl_ord_id=b"", appendage=appendage,
     )  # fmt: skip
 
 

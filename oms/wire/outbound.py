@@ -14,7 +14,8 @@ from typing import Final, get_args
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventFlag, EventKind, OrdType, Side, TimeInForce
-from oms.messages.event_records import OrderTerms, pick, unpack_prevented, unpack_terms
+from oms.messages.event_records import OrderTerms, figures_of, pick, unpack_prevented, unpack_terms
+from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import (
     OUCH_CANCEL_CODE,
     OUCH_REJECT_CODE,
@@ -27,6 +28,7 @@ from oms.messages.terms import NO_TERMS, TERMS, TERMS_BY_NAME, Unit
 from oms.messages.words import NS_PER_S
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
+from oms.wire.link_fields import membership_options
 
 SOUP_HEADER_BYTES: Final = 3  # length and packet type, before the message
 
@@ -73,6 +75,10 @@ TIFS: Final[dict[int, int]] = {
     TimeInForce.AT_THE_OPEN: m.TIF_DAY,
     TimeInForce.AT_THE_CLOSE: m.TIF_DAY,
 }
+CROSS_TYPES: Final[dict[int, int]] = {
+    TimeInForce.AT_THE_OPEN: m.CROSS_OPENING,
+    TimeInForce.AT_THE_CLOSE: m.CROSS_CLOSING,
+}
 _SELF_TRADE: Final = int(CancelReason.SELF_TRADE)
 CANCEL_CODES: Final[dict[int, int]] = {
     int(reason): code for reason, code in OUCH_CANCEL_CODE.items()
@@ -86,6 +92,12 @@ _PRICE_TYPES: Final[dict[int, int]] = {
 _OTHER_REASON: Final = 0x0F
 _CODES: Final[dict[int, int]] = {int(reason): code for reason, code in OUCH_REJECT_CODE.items()}
 _REJECT_CODES: Final = tuple(_CODES.get(earlier(reason), _OTHER_REASON) for reason in range(256))
+# These reasons are always sent exactly, because their reject codes would mislead.
+_EXACT_REASONS: Final = frozenset((RejectReason.BAD_LINK, RejectReason.DAY_LIMIT))
+# Cancel Reject has had no appendage for these reasons since the first release.
+_WITHOUT_CODE: Final = frozenset((RejectReason.RATE_LIMIT, RejectReason.ORDER_NOT_CANCELABLE))
+_FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
+_DORMANT: Final = int(EventFlag.DORMANT)
 _FOK: Final = int(TimeInForce.FOK)
 _GTT: Final = int(TimeInForce.GTT)
 _U32_MAX: Final = 0xFFFF_FFFF
@@ -123,12 +135,15 @@ def _order_opened(data: bytes, offset: int, symbols: Symbols, midnight_ns: int) 
     terms = unpack_terms(data, offset - EVENT_BYTES) if flags & _HAS_TERMS else NO_TERMS
     kind: type[m.Outgoing] = m.Accepted
     numbers: tuple[int, ...] = (urn,)
+    state = state_appendage(membership_at(data, offset), is_dormant=bool(flags & _DORMANT))
     if data[offset] == EventKind.ORDER_REPLACED:
         kind, numbers = m.Replaced, (orig_urn, urn)
         terms = terms._replace(min_qty=0)  # Replaced has no field for it
+        if tif in CROSS_TYPES:  # The fixed field has the cross type of the order's entry.
+            state += build_appendage([Option(Tag.CROSS_TYPE, CROSS_TYPES[tif])])
     elif tif == _FOK and terms is NO_TERMS:
         terms = terms._replace(min_qty=qty)
-    appendage = terms_appendage(firm, tif, ord_type, terms)
+    appendage = terms_appendage(firm, tif, ord_type, terms) + state
     return _packet(
         kind, timestamp_ns - midnight_ns, *numbers, SIDES[side], qty, symbols[instrument_id],
         m.PRICE_MARKET if ord_type == _MARKET else price, TIFS[tif], display, order_id, capacity,
@@ -152,6 +167,12 @@ def terms_appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> 
     if tif == _GTT and terms.expire_ns:
         found[Tag.EXPIRE_TIME] = min(terms.expire_ns // NS_PER_S, _U32_MAX)
     return build_appendage([Option(tag, found[tag]) for tag in sorted(found)])
+
+
+def state_appendage(link: Membership, *, is_dormant: bool) -> bytes:
+    """The optional fields of a linked or dormant order, which follow those of its terms."""
+    dormant = [Option(Tag.DORMANT, ord("Y"))] if is_dormant else []
+    return build_appendage([*membership_options(link), *dormant])
 
 
 def _with_length(*options: Option) -> bytes:
@@ -178,19 +199,34 @@ def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
     """The cause of a cancel, if OUCH's reason does not identify it."""
     if reason == CancelReason.SPLIT:
         return [Option(Tag.VENUE_REASON, reason)]
+    if reason == CancelReason.LINKED:
+        _flags, _order_id, leaves_qty, _traded = _OPEN.unpack_from(data, offset)
+        return [Option(Tag.DISPLAY_QUANTITY, leaves_qty), Option(Tag.VENUE_REASON, reason)]
     replace_urn, reject_reason = _CANCEL_CAUSE.unpack_from(data, offset)
     if not reject_reason:
         return []
     replace = [Option(Tag.REJECTED_USER_REF_NUM, replace_urn)] if replace_urn else []
-    return [Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace]
+    exact = _exact_reason(data, offset, reject_reason) if reject_reason in _EXACT_REASONS else []
+    return [Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace, *exact]
+
+
+def _exact_reason(data: bytes, offset: int, reason: int) -> list[Option]:
+    """The venue's own reject reason, and the figures that its check has measured."""
+    figures = zip(_FIGURE_TAGS, figures_of(data, offset) or (), strict=False)
+    measured = [Option(tag, value) for tag, value in figures if value]
+    return [Option(Tag.REJECT_REASON, reason), *measured]
 
 
 def _cancel_rejected(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
-    """Cancel Reject. Without a reject code, it means that the rate limit was exceeded."""
+    """The rejection of a cancel, or of a replace that leaves the order open.
+
+    Without a reject code, it means that the rate limit was exceeded.
+    """
     reason, timestamp_ns, urn = _PLAIN.unpack_from(data, offset)
     appendage = b""
-    if reason == RejectReason.QUANTITY_OFF_LOT:
-        appendage = _with_length(Option(Tag.REJECT_CODE, _REJECT_CODES[reason]))
+    if reason not in _WITHOUT_CODE:
+        code = Option(Tag.REJECT_CODE, _REJECT_CODES[reason])
+        appendage = _with_length(code, *_exact_reason(data, offset, reason))
     return _packet(m.CancelReject, timestamp_ns - midnight_ns, urn, appendage=appendage)
 
 
@@ -226,6 +262,9 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
     elif reason == RestatedReason.PROTECTED:  # For OUCH 5.0, the displayed price has changed.
         more = [Option(Tag.VENUE_REASON, reason)]
         reason, public_id = RestatedReason.PRICE, public_id or order_id
+    elif reason == RestatedReason.RELEASED:  # For OUCH 5.0, the display is refreshed.
+        more = [Option(Tag.VENUE_REASON, reason)]
+        reason, public_id = RestatedReason.DISPLAY, public_id or order_id
     appendage = _with_length(
         Option(Tag.SECONDARY_ORD_REF_NUM, public_id), Option(Tag.DISPLAY_QUANTITY, qty),
         Option(Tag.DISPLAY_PRICE, price), *more,
@@ -244,7 +283,11 @@ def _converted_terms(terms: OrderTerms) -> list[Option]:
 def _rejected(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
     reason, timestamp_ns, urn, cl_ord_id = _REJECTED.unpack_from(data, offset)
     fields = (urn, _REJECT_CODES[reason], cl_ord_id.replace(b"\0", b" "))
-    return _packet(m.Rejected, timestamp_ns - midnight_ns, *fields)
+    link = membership_options(membership_at(data, offset))
+    appendage = b""
+    if link or reason in _EXACT_REASONS:
+        appendage = _with_length(*link, *_exact_reason(data, offset, reason))
+    return _packet(m.Rejected, timestamp_ns - midnight_ns, *fields, appendage=appendage)
 
 
 def _mass_cancel(data: bytes, offset: int, symbols: Symbols, midnight_ns: int) -> bytes:

@@ -40,7 +40,8 @@ def test_every_fill_counts_once(place, fills_before):
     view = OrderView(
         7, 2, 5, 1, 1, Side.SELL, OrdType.LIMIT, TimeInForce.GTT, PRICE, 100 - filled, filled
     )
-    listed = open_orders.write_rows([view], {1: b"OAK     "}, {}) + open_orders.write_end(as_of)
+    listed = open_orders.write_rows([view], {1: b"OAK     "}, {}, now_ns=0)
+    listed += open_orders.write_end(as_of)
     session = logged_in()
     for packet in (BEGIN, *stream[:place], listed, *stream[place:]):
         session.receive(packet, 0)

@@ -13,8 +13,11 @@ import pytest
 
 from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
+from oms.messages.enums import DayLimit
+from oms.messages.reasons import LinkFault, RejectReason
 from oms.wire import ouch, soupbin
 from oms.wire.appendage import Option, Tag, parse_appendage
+from oms.wire.link_fields import LinkFields, link_options
 
 PAGE = (Path(__file__).parents[3] / "docs" / "protocols" / "ouch.md").read_text(encoding="utf-8")
 
@@ -129,6 +132,23 @@ def test_the_example_of_an_appendage_is_what_it_says():
     example = bytes.fromhex(re.search(r"are `([0-9a-f ]+)`", APPENDAGE)[1])
     assert int.from_bytes(example[:2], "big") == len(example) - 2
     assert parse_appendage(example[2:]) == [(Tag.MIN_QTY, 100), (Tag.POST_ONLY, ord("P"))]
+
+
+def test_the_example_of_a_link_is_the_entry_of_a_bracket():
+    example = bytes.fromhex(re.search(r"with both options is `([0-9a-f ]+)`", PAGE)[1])
+    assert int.from_bytes(example[:2], "big") == len(example) - 2
+    options = link_options(has_entry=True, reduces=True, protects=True)
+    assert parse_appendage(example[2:]) == LinkFields(1, 3, options).as_options()
+
+
+def test_the_exact_reasons_have_the_numbers_of_the_page():
+    section = between("\n### Exact reject reasons\n", "\n## ")
+    reasons = re.findall(r"^\| (\d+) `(\w+)`", section, re.MULTILINE)
+    assert [RejectReason[name] for _, name in reasons] == [int(number) for number, _ in reasons]
+    assert len(reasons) == 3
+    causes = re.findall(r"^\| (\d+) \|", section, re.MULTILINE)
+    assert list(map(int, causes)) == [0, *LinkFault]
+    assert [DayLimit.LOSS, DayLimit.VALUE, DayLimit.FILLS] == [1, 2, 4]
 
 
 def read(line):
