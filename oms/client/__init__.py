@@ -12,7 +12,8 @@ from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms.client.aio import AsyncClient, AsyncOrder
-    from oms.client.blocking import BlockingOrder, Client
+    from oms.client.async_order import AsyncLink
+    from oms.client.blocking import BlockingLink, BlockingOrder, Client
     from oms.client.errors import (
         ClientError,
         ConnectionLost,
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
         VenueRestored,
     )
     from oms.client.feed import FeedReader, ItchPackets
+    from oms.client.links import Link, OrderRequest
     from oms.client.market_data import Book, MarketData
     from oms.client.orders import (
         Accepted,
@@ -45,6 +47,7 @@ if TYPE_CHECKING:
         OtherMessage,
         QueryAnswered,
         Rejected,
+        Released,
         Replaced,
         Restated,
         SystemEvent,
@@ -69,33 +72,35 @@ if TYPE_CHECKING:
     from oms.wire.errors import ProtocolError
 
 __all__ = [
-    "Accepted", "AsyncClient", "AsyncOrder", "Best", "BlockingOrder", "Book", "BookTop",
-    "CallState", "CallTrade", "CancelRejected", "Canceled", "Client", "ClientError",
-    "ConnectionLost", "DayBegan", "Depth", "Disconnected", "Elected", "Event", "EventOfOrder",
-    "EventsOverrun", "Executed", "FeedForbidden", "FeedLost", "FeedReader", "Ignored",
-    "ItchPackets", "LoggedIn", "LoginRejected", "LoginShared", "MarketData", "Order", "OrderEvent",
-    "OrderRejected", "OrderState", "OrderStatusUnknown", "OtherMessage", "PhaseChange",
-    "PriceUnits", "ProtocolError", "QueryAnswered", "RejectCode", "Rejected", "Replaced",
-    "Restated", "SessionClosed", "Side", "Statistics", "SystemEvent", "Terms",
-    "TooManyUnacknowledged", "Trade", "TradeBroken", "TradeBust", "Trades", "Unresolved",
-    "VenueRestored", "price_units",
+    "Accepted", "AsyncClient", "AsyncLink", "AsyncOrder", "Best", "BlockingLink", "BlockingOrder",
+    "Book", "BookTop", "CallState", "CallTrade", "CancelRejected", "Canceled", "Client",
+    "ClientError", "ConnectionLost", "DayBegan", "Depth", "Disconnected", "Elected", "Event",
+    "EventOfOrder", "EventsOverrun", "Executed", "FeedForbidden", "FeedLost", "FeedReader",
+    "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected", "LoginShared", "MarketData",
+    "Order", "OrderEvent", "OrderRejected", "OrderRequest", "OrderState", "OrderStatusUnknown",
+    "OtherMessage", "PhaseChange", "PriceUnits", "ProtocolError", "QueryAnswered", "RejectCode",
+    "Rejected", "Released", "Replaced", "Restated", "SessionClosed", "Side", "Statistics",
+    "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade", "TradeBroken", "TradeBust", "Trades",
+    "Unresolved", "VenueRestored", "price_units",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
     "oms.client.aio": ("AsyncClient", "AsyncOrder"),
-    "oms.client.blocking": ("BlockingOrder", "Client"),
+    "oms.client.async_order": ("AsyncLink",),
+    "oms.client.blocking": ("BlockingLink", "BlockingOrder", "Client"),
     "oms.client.errors": (
         "ClientError", "ConnectionLost", "EventsOverrun", "FeedLost", "LoginRejected",
         "LoginShared", "OrderRejected", "OrderStatusUnknown", "SessionClosed",
         "TooManyUnacknowledged", "VenueRestored",
     ),
     "oms.client.feed": ("FeedReader", "ItchPackets"),
+    "oms.client.links": ("Link", "OrderRequest"),
     "oms.client.market_data": ("Book", "MarketData"),
     "oms.client.orders": (
         "Accepted", "CancelRejected", "Canceled", "DayBegan", "Disconnected", "Elected", "Event",
         "EventOfOrder", "Executed", "Ignored", "LoggedIn", "Order", "OrderState", "OtherMessage",
-        "QueryAnswered", "Rejected", "Replaced", "Restated", "SystemEvent", "TradeBroken",
-        "Unresolved",
+        "QueryAnswered", "Rejected", "Released", "Replaced", "Restated", "SystemEvent",
+        "TradeBroken", "Unresolved",
     ),
     "oms.client.prices": ("PriceUnits", "price_units"),
     "oms.client.reject_codes": ("RejectCode",),

@@ -15,7 +15,7 @@ from typing import Self, cast
 
 from oms.client import orders as o
 from oms.client.addresses import Address
-from oms.client.async_order import AsyncOrder
+from oms.client.async_order import AsyncLink, AsyncOrder
 from oms.client.errors import ClientError, LoginRejected, SessionClosed, no_login
 from oms.client.orders import AnyEvent
 from oms.client.outside import DIAL_S, Trust, give_up_early, read_trust
@@ -69,15 +69,15 @@ class _Wire(asyncio.Protocol):
             self.transport.close()
 
 
-class AsyncClient(Requesting[AsyncOrder]):
+class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
     """An OUCH client for asyncio.
 
     Create it with ``await AsyncClient.connect(...)``, and use it as an asynchronous context manager
     or call `close`. A background task receives events, tracks the state of the orders, reconnects
     automatically, and resends unacknowledged requests without duplicating them.
 
-    The methods that send a request (`enter`, `replace`, `cancel` and `cancel_all`) return
-    immediately and are not awaited.
+    The methods that send a request (`enter`, `bracket`, `link`, `replace`, `cancel` and
+    `cancel_all`) return immediately and are not awaited.
     """
 
     def __init__(
@@ -85,8 +85,8 @@ class AsyncClient(Requesting[AsyncOrder]):
         reconnect: bool, silent_s: float = CLIENT_SILENT_S,
     ) -> None:  # fmt: skip
         super().__init__(
-            addresses, user, password, AsyncOrder, from_seq=from_seq, reconnect=reconnect,
-            silent_s=silent_s,
+            addresses, user, password, AsyncOrder, AsyncLink, from_seq=from_seq,
+            reconnect=reconnect, silent_s=silent_s,
         )  # fmt: skip
         self.recorder: ConnectionRecorder | None = None
         self._tls: ssl.SSLContext | None = None

@@ -1,9 +1,12 @@
-"""An order of the asyncio client, with methods that await its answer and its end."""
+"""The orders and links of the asyncio client, with methods that await their answer or end."""
 
 import asyncio
+import contextlib
+from typing import Self
 
 from oms.client import orders as o
-from oms.client.errors import no_answer
+from oms.client.errors import OrderRejected, no_answer
+from oms.client.links import Link
 from oms.client.orders import Order, OrderState
 
 
@@ -78,6 +81,35 @@ class AsyncOrder(Order):
         except TimeoutError:
             return False
         return True
+
+
+class AsyncLink(Link[AsyncOrder]):
+    """A `Link` of an `AsyncClient`, with a coroutine that waits for the venue's response."""
+
+    async def outcome(
+        self,
+        timeout: float | None = None,  # noqa: ASYNC109
+    ) -> Self:
+        """Wait until the venue has accepted or rejected the link.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The link, all of whose orders have been accepted.
+
+        Raises:
+            OrderRejected: The venue rejected the link, so none of its orders was entered. The error
+                is that of the order which caused the rejection.
+            OrderStatusUnknown: No response arrived in time, or the client was closed first. The
+                orders may be open, so do not send them again.
+        """
+        last = self._unanswered()
+        if last is not None:
+            with contextlib.suppress(OrderRejected):  # Another order may have the cause.
+                await last.outcome(timeout)
+        self._raise_rejection()
+        return self
 
 
 def _deadline(timeout: float | None) -> float | None:

@@ -14,7 +14,15 @@ from typing import Self
 
 from oms.client import orders as o
 from oms.client.addresses import Address
-from oms.client.errors import ConnectionLost, LoginRejected, SessionClosed, no_answer, no_login
+from oms.client.errors import (
+    ConnectionLost,
+    LoginRejected,
+    OrderRejected,
+    SessionClosed,
+    no_answer,
+    no_login,
+)
+from oms.client.links import Link
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.outside import DIAL_S, SYSTEM, Line, Outside, System, Trust
 from oms.client.requesting import CLIENT_SILENT_S, NS, TICK_S, Requesting
@@ -84,7 +92,34 @@ class BlockingOrder(Order):
         return self.state
 
 
-class Client(Requesting[BlockingOrder]):
+class BlockingLink(Link[BlockingOrder]):
+    """A `Link` of a `Client`, with a method that waits for the venue's response."""
+
+    def outcome(self, timeout: float | None = None) -> Self:
+        """Wait until the venue has accepted or rejected the link.
+
+        Args:
+            timeout: The maximum time to wait, in seconds. None waits indefinitely.
+
+        Returns:
+            The link, all of whose orders have been accepted.
+
+        Raises:
+            OrderRejected: The venue rejected the link, so none of its orders was entered. The error
+                is that of the order which caused the rejection.
+            OrderStatusUnknown: No response arrived in time, or the client was closed first. The
+                orders may be open, so do not send them again.
+            ClientError: The client has lost its connection and cannot reconnect.
+        """
+        last = self._unanswered()
+        if last is not None:
+            with contextlib.suppress(OrderRejected):  # Another order may have the cause.
+                last.outcome(timeout)
+        self._raise_rejection()
+        return self
+
+
+class Client(Requesting[BlockingOrder, BlockingLink]):
     """A blocking OUCH client for scripts, tests and notebooks.
 
     Create it with `Client.connect`, and use it as a context manager or call `close`. The client
@@ -102,8 +137,8 @@ class Client(Requesting[BlockingOrder]):
     ) -> None:  # fmt: skip
         self.outside = outside
         super().__init__(
-            addresses, user, password, lambda urn: BlockingOrder(urn, self), from_seq=from_seq,
-            reconnect=reconnect, silent_s=silent_s,
+            addresses, user, password, lambda urn: BlockingOrder(urn, self), BlockingLink,
+            from_seq=from_seq, reconnect=reconnect, silent_s=silent_s,
         )  # fmt: skip
         self._index = 0
         self._line: Line | None = None

@@ -6,19 +6,24 @@ Order object stays valid for the program that holds it.
 """
 
 from collections.abc import Callable
-from typing import TypedDict
+from typing import Any, TypedDict
 from weakref import WeakValueDictionary
 
+from msgspec.structs import replace
+
 from oms.client import orders as o
+from oms.client.links import Link
 from oms.client.orders import Order, OrderState, cancel_text
 from oms.client.prices import PriceUnits
-from oms.client.reject_codes import RejectCode, reject_text
+from oms.client.reject_codes import RejectCode
+from oms.client.rejections import cause_text, explain_rejected
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
-from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.wire import ouch_messages as m
-from oms.wire.appendage import Tag, parse_appendage
+from oms.wire.appendage import Tag, numbers_of, parse_appendage
+from oms.wire.link_fields import LinkFields, read_link_fields
 from oms.wire.open_orders import ListedOrder
 
 
@@ -32,7 +37,13 @@ class _Place(TypedDict):
 class OrderTable:
     """Open orders by UserRefNum. Orders of an earlier process are made from their messages."""
 
-    def __init__(self, make_order: Callable[[int], Order]) -> None:
+    def __init__(
+        self,
+        make_order: Callable[[int], Order],
+        make_link: Callable[[LinkFields], Link[Any]] = Link,
+    ) -> None:
+        self._make_link = make_link
+        self._links: WeakValueDictionary[int, Link[Any]] = WeakValueDictionary()  # by link ID
         self._make_order = make_order
         self._orders: dict[int, Order] = {}
         # Orders that have traded, while the program holds them: a trade may still be taken back.
@@ -93,7 +104,7 @@ class OrderTable:
                 order = self._find_or_make(message.user_ref_num)
                 order.state = OrderState.REJECTED
                 order.reject_reason = message.reason
-                order.why = reject_text(message.reason)
+                explain_rejected(order, message.reason, numbers_of(message.appendage))
                 order.leaves_qty = 0
                 return o.Rejected(**place, order=order, reason=message.reason)
             case m.BrokenTrade():
@@ -106,9 +117,7 @@ class OrderTable:
                 order.is_triggered = True
                 return o.Elected(**place, order=order)
             case m.CancelReject():
-                order = self._find_or_make(message.user_ref_num)
-                code = _numbers_of(message.appendage).get(Tag.REJECT_CODE, RejectCode.RATE_LIMIT)
-                return o.CancelRejected(**place, order=order, reason=int(code))
+                return self._cancel_rejected(message, place)
             case m.SystemEvent():
                 return o.SystemEvent(**place, code=chr(message.event))
             case _:
@@ -145,6 +154,31 @@ class OrderTable:
                 order.firm = value.decode("ascii", "replace")
         order.terms = terms_of_message(message.display, message.appendage)
         self._set_live_or_canceled(order, message.state)
+        self._set_link(order, numbers_of(message.appendage))
+
+    def _set_link(self, order: Order, said: dict[int, int]) -> None:
+        """Take an order's link and dormancy from the optional fields of its acceptance."""
+        order.is_dormant = order.is_open and Tag.DORMANT in said
+        fields, link_id = read_link_fields(said), said.get(Tag.LINK_ID)
+        if fields is None or not fields.is_valid or not link_id:
+            return
+        link = self._links.get(link_id) or order.link or self._make_link(fields)
+        link.link_id, self._links[link_id] = link_id, link
+        link.put(fields.place, order)
+
+    def _cancel_rejected(self, message: m.CancelReject, place: _Place) -> o.CancelRejected:
+        """The rejection of a replace has the replacement's number, which then remains unused."""
+        said = numbers_of(message.appendage)
+        code = int(said.get(Tag.REJECT_CODE, RejectCode.RATE_LIMIT))
+        order = self.get(message.user_ref_num) or self._make_order(message.user_ref_num)
+        if order.state is not OrderState.PENDING or order.original is None:
+            return o.CancelRejected(**place, order=order, reason=code)
+        order.reject_reason = code
+        order.why = (
+            "the venue rejected the replace, and the original order is unchanged: "
+            + cause_text(order, code, said)
+        )
+        return o.CancelRejected(**place, order=order.original, reason=code, replacement=order)
 
     def _replaced(self, message: m.Replaced, place: _Place) -> o.Replaced:
         original = self._find_or_make(message.orig_user_ref_num)
@@ -154,7 +188,11 @@ class OrderTable:
         order.price = PriceUnits(message.price)
         order.order_id = order.public_id = message.order_id
         order.firm = original.firm
+        said, display_qty = numbers_of(message.appendage), order.terms.display_qty
+        order.time_in_force = TIME_OF_CROSS.get(said.get(Tag.CROSS_TYPE, 0), "DAY")
         order.terms = terms_of_message(message.display, message.appendage)
+        if display_qty > order.order_qty:  # It was not sent, but applies if the order grows again.
+            order.terms = replace(order.terms, display_qty=display_qty)
         order.original = original
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value
         order.kept_qty, order.kept_value = original.kept_qty, original.kept_value
@@ -166,14 +204,18 @@ class OrderTable:
             order.order_qty = used_qty + message.qty
         original.state = OrderState.REPLACED
         original.replaced_by = order
-        original.leaves_qty = 0
+        original.leaves_qty, original.is_dormant = 0, False
         self._set_live_or_canceled(order, message.state)
+        self._set_link(order, said)
         return o.Replaced(**place, order=order, original=original)
 
-    def _restated(self, message: m.Restated, place: _Place) -> o.Restated:
+    def _restated(self, message: m.Restated, place: _Place) -> o.Restated | o.Released:
         order = self._find_or_make(message.user_ref_num)
-        said = _numbers_of(message.appendage)
+        said = numbers_of(message.appendage)
         order.public_id = said.get(Tag.SECONDARY_ORD_REF_NUM, order.public_id)
+        if said.get(Tag.VENUE_REASON) == RestatedReason.RELEASED:
+            order.is_dormant = False
+            return o.Released(**place, order=order)
         display_qty = said.get(Tag.DISPLAY_QUANTITY, 0)
         display_price = said.get(Tag.DISPLAY_PRICE, 0)
         if Tag.EXECUTED_QUANTITY in said:  # a split of the shares
@@ -240,15 +282,19 @@ class OrderTable:
     def _canceled(self, message: m.Canceled | m.AiqCanceled, place: _Place) -> o.Canceled:
         order = self._find_or_make(message.user_ref_num)
         self._reduce_leaves(order, message.qty, OrderState.CANCELED)
-        is_users = message.reason == CancelReason.USER
-        is_part = message.reason == CancelReason.SELF_TRADE or (is_users and not order.is_leaving)
+        said, reason = numbers_of(message.appendage), message.reason
+        is_users = reason == CancelReason.USER
+        is_part = reason == CancelReason.SELF_TRADE or (is_users and not order.is_leaving)
+        if said.get(Tag.VENUE_REASON) == CancelReason.LINKED:
+            reason, is_part = CancelReason.LINKED, bool(said.get(Tag.DISPLAY_QUANTITY))
         if order.order_id == 0 and not is_part:  # its size is unknown, but nothing is left of it
             order.state, order.leaves_qty = OrderState.CANCELED, 0
         if order.state is OrderState.CANCELED:
+            order.is_dormant = False
             _explain_cancel(order, message)
         elif order.order_id and message.reason != CancelReason.SELF_TRADE:
             order.order_qty -= message.qty
-        return o.Canceled(**place, order=order, qty=message.qty, reason=chr(message.reason))
+        return o.Canceled(**place, order=order, qty=message.qty, reason=chr(reason))
 
     def _reduce_leaves(self, order: Order, qty: int, state: OrderState) -> None:
         """Without its acceptance the order's size is unknown."""
@@ -261,28 +307,25 @@ class OrderTable:
             order.state = state
 
 
-def _numbers_of(appendage: bytes | None) -> dict[int, int]:
-    """The numeric optional fields, by tag."""
-    options = parse_appendage(appendage) if appendage else ()
-    return {tag: value for tag, value in options if isinstance(value, int)}
-
-
 def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
     """Set `why` of a canceled order, and of the invalid replacement that caused the cancel."""
-    said = _numbers_of(message.appendage)
+    said = numbers_of(message.appendage)
     code, replace_urn = said.get(Tag.REJECT_CODE), said.get(Tag.REJECTED_USER_REF_NUM)
     if code is None:
         order.why = cancel_text(said.get(Tag.VENUE_REASON, message.reason))
+        return
+    cause = cause_text(order, code, said)
+    if replace_urn is None and said.get(Tag.REJECT_REASON) == RejectReason.DAY_LIMIT:
+        order.why = f"the venue canceled the order: {cause}"
     elif replace_urn is None:
-        order.why = f"the order was rejected when it was to enter the book: {reject_text(code)}"
+        order.why = f"the order was rejected when it was to enter the book: {cause}"
     else:
-        order.why = f"its replacement was rejected: {reject_text(code)}"
+        order.why = f"its replacement was rejected: {cause}"
         for replacement in order.replacements:
             if replacement.urn == replace_urn:
                 replacement.reject_reason = code
                 replacement.why = (
-                    "the venue rejected the replace and canceled the original order: "
-                    + reject_text(code)
+                    f"the venue rejected the replace and canceled the original order: {cause}"
                 )
 
 

@@ -30,7 +30,8 @@ class Midnight:
         if self.has_day_end:
             return
         for order in self._orders.open_orders():
-            is_lasting = order.terms.lives_s or order.is_from_earlier_day
+            waits_for_open = order.is_dormant and order.time_in_force == "AT_THE_OPEN"
+            is_lasting = order.terms.lives_s or order.is_from_earlier_day or waits_for_open
             if order.state is OrderState.LIVE and not is_lasting:
                 self._unacknowledged.give_up(order, events, AWAY)
 

@@ -8,18 +8,21 @@ Units: prices 10^-4, quantities whole shares, `timestamp_ns` nanoseconds since m
 
 from dataclasses import dataclass, field
 from enum import unique
-from typing import Final
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from oms.client.errors import OrderRejected, OrderStatusUnknown
 from oms.client.prices import NO_UNITS, PriceUnits, read_in_units
-from oms.client.reject_codes import RejectCode, reject_names, reject_text
+from oms.client.reject_codes import RejectCode, reject_names
 from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Liquidity, Side
 from oms.messages.printing import NamedCode, attribute_text, code_text, price_text, quantity_text
 from oms.messages.reasons import CancelReason
 from oms.wire import ouch_messages as m
+
+if TYPE_CHECKING:
+    from oms.client.links import Link
 
 
 @unique
@@ -53,6 +56,7 @@ _CANCEL_TEXT: Final[dict[int, str]] = {
     CancelReason.CROSS: "the order was valid only for an auction that has ended",
     CancelReason.HALTED: "the order would have traded outside the price band",
     CancelReason.IOC_REMAINDER: "the order could not be filled immediately",
+    CancelReason.LINKED: "another order of its link was filled, was triggered or has ended",
     CancelReason.COLLAR: "the market order reached its price collar",
     CancelReason.POST_ONLY: "the post-only order would have traded on entry",
     CancelReason.SELF_TRADE: "self-trade prevention canceled the order",
@@ -103,7 +107,9 @@ class Order:
         answer: The event that ended the state PENDING, or None.
         is_triggered: Whether the order is a stop order that has been triggered.
         is_from_earlier_day: Whether an earlier client entered the order on an earlier trading day.
-            Its lifetime and the prices of its fills on those days are then unknown.
+            The prices of its fills on those days are then unknown.
+        link: The `Link` to which the order belongs, or None.
+        is_dormant: Whether the order is open, but waits for its link's entry or for its auction.
         fills: The quantity of each fill that has not been busted, by match ID.
     """
 
@@ -131,7 +137,10 @@ class Order:
     fills: dict[int, int] = field(default_factory=dict)
     is_triggered: bool = field(default=False, kw_only=True)
     is_from_earlier_day: bool = field(default=False, kw_only=True)
+    link: "Link[Any] | None" = field(default=None, kw_only=True)
+    is_dormant: bool = field(default=False, kw_only=True)
     # for the session's own use
+    is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link
     fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
     kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
     unpriced_qty: int = field(default=0, kw_only=True)  # filled on days that the client has missed
@@ -173,18 +182,17 @@ class Order:
         match self.answer:
             case Accepted() | Replaced():
                 return self.answer
-            case Rejected(reason=reason):
-                raise OrderRejected(self.urn, reason, reject_text(reason))
-            case Ignored():
+            case Rejected() | Ignored():
                 raise OrderRejected(self.urn, self.reject_reason, self.why)
         if self.state is OrderState.UNKNOWN:
             raise OrderStatusUnknown(self.urn, self.why)
         return None
 
     def __repr__(self) -> str:
-        return self.as_it_stood(
+        text = self.as_it_stood(
             self.state, self.price, self.order_qty, self.cum_qty, self.leaves_qty
         )
+        return f"{text[:-1]}, dormant)" if self.is_dormant else text
 
     def as_it_stood(
         self, state: OrderState, price: int, order_qty: int, cum_qty: int, leaves_qty: int
@@ -268,7 +276,7 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
             value = self._code_name(name) or attribute_text(name, getattr(self, name), scale)
             if name == "order" and self.order is not None and self.stood is not None:
                 value = self.order.as_it_stood(*self.stood)
-            if name != "stood":
+            if name != "stood" and (name != "replacement" or getattr(self, name)):
                 fields.append(f"{name}={value}")
         return f"{type(self).__name__}({', '.join(fields)})"
 
@@ -310,7 +318,8 @@ class Canceled(EventOfKnownOrder, frozen=True, kw_only=True):
     Attributes:
         qty: The canceled quantity.
         reason: The OUCH cancel reason, such as "U" (requested by the user), "I" (remainder of an
-            IOC order), "T" (expired) or "S" (supervisory).
+            IOC order), "T" (expired), "S" (supervisory) or "Z" (by the system). The client reports
+            "L" for a cancel that another order of the same link has caused.
     """
 
     qty: int
@@ -377,6 +386,10 @@ class Elected(EventOfKnownOrder, frozen=True, kw_only=True):
     """A stop order was triggered. It enters the book and trades up to its limit price."""
 
 
+class Released(EventOfKnownOrder, frozen=True, kw_only=True):
+    """A dormant order has begun to work, because its link's entry ended or its auction began."""
+
+
 class Rejected(EventOfKnownOrder, frozen=True, kw_only=True):
     """The venue rejected the order.
 
@@ -396,14 +409,19 @@ class Unresolved(EventOfKnownOrder, frozen=True, kw_only=True):
 
 
 class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The venue rejected a cancel request. The order is unchanged.
+    """The venue rejected a cancel request, or a replace of a linked or triggered stop order.
+
+    The order is unchanged.
 
     Attributes:
-        reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. It is
-            RATE_LIMIT, or BAD_QUANTITY for a reduction that is not a multiple of the lot size.
+        reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. For a
+            cancel request, it is RATE_LIMIT, or BAD_QUANTITY for a reduction that is not a
+            multiple of the lot size.
+        replacement: The rejected replacement, whose `why` contains the cause, or None.
     """
 
     reason: int = int(RejectCode.RATE_LIMIT)
+    replacement: Order | None = None
 
 
 class QueryAnswered(Event, frozen=True, kw_only=True):
@@ -477,5 +495,5 @@ read_in_units(Restated, "display_price")
 AnyEvent = (
     Accepted | Replaced | Canceled | Executed | TradeBroken | Restated | Elected | Rejected
     | Ignored | Unresolved | CancelRejected | QueryAnswered | SystemEvent | DayBegan | OtherMessage
-    | LoggedIn | Disconnected
+    | LoggedIn | Disconnected | Released
 )  # fmt: skip

@@ -3,11 +3,12 @@
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Final, Generic, TypeVar
+from typing import Any, Final, Generic, TypeVar, cast
 
 from oms.bounds import CLIENT_EVENTS_MAX, CLIENT_SILENT_NS
 from oms.client.addresses import Address, read_addresses
 from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginShared
+from oms.client.links import ENTRY_NAME, Link, OrderRequest, bracket_legs, link_requests
 from oms.client.orders import AnyEvent, Order
 from oms.client.prices import Price
 from oms.client.retrying import Retrying
@@ -19,17 +20,19 @@ NS: Final = 1_000_000_000
 CLIENT_SILENT_S: Final = CLIENT_SILENT_NS / NS
 TICK_S: Final = 0.1
 _Order = TypeVar("_Order", bound=Order)
+_Link = TypeVar("_Link", bound=Link[Any])
 
 
-class Requesting(ABC, Generic[_Order]):
+class Requesting(ABC, Generic[_Order, _Link]):
     """The methods that `Client` and `AsyncClient` share. None of them waits for a response."""
 
     def __init__(
         self, addresses: Address | Sequence[Address], user: str, password: str,
-        make_order: Callable[[int], _Order], *, from_seq: int, reconnect: bool, silent_s: float,
+        make_order: Callable[[int], _Order], make_link: type[_Link], *, from_seq: int,
+        reconnect: bool, silent_s: float,
     ) -> None:  # fmt: skip
         self.session = Session(
-            user, password, make_order=make_order, from_seq=from_seq,
+            user, password, make_order=make_order, make_link=make_link, from_seq=from_seq,
             silent_ns=int(silent_s * NS), goes_on=reconnect,
         )  # fmt: skip
         self._addresses = read_addresses(addresses)
@@ -86,12 +89,91 @@ class Requesting(ABC, Generic[_Order]):
         self._flush()
         return order
 
+    def bracket(
+        self, symbol: str, side: Side | str, qty: int, price: Price | None, *,
+        take_profit: Price | None = None, stop_loss: Price | None = None,
+        stop_limit: Price | None = None, legs_live_s: int = 0, tif: str = "DAY", firm: str = "",
+        cl_ord_id: str = "", terms: Terms = NO_TERMS,
+    ) -> _Link:  # fmt: skip
+        """Send an entry order with a take-profit, a stop-loss or both, without waiting.
+
+        The legs are on the opposite side, and are dormant until the entry has ended. They are then
+        released for the quantity that the entry has filled. A fill of one leg reduces the other.
+
+        Args:
+            symbol: The instrument, for example "ALDER".
+            side: The side of the entry, as for `enter`.
+            qty: The quantity of each order, in the instrument's smallest unit.
+            price: The limit price of the entry as for `enter`, or None for a market order.
+            take_profit: The limit price of the take-profit leg.
+            stop_loss: The stop price of the stop-loss leg.
+            stop_limit: The limit price of the stop-loss leg. By default, it is a stop market order.
+            legs_live_s: The number of seconds after acceptance at which the legs expire. By
+                default, they expire at the end of the day, even if the entry lives longer.
+            tif: The time in force of the entry, as for `enter`.
+            firm: The account of all orders. The default is the session's default account.
+            cl_ord_id: Your own order ID for the entry, up to 14 ASCII characters.
+            terms: Further attributes of the entry.
+
+        Returns:
+            The link, whose orders are PENDING. Call its `outcome()` to wait for acceptance.
+
+        Raises:
+            ValueError: An argument is invalid. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
+        self._be_ready()
+        entry = OrderRequest(
+            symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
+        )
+        legs = bracket_legs(
+            entry, take_profit=take_profit, stop_loss=stop_loss, stop_limit=stop_limit,
+            lives_s=legs_live_s,
+        )  # fmt: skip
+        link = self.session.link(
+            [entry, *legs.values()], has_entry=True, reduces=True, protects=True,
+            names=[ENTRY_NAME, *legs],
+        )  # fmt: skip
+        self._flush()
+        return cast("_Link", link)
+
+    def link(
+        self, entry: OrderRequest | None, legs: Sequence[OrderRequest], *, reduces: bool = True,
+        protects: bool = True,
+    ) -> _Link:  # fmt: skip
+        """Send linked orders, which the venue accepts or rejects as a whole, without waiting.
+
+        Args:
+            entry: The order whose end releases the legs, or None for a one-cancels-other pair.
+            legs: One or two orders. Without an entry, two are required.
+            reduces: Whether a fill of one leg reduces the other leg. Otherwise it cancels it.
+            protects: Whether the legs outlive an entry that ends partly filled, and a leg that the
+                venue cancels. Otherwise they are canceled too.
+
+        Returns:
+            The link, whose orders are PENDING. Call its `outcome()` to wait for acceptance.
+
+        Raises:
+            ValueError: An argument is invalid. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
+        self._be_ready()
+        link = self.session.link(
+            link_requests(entry, legs), has_entry=entry is not None, reduces=reduces,
+            protects=protects,
+        )  # fmt: skip
+        self._flush()
+        return cast("_Link", link)
+
     def replace(
         self, order: Order, qty: int, price: Price | None, *, terms: Terms = NO_TERMS
     ) -> _Order:
         """Send a request to replace an order, without waiting for the acknowledgment.
 
-        The replacement loses the original order's time priority.
+        The replacement loses the original order's time priority. It keeps the original order's
+        link, and the time in force "AT_THE_OPEN" or "AT_THE_CLOSE".
 
         Args:
             order: The order to replace.
@@ -106,7 +188,8 @@ class Requesting(ABC, Generic[_Order]):
         Returns:
             The replacement, which is a new order object. Its state becomes IGNORED if the original
             order is not open when the venue receives the request. It also becomes IGNORED if it is
-            invalid, and the venue then cancels the original order. `why` contains the cause.
+            invalid. The venue then cancels the original order, unless that is a linked order or a
+            triggered stop order. `why` contains the cause.
 
         Raises:
             ValueError: An argument is invalid. Nothing was sent.

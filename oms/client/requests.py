@@ -2,6 +2,8 @@
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.bounds import FIRM_BYTES, OUCH_CL_ORD_ID_BYTES, SYMBOL_BYTES_MAX
 from oms.client.orders import Order
 from oms.client.prices import price_units, whole_number
@@ -10,6 +12,7 @@ from oms.client.terms import CROSS_OF_TIME, side_code
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
+from oms.wire.link_fields import LinkFields
 
 __all__ = ["price_units"]  # its place in 0.16.0
 
@@ -23,7 +26,7 @@ TIME_IN_FORCE_CODE: Final = {
 QUERY_PACKET: Final = soupbin.unsequenced(ouch.encode(m.AccountQueryRequest()))
 
 
-def enter_packet(order: Order) -> bytes:
+def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
     """Enter Order. A fill-or-kill order is an IOC with its whole size as minimum quantity."""
     options: list[Option] = []
     if order.firm:
@@ -32,6 +35,8 @@ def enter_packet(order: Order) -> bytes:
     if min_qty:
         options.append(Option(Tag.MIN_QTY, whole_number(min_qty, "min_qty")))
     options += term_options(order.terms)
+    if link is not None:
+        options += link.as_options()
     message = m.EnterOrder(
         user_ref_num=order.urn,
         side=side_code(order.side),
@@ -48,6 +53,17 @@ def enter_packet(order: Order) -> bytes:
 
 
 def replace_packet(order: Order, original: Order) -> bytes:
+    """Replace Order. An iceberg that has become smaller than its display quantity displays all."""
+    terms = order.terms
+    if terms.display_qty == original.terms.display_qty > order.order_qty:
+        terms = replace(terms, display_qty=0)
+    options = term_options(terms)
+    if order.time_in_force in CROSS_OF_TIME:
+        if terms.lives_s:
+            raise ValueError(
+                f"the replacement of an {order.time_in_force} order cannot have lives_s"
+            )
+        options.append(Option(Tag.CROSS_TYPE, CROSS_OF_TIME[order.time_in_force]))
     message = m.ReplaceRequest(
         orig_user_ref_num=original.urn,
         user_ref_num=order.urn,
@@ -56,7 +72,7 @@ def replace_packet(order: Order, original: Order) -> bytes:
         time_in_force=time_in_force_code(order),
         display=display(order.terms),
         cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
-        appendage=build_appendage(term_options(order.terms)),
+        appendage=build_appendage(options),
     )
     return soupbin.unsequenced(ouch.encode(message))
 

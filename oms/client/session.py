@@ -22,7 +22,7 @@ therefore requests the gateway's list of open orders with its login's query (`li
 as done when a later request is answered; if there is none, the session sends a query.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from enum import IntEnum, unique
 from typing import Final, Generic, TypeVar, cast
 
@@ -33,17 +33,20 @@ from oms.client.answers import is_answer
 from oms.client.book import OrderTable
 from oms.client.connection import Connection, Link
 from oms.client.errors import ConnectionLost, LoginRejected, SessionClosed, TooManyUnacknowledged
+from oms.client.links import Link as LinkOfOrders
+from oms.client.links import OrderRequest
 from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.queries import LOGIN, Queries
 from oms.client.term_fields import with_present_stop, without_stop
-from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
+from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
 from oms.wire import open_orders, ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
+from oms.wire.link_fields import LinkFields, link_options
 
 CLOSED: Final = "the client was closed"
 DAY_OVER: Final = "the trading day has ended"
@@ -73,6 +76,7 @@ class Session(Generic[OrderT]):
         password: str,
         *,
         make_order: Callable[[int], OrderT],
+        make_link: type[LinkOfOrders[OrderT]] = LinkOfOrders,
         from_seq: int = 1,
         silent_ns: int = SERVER_SILENT_NS,
         goes_on: bool = True,
@@ -84,11 +88,11 @@ class Session(Generic[OrderT]):
         )
         self.state = SessionState.DOWN
         self.quantity_scales: dict[str, int] = {}
-        self.orders = OrderTable(self._new_order)
+        self.orders = OrderTable(self._new_order, make_link)
         self.unacknowledged = Unacknowledged(self.orders)
         self.abandoned: list[Order] = []  # orders that became UNKNOWN when the session was closed
         self.why_down = self.why_closed = ""
-        self._make_order = make_order
+        self._make_order, self._make_link = make_order, make_link
         self._next_urn = 0  # 0: not known before the first login
         self._wants_listing = from_seq == 1
         self.queries = Queries()
@@ -154,7 +158,38 @@ class Session(Generic[OrderT]):
     ) -> OrderT:  # fmt: skip
         """Enter an order; price None is a market order. Raises: ClientError, ValueError."""
         self._check_ready()
-        order = self._new_order(self._next_urn)
+        order = self._draft(self._next_urn, symbol, side, qty, price, tif, firm, cl_ord_id, terms)
+        self._submit_order(order, requests.enter_packet(order))
+        return order
+
+    def link(
+        self, asked: Sequence[OrderRequest], *, has_entry: bool, reduces: bool, protects: bool,
+        names: Sequence[str] = (),
+    ) -> LinkOfOrders[OrderT]:  # fmt: skip
+        """Enter linked orders. Nothing is sent unless all of them can be encoded."""
+        self._check_ready(len(asked))
+        options = link_options(has_entry=has_entry, reduces=bool(reduces), protects=bool(protects))
+        link = self._make_link(LinkFields(1, len(asked), options), names)
+        packets = []
+        for place, one in enumerate(asked, 1):
+            try:
+                order = self._draft(
+                    self._next_urn + place - 1, one.symbol, one.side, one.qty, one.price, one.tif,
+                    one.firm, one.cl_ord_id, one.terms,
+                )  # fmt: skip
+                packets.append(requests.enter_packet(order, LinkFields(place, len(asked), options)))
+            except ValueError as error:
+                raise ValueError(f"{link.names()[place - 1]} of the link: {error}") from error
+            link.put(place, order)
+        for order, packet in zip(link.orders, packets, strict=True):
+            self._submit_order(order, packet)
+        return link
+
+    def _draft(
+        self, urn: int, symbol: str, side: Side | str, qty: int, price: Price | None, tif: str,
+        firm: str, cl_ord_id: str, terms: Terms,
+    ) -> OrderT:  # fmt: skip
+        order = self._new_order(urn)
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = whole_number(qty, "qty")
@@ -165,7 +200,6 @@ class Session(Generic[OrderT]):
         order.firm = firm
         order.cl_ord_id = cl_ord_id
         order.terms = terms
-        self._submit_order(order, requests.enter_packet(order))
         return order
 
     def replace(
@@ -174,10 +208,12 @@ class Session(Generic[OrderT]):
     ) -> OrderT:  # fmt: skip
         self._check_ready()
         _require_order(order)
-        if order.is_from_earlier_day and terms is order.terms and terms is not NO_TERMS:
+        is_for_auction = order.time_in_force in CROSS_OF_TIME
+        lacks_lifetime = order.is_from_earlier_day and not (terms.lives_s or is_for_auction)
+        if lacks_lifetime and terms is order.terms and terms is not NO_TERMS:
             msg = (
-                f"the terms of order {order.urn} lack its lifetime, because it is from an earlier"
-                " day; pass a new Terms with lives_s, or without it for a DAY order"
+                f"the terms of order {order.urn} lack its lifetime, because OUCH cannot express"
+                " it; pass a new Terms with lives_s, or without it for a DAY order"
             )
             raise ValueError(msg)
         replacement = self._new_order(self._next_urn)
@@ -186,7 +222,8 @@ class Session(Generic[OrderT]):
         replacement.order_qty = whole_number(qty, "qty")
         replacement.leaves_qty = replacement.order_qty
         replacement.price = self._read_limit(order.symbol, price)
-        replacement.firm = order.firm
+        replacement.firm, replacement.link = order.firm, order.link
+        replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
         replacement.cl_ord_id = cl_ord_id
         adjusted = without_stop if order.is_triggered else with_present_stop
         replacement.terms = terms if terms is NO_TERMS else adjusted(terms, order.terms)
@@ -238,12 +275,12 @@ class Session(Generic[OrderT]):
             self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
         return limit_units(price)
 
-    def _check_ready(self) -> None:
+    def _check_ready(self, count: int = 1) -> None:
         if self.state is SessionState.CLOSED:
             raise SessionClosed(f"{self.why_closed}; connect again")
         if not self._next_urn:
             raise ConnectionLost("the client has not logged in yet")
-        if len(self.unacknowledged) >= CLIENT_UNACKNOWLEDGED_MAX:
+        if len(self.unacknowledged) + count > CLIENT_UNACKNOWLEDGED_MAX:
             msg = f"{CLIENT_UNACKNOWLEDGED_MAX} requests are unacknowledged; read events first"
             raise TooManyUnacknowledged(msg)
 
@@ -325,6 +362,8 @@ class Session(Generic[OrderT]):
             case o.Canceled(order=order, reason="U") if order.cancel_numbers:
                 # One of these cancels was confirmed; all before it are done, too.
                 self.unacknowledged.settle(order.cancel_numbers[0], events)
+            case o.CancelRejected(replacement=Order() as replacement):
+                self.unacknowledged.settle(replacement.request_number - 1, events)
             case o.CancelRejected(order=order) if order.cancel_numbers:
                 order.is_leaving = False
                 self.unacknowledged.settle(order.cancel_numbers[0], events)
@@ -332,6 +371,8 @@ class Session(Generic[OrderT]):
                 pass
         events.append(event)
         match event:
+            case o.CancelRejected(replacement=Order() as replacement):
+                self.unacknowledged.ignore(replacement, events)
             case o.Replaced(order=order, original=original):
                 self.unacknowledged.forget(original, events)
                 self._forget_if_done(order, events)

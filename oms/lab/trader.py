@@ -2,10 +2,14 @@
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.lab.venue import Member, Venue
 from oms.link.window import LoggedIn
-from oms.messages.commands import CancelOrder, NewOrder
-from oms.messages.enums import OUCH_POLICY, OrdType
+from oms.messages.commands import CancelOrder, NewLink, NewOrder
+from oms.messages.enums import OUCH_POLICY, OrdType, Side, TimeInForce
+from oms.messages.links import link_policy
+from oms.messages.records import RULES_OF_LINKS
 
 _FOREVER: Final = 1 << 62
 _SHOWN, _PRINCIPAL, _NO = ord("Y"), ord("P"), ord("N")
@@ -13,7 +17,7 @@ _LIMIT: Final = int(OrdType.LIMIT)
 
 
 class Trader(Member):
-    """A fast way to enter limit orders in a backtest, without a client.
+    """A fast way to enter limit orders and brackets in a backtest, without a client.
 
     Create it with `RecordedDay.trader`. Its orders are for the recorded instrument and the user's
     default account, and reach the engine without any network delay. It receives no responses, so a
@@ -46,12 +50,82 @@ class Trader(Member):
             name: An optional client order ID of up to 14 bytes.
         """
         self._client_seq += 1
-        order = NewOrder(
+        self._venue.submit([self._limit_order(number, side, qty, price, tif, name)])
+
+    def bracket(
+        self, number: int, side: int, qty: int, price: int, tif: int, *, take_profit: int = 0,
+        stop_loss: int = 0,
+    ) -> None:  # fmt: skip
+        """Enter a limit order with a take-profit, a stop-loss or both on the opposite side.
+
+        The legs are DAY orders. They are released for the filled quantity when the entry has ended.
+
+        Args:
+            number: Your number for the entry. The legs take the following numbers, the take-profit
+                first, so the next order's number must be higher than those.
+            side: The side of the entry: 1 to buy, 2 to sell, or 5 to sell short.
+            qty: The quantity of each order, in the instrument's smallest unit.
+            price: The limit price of the entry in units of 0.0001.
+            tif: The time in force of the entry: 1 for DAY, 3 for IOC, or 4 for FOK.
+            take_profit: The limit price of the take-profit leg in units of 0.0001, or 0 for none.
+            stop_loss: The stop price of the stop-loss leg in units of 0.0001, or 0 for none.
+
+        Raises:
+            ValueError: Neither leg has a price, or the market's rule version is below 9.
+        """
+        if not (take_profit or stop_loss):
+            raise ValueError("a bracket needs take_profit, stop_loss or both")
+        closing_side = Side.SELL if side == Side.BUY else Side.BUY
+        legs = self._legs(number + 1, closing_side.value, qty, take_profit, stop_loss)
+        self._link([self._limit_order(number, side, qty, price, tif), *legs], has_entry=True)
+
+    def oco(self, number: int, side: int, qty: int, *, take_profit: int, stop_loss: int) -> None:
+        """Enter a one-cancels-other pair of DAY orders: a limit order and a stop market order.
+
+        Args:
+            number: Your number for the limit order. The stop order takes the following number.
+            side: The side of both orders: 1 to buy, 2 to sell, or 5 to sell short.
+            qty: The quantity of each order, in the instrument's smallest unit.
+            take_profit: The price of the limit order in units of 0.0001.
+            stop_loss: The stop price of the stop order in units of 0.0001.
+
+        Raises:
+            ValueError: A price is 0, or the market's rule version is below 9.
+        """
+        if not (take_profit and stop_loss):
+            raise ValueError("a one-cancels-other pair needs both take_profit and stop_loss")
+        self._link(self._legs(number, side, qty, take_profit, stop_loss), has_entry=False)
+
+    def _legs(
+        self, number: int, side: int, qty: int, take_profit: int, stop_loss: int
+    ) -> list[NewOrder]:
+        day = TimeInForce.DAY.value
+        legs = [self._limit_order(number, side, qty, take_profit, day)] if take_profit else []
+        if stop_loss:
+            stop = self._limit_order(number + len(legs), side, qty, 0, day)
+            legs.append(replace(stop, ord_type=OrdType.STOP.value, stop_price=stop_loss))
+        return legs
+
+    def _link(self, orders: list[NewOrder], *, has_entry: bool) -> None:
+        rule_version = self._venue.directory.views.rule_version
+        if rule_version < RULES_OF_LINKS:
+            raise ValueError(
+                f"linked orders require rule version {RULES_OF_LINKS}, but the market has version "
+                f"{rule_version}"
+            )
+        self._client_seq += 1
+        signed = (self._session_id, self._epoch, self._client_seq, _FOREVER)
+        policy = OUCH_POLICY | link_policy(has_entry=has_entry)
+        self._venue.submit([NewLink(*signed, policy, tuple(orders))])
+
+    def _limit_order(
+        self, number: int, side: int, qty: int, price: int, tif: int, name: bytes = b""
+    ) -> NewOrder:
+        return NewOrder(
             self._session_id, self._epoch, self._client_seq, _FOREVER, OUCH_POLICY, number,
             self._account_id, self._instrument_id, side, _LIMIT, tif, qty, price, name, b"",
             _SHOWN, _PRINCIPAL, _NO, _NO,
         )  # fmt: skip
-        self._venue.submit([order])
 
     def cancel(self, number: int, qty: int = 0) -> None:
         """Cancel an order, or reduce its quantity. An unknown or finished order is ignored.

@@ -15,7 +15,7 @@ from oms.client.blocking import Client
 from oms.client.errors import OrderRejected
 from oms.client.feed import FeedMessage, FeedReader
 from oms.client.orders import OrderState
-from oms.client.prices import price_units
+from oms.client.prices import PriceUnits, price_units
 from oms.messages.executions import OrderEvent
 from oms.messages.market_data import BookTop, Trade
 from oms.transport import topics
@@ -157,6 +157,26 @@ def test_a_killed_gateway_loses_nothing(venue, config, price):
             client.cancel(order)
         client.query_account()
         assert all(order.state is OrderState.CANCELED for order in orders)
+
+
+def test_links_are_entered_whole_and_once_when_their_gateway_is_killed(venue, config, price):
+    def brackets(quantities):
+        stop_loss = PriceUnits(price_units(price) - 10_000)
+        return [
+            client.bracket(SYMBOL, "BUY", qty, price, stop_loss=stop_loss) for qty in quantities
+        ]
+
+    with client_of(venue, config, "MAKE3") as client:
+        links = brackets(range(1, 60))
+        venue.kill("g1")
+        links += brackets(range(60, 80))
+        for link in links:
+            link.outcome(20)
+            assert [order.order_id - link.link_id for order in link.orders] == [0, 1]
+        for link in links:
+            client.cancel(link.legs[0])
+        client.settle()
+        assert client.open_orders() == []
 
 
 def test_a_killed_leader_is_only_a_pause(venue, config, price):

@@ -91,9 +91,9 @@ def test_a_client_of_the_next_day_finds_an_overnight_stop_order(venue, config, p
         (found,) = client.open_orders()
         assert (found.order_id, found.symbol, found.leaves_qty) == (entered.order_id, SYMBOL, 20)
         assert (found.state, found.terms.stop_price) == (OrderState.LIVE, terms.stop_price)
-        with pytest.raises(ValueError, match="lack its lifetime"):
-            client.replace(found, 30, None, terms=found.terms)
-        client.replace(found, 30, found.price, terms=terms).outcome(timeout=60)
+        assert 0 < found.terms.lives_s <= HOURS
+        replaced = client.replace(found, 30, None, terms=found.terms).outcome(timeout=60)
+        assert replaced.order.terms == found.terms
         assert [one.leaves_qty for one in client.cancel_all()] == [30]
         client.settle()
         assert client.open_orders() == []

@@ -1,7 +1,8 @@
 """What the client reports of an order: why it was rejected, and that its trade was broken."""
 
 from oms.client.book import OrderTable
-from oms.client.orders import CancelRejected, Order, OrderState, TradeBroken, reject_text
+from oms.client.orders import CancelRejected, Order, OrderState, TradeBroken
+from oms.client.reject_codes import reject_text
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.wire import ouch_messages as m
 

@@ -31,6 +31,7 @@ INTERNAL = {
         "kept_value",
         "unpriced_qty",
         "is_leaving",
+        "is_rejected_for_other",
         "quantity_scales",
         "replacements",
         "request_number",
