@@ -2,11 +2,15 @@
 
 from fractions import Fraction
 
+from msgspec.structs import replace
+
 from oms.client.blocking import Client
+from oms.client.links import OrderRequest
 from oms.client.prices import PriceUnits
-from oms.client.terms import NO_TERMS, Terms
+from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.lab.wire import Latency, Wire
 from oms.messages import commands as c
+from oms.messages import links
 from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce
 from oms.messages.words import NS_PER_S
 from oms.wire.ouch_messages import PRICE_MARKET
@@ -71,22 +75,34 @@ class ClientReader:
         command = parse(line.removesuffix("terms=own"), Numbering(), 0)
         if isinstance(command, c.NewOrder):
             self._enter(command)
+        elif isinstance(command, c.NewLink):
+            self._link(command)
         elif isinstance(command, c.CancelOrder):
             if order := self._orders.get(command.user_ref_num):
                 self._client.cancel(order, command.order_qty)
         elif order := self._orders.get(command.orig_user_ref_num):
             terms = order.terms if keeps_terms else _terms(command)
+            if order.time_in_force in CROSS_OF_TIME:  # Its replacement cannot have a lifetime.
+                terms = replace(terms, lives_s=0)
             self._orders[command.user_ref_num] = self._client.replace(
                 order, command.order_qty, _price(command), terms=terms
             )
 
     def _enter(self, command):
-        is_timed = command.time_in_force == TimeInForce.GTT
+        one = _request(command)
         self._orders[command.user_ref_num] = self._client.enter(
-            world.SYMBOLS[command.instrument_id - 1], Side(command.side), command.order_qty,
-            _price(command), terms=_terms(command, PEGS.get(command.ord_type, "")),
-            tif="DAY" if is_timed else TimeInForce(command.time_in_force).name,
+            one.symbol, one.side, one.qty, one.price, tif=one.tif, terms=one.terms
+        )
+
+    def _link(self, command):
+        legs = [_request(order) for order in command.orders]
+        entry = legs.pop(0) if command.policy & links.HAS_ENTRY else None
+        link = self._client.link(
+            entry, legs, reduces=bool(command.policy & links.REDUCES),
+            protects=bool(command.policy & links.PROTECTS),
         )  # fmt: skip
+        for asked, order in zip(command.orders, link.orders, strict=True):
+            self._orders[asked.user_ref_num] = order
 
     def _repeat(self, order, number):
         if order is None:
@@ -161,6 +177,10 @@ class ClientReader:
             "peg_offset": truth.price(terms.peg_offset, of),
             "trail": truth.price(terms.trail, of),
             "trigger": terms.is_stop_on_best,
+            "link_id": order.link.link_id if order.link else 0,
+            "link_role": _role(order),
+            "is_dormant": order.is_dormant,
+            "time_in_force": TimeInForce["GTT" if terms.lives_s else order.time_in_force],
         }
         if order.price == PRICE_MARKET:
             fields["price"] = 0
@@ -172,6 +192,22 @@ class ClientReader:
 
     def close(self):
         self._client.close()
+
+
+def _role(order):
+    if order.link is None:
+        return ""
+    agree(NAME, "an order's link contains it", order in order.link.orders, True)
+    return "ENTRY" if order is order.link.entry else "LEG"
+
+
+def _request(command):
+    is_timed = command.time_in_force == TimeInForce.GTT
+    return OrderRequest(
+        world.SYMBOLS[command.instrument_id - 1], Side(command.side), command.order_qty,
+        _price(command), terms=_terms(command, PEGS.get(command.ord_type, "")),
+        tif="DAY" if is_timed else TimeInForce(command.time_in_force).name,
+    )  # fmt: skip
 
 
 def _price(command):

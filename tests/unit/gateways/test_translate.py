@@ -252,6 +252,10 @@ def test_all_capacities_are_taken(capacity: str) -> None:
     assert order(capacity=ord(capacity)).refuse_reason == NONE
 
 
+OUTBOUND_EXTENSIONS = (
+    Tag.VENUE_REASON, Tag.REJECT_CODE, Tag.REJECTED_USER_REF_NUM, Tag.LINK_ID, Tag.DORMANT,
+    Tag.REJECT_REASON, Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT,
+)  # fmt: skip
 TAGS: list[tuple[int, int | bytes, RejectReason]] = [
     (Tag.SECONDARY_ORD_REF_NUM, 5, NONE),  # not of this message: skipped
     (Tag.CUSTOMER_TYPE, ord("R"), NONE),
@@ -300,6 +304,9 @@ TAGS: list[tuple[int, int | bytes, RejectReason]] = [
     (Tag.STOP_TRIGGER, ord("x"), BAD_TYPE),
     (Tag.STOP_TRAIL, 1_000, NONE),
     (Tag.EXECUTED_QUANTITY, 1, NONE),  # outbound only: skipped
+    *((tag, 1, NONE) for tag in OUTBOUND_EXTENSIONS),  # skipped
+    (Tag.CROSS_TYPE, ord("N"), NONE),
+    (Tag.CROSS_TYPE, ord("C"), NOT_OFFERED),  # It contradicts the fixed field.
     (99, b"unknown", NONE),
     (250, b"private", NONE),
 ]
@@ -314,6 +321,7 @@ def test_every_optional_field(tag: int, value: int | bytes, reason: RejectReason
 def test_every_tag_is_tested() -> None:
     """A new tag must be decided upon."""
     decided = {tag for tag, _, _ in TAGS} | {Tag.FIRM, Tag.MIN_QTY}
+    decided |= {Tag.LINK_PLACE, Tag.LINK_SIZE, Tag.LINK_OPTIONS}  # See test_ouch_links.py.
     assert set(Tag) <= decided
 
 

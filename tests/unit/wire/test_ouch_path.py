@@ -39,7 +39,7 @@ def records(draw: st.DrawFn) -> tuple[int, bytes]:
     is_self_trade = kind == EventKind.ORDER_CANCELED and reason == CancelReason.SELF_TRADE
     session_id = draw(st.sampled_from([SESSION, SESSION, 8]))
     text = struct.pack("<qIBB", 5, 6, 65, 1) if is_self_trade else draw(TEXTS)
-    flags = draw(st.sampled_from([0, EventFlag.LIVE, EventFlag.HIDDEN]))
+    flags = draw(st.sampled_from([0, EventFlag.LIVE, EventFlag.HIDDEN, EventFlag.DORMANT]))
     return session_id, EVENT.pack(
         kind, draw(st.sampled_from(list(SIDES))), reason, flags, session_id, 0, 0, 0,
         MIDNIGHT_NS + draw(st.integers(-5, 1 << 47)), 1, draw(st.sampled_from(list(SYMBOLS))),

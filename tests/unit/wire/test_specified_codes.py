@@ -85,6 +85,7 @@ WHY_CANCELED = {
     CancelReason.SPLIT: "supervisory",
     CancelReason.USER: "user requested",
     CancelReason.SYSTEM: "system",
+    CancelReason.LINKED: "system",
     CancelReason.TIMEOUT: "time in force has expired",
 }
 
