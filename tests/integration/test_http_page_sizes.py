@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.browser import DRIVER, browser
 from tests.unit.gateways.served_api import order, play
+from tests.unit.gateways.test_http_links import bracket
 
 axe = pytest.importorskip("axe_core_python")
 
@@ -64,6 +65,7 @@ def test_every_page_on_every_screen(tmp_path, theme):
                 name = f"{side}-{number}"
                 await api.call("POST", "/v1/orders", order(name, price="100.00", side=side))
             await api.call("POST", "/v1/orders", order(f"rests-{number}", price=f"9{number}.00"))
+        await api.call("POST", "/v1/links", bracket())
         url = f"http://127.0.0.1:{api.server.port}/#token={api.token}"
         await asyncio.to_thread(look, url)
 

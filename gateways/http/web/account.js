@@ -2,10 +2,13 @@
 import {drawCurve} from "./draw.js";
 import {balance, instrument} from "./instruments.js";
 import {cents, decimal, grouped, money, profit, units} from "./numbers.js";
-import {$, fillTable, make, show} from "./rows.js";
+import {$, fillTable, make, put, show} from "./rows.js";
 import {bars, seen} from "./venue.js";
 
-const limitNames = {OPEN_ORDERS: "Open orders", EXPOSURE: "Value of open orders", LONG: "Long position", SHORT: "Short position"};
+const limitNames = {
+  OPEN_ORDERS: "Open orders", EXPOSURE: "Value of open orders", LONG: "Long position", SHORT: "Short position",
+  LOSS: "Loss today", VALUE: "Traded value today", FILLS: "Fills today",
+};
 const AGAIN_MS = 30000;
 const worth = (one) => decimal(units(one.cost) + units(one.unrealised));
 const signedQty = (one) => units(one.last_qty) * (one.side === "BUY" ? 1n : -1n);
@@ -34,7 +37,8 @@ const limitColumns = {
 };
 function paintAccount() {
   if (!seen.have) return;
-  const {positions, limits} = seen.have, {cash, hold} = balance(), same = ofCurrency(positions);
+  const limits = [...seen.have.limits, ...seen.have.day_limits];
+  const {positions, trip} = seen.have, {cash, hold} = balance(), same = ofCurrency(positions);
   show("currency", instrument().currency && `, ${instrument().currency}`);
   show("equity", cents(total([cash, ...same.map(worth)])));
   show("cash", money(cash));
@@ -45,6 +49,8 @@ function paintAccount() {
   $("noLimits").hidden = limits.length > 0;
   $("limits").hidden = !limits.length;
   $("stopped").hidden = !seen.have.is_killed;
+  $("tripped").hidden = !trip;
+  if (trip) put($("tripped"), `${trip.detail.replace(/^./, (first) => first.toUpperCase())}.`);
   if (curveOf !== curveKey() || Date.now() - curveAt > AGAIN_MS) loadCurve(seen.have).catch(() => {}); // again soon
   drawCurve($("curve"), curve);
 }

@@ -21,7 +21,7 @@ function tickAt(value) {
 export const nextTick = (value, isUp) => (isUp ? value + tickAt(value) : value - tickAt(value - 1n));
 export const onTick = (value) => value - (value % tickAt(value));
 
-const words = {NEW: "open", IOC_REMAINDER: "no more liquidity", USER: "requested by the user"};
+const words = {NEW: "open", IOC_REMAINDER: "no more liquidity", USER: "requested by the user", LINKED: "caused by a linked order"};
 export const inWords = (word) => words[word] ?? (word ?? "").toLowerCase().replaceAll("_", " ");
 export const isBuy = (one) => one.side === "BUY";
 export const verb = (one) => inWords(one.side).replace(/^./, (first) => first.toUpperCase());
@@ -42,17 +42,21 @@ function fillProgress(one, td) {
   if (td.lastChild.data !== grouped(one.cum_qty)) td.lastChild.data = grouped(one.cum_qty);
 }
 function fillButtons(one, td) {
-  const words = [may("ENTER") && "Change", may("CANCEL") && "Cancel"].filter(Boolean);
+  const words = [may("ENTER") && "Change", may("CANCEL") && (one.link_role === "LEG" ? "Cancel link" : "Cancel")].filter(Boolean);
   if (!td.firstChild && isLive(one)) td.append(...words.map((word) => make("button", word)));
   if (!isLive(one)) for (const old of td.children) old.ariaDisabled = "true"; // and keeps the focus
 }
+function statusOf(one) {
+  if (!isLive(one)) return inWords(one.ord_status);
+  return one.is_dormant ? "dormant" : isWaiting(one) ? "untriggered" : inWords(one.ord_status);
+}
 export const orderColumns = {
   Time: (one) => clock(one.created_at),
-  Order: (one) => [`${verb(one)} ${grouped(one.order_qty)} ${one.symbol}`, `${color(one)} left`],
+  Order: (one) => [`${verb(one)} ${grouped(one.order_qty)} ${one.symbol}`, `${color(one)} left${one.isBelow ? " leg" : ""}`],
   Price: priceOf,
   Filled: (one) => (td) => fillProgress(one, td),
   Average: (one) => (one.avg_price ? price(one.avg_price, one.symbol) : ""),
-  Status: (one) => [isLive(one) && isWaiting(one) ? "untriggered" : inWords(one.ord_status), isLive(one) ? "" : "soft"],
+  Status: (one) => [statusOf(one), isLive(one) ? "" : "soft"],
   " ": (one) => (td) => fillButtons(one, td),
 };
 export const fillColumns = {
@@ -68,7 +72,14 @@ export const tradeColumns = {
   Shares: (one) => grouped(one.qty),
 };
 const byTime = (name) => (one, other) => (one[name] < other[name] ? 1 : -1);
-export const newestOrders = (isWanted) => [...seen.orders.values()].filter(isWanted).sort(byTime("created_at"));
+const inLink = (one, other) => (one.link_role === "LEG") - (other.link_role === "LEG") || one.order_id - other.order_id;
+/** The orders of a link stay together. `isBelow` marks each of them but the first that is shown. */
+export function newestOrders(isWanted) {
+  const newest = [...seen.orders.values()].filter(isWanted).sort(byTime("created_at"));
+  const groups = Map.groupBy(newest, (one) => one.link_id ?? one.order_id);
+  const mark = (one, place) => (place ? {...one, isBelow: true} : one);
+  return [...groups.values()].flatMap((orders) => orders.sort(inLink).map(mark));
+}
 export const lastFills = () => [...seen.fills.values()].sort(byTime("time")).slice(0, 100);
 /** The last trades; what one order has done at one price is one of them. */
 export function lastTrades() {

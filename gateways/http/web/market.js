@@ -71,8 +71,8 @@ function moveLadder(middle, count) {
 }
 /** What is mine at each price. */
 function ownAtPrices() {
-  const own = new Map(), isInBook = (one) => isLive(one) && one.price && one.symbol === seen.symbol && !isWaiting(one);
-  for (const one of [...seen.orders.values()].filter(isInBook)) {
+  const own = new Map(), isInBook = (one) => isLive(one) && one.price && !one.is_dormant && !isWaiting(one);
+  for (const one of [...seen.orders.values()].filter((one) => one.symbol === seen.symbol && isInBook(one))) {
     const at = inUnits(one.price);
     own.set(at, sum(own.get(at) ?? "0", one.leaves_qty));
   }

@@ -27,12 +27,12 @@ function paintOrders() {
 const atPrice = (order, text = order.price) => (text ? ` at ${price(text, order.symbol)}` : "");
 /** What each event says in a line. */
 const steps = {
-  ACCEPTED: ({order}) => `Accepted: ${grouped(order.order_qty)}${atPrice(order)}`,
+  ACCEPTED: ({order}) => `Accepted${order.is_dormant ? " as dormant" : ""}: ${grouped(order.order_qty)}${atPrice(order)}`,
   REPLACED: ({order}) => `Changed to ${grouped(order.order_qty)}${atPrice(order)}`,
   EXECUTED: ({order, ...done}) => `Filled ${grouped(done.last_qty)}${atPrice(order, done.last_price)}`,
-  CANCELED: ({order}) => `Canceled: ${inWords(order.reason)}`,
-  RESTATED: ({order}) => `Restated: ${grouped(order.leaves_qty)} open${atPrice(order)}`,
-  REJECTED: ({reason}) => `Rejected: ${inWords(reason)}`,
+  CANCELED: ({order, cause}) => `${isLive(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
+  RESTATED: ({order, cause}) => `${cause === "RELEASED" ? "Released" : "Restated"}: ${grouped(order.leaves_qty)} open${atPrice(order)}`,
+  REJECTED: ({cause}) => `Rejected: ${inWords(cause)}`,
 };
 async function tellStory(order) {
   const {order_id: id, seq, client_order_id: name} = order;
@@ -48,12 +48,14 @@ async function tellStory(order) {
   }
   const title = make("h2", `Order ${id}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`);
   const called = make("p", name ? `Client order ID ${name}` : "No client order ID", {className: "soft"});
-  $("story").replaceChildren(title, called, list, make("b", "Equivalent REST request"), make("pre", curl(order)));
+  const heading = order.link_id ? `REST request for link ${order.link_id}` : "Equivalent REST request";
+  $("story").replaceChildren(title, called, list, make("b", heading), make("pre", curl(order)));
 }
 const TERMS = `account symbol side order_qty ord_type time_in_force price stop_price trail peg_offset display_qty
   min_qty post_only self_trade trigger expire_at is_hidden`.split(/\s+/);
-/** The request that enters the same order. */
+/** The request that enters the same order, or that returns all orders of its link. */
 function curl(order) {
+  if (order.link_id) return `curl ${location.origin}/v1/links/${order.link_id} \\\n  -H "Authorization: Bearer $TOKEN"`;
   const body = Object.fromEntries(TERMS.filter((name) => order[name]).map((name) => [name, order[name]]));
   if (order.time_in_force === "GTT") body.time_in_force = "GTD"; // it says until when, not how long
   const text = JSON.stringify(body).replaceAll("'", "'\\''"); // as a shell wants it within quotes

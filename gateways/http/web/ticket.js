@@ -23,7 +23,7 @@ function meet(levels, limit) {
   }
   return {open, near};
 }
-const CALLS = {AT_THE_OPEN: ["PRE_OPEN", "OPENING_AUCTION"], AT_THE_CLOSE: ["CLOSING_AUCTION"]};
+const AUCTIONS = {AT_THE_OPEN: "opening", AT_THE_CLOSE: "closing"};
 function forecast() {
   const type = field.ord_type.value, time = field.time_in_force.value, post = field.post_only.value;
   if (silentSince()) return "unknown: no market data";
@@ -32,7 +32,8 @@ function forecast() {
   const mayCloseOddPart = held && inQty(held.qty.replace("-", "")) % lot && held.qty.startsWith("-") === buys();
   if (!all || (all % lot && !mayCloseOddPart)) return "rejected: invalid quantity";
   if (hasPrice() && asText(onTick(inUnits(at))) !== price(at)) return "rejected: invalid price";
-  if (/HALTED|ONLY|CLOSED/.test(phase) || !(CALLS[time] ?? [phase]).includes(phase)) return "rejected in this phase";
+  if (/HALTED|ONLY|CLOSED/.test(phase)) return "rejected in this phase";
+  if (AUCTIONS[time]) return `waits for the ${AUCTIONS[time]} auction`;
   if (type.startsWith("PEG")) return "follows the best price";
   if (type.includes("STOP")) return "waits for the stop price";
   if (phase && phase !== "CONTINUOUS") return `waits: ${inWords(phase)}`;
@@ -75,7 +76,8 @@ function tell(text, more = "", kind = "") {
 }
 function tellOutcome(order) {
   const {cum_qty: done, order_qty: all, avg_price: at} = order, why = order.reason ? `: ${inWords(order.reason)}` : "";
-  const stands = isWaiting(order) ? "waits for its stop price" : "is in the book";
+  const awaited = order.link_role === "LEG" ? "its entry" : "its auction";
+  const stands = order.is_dormant ? `waits for ${awaited}` : isWaiting(order) ? "waits for its stop price" : "is in the book";
   const rest = isLive(order) ? stands : inWords(order.ord_status) + why;
   const traded = `${order.side === "BUY" ? "Bought" : "Sold"} ${grouped(done)}`;
   const mean = at && price(at, order.symbol), color = order.side === "BUY" ? "buy" : "sell";
@@ -132,7 +134,9 @@ form.onsubmit = async (event) => {
   const about = ticket.changes, path = about ? `/v1/orders/${about.order_id}` : "/v1/orders";
   ticket.isSending = true;
   $("send").ariaDisabled = "true"; // and keeps the focus
-  if ((await send(about ? "PATCH" : "POST", path, {body: readForm(about), about})) && about) endChange();
+  const isDone = await send(about ? "PATCH" : "POST", path, {body: readForm(about), about});
+  if (isDone && about) endChange();
+  else if (isDone) clearLegs();
   ticket.isSending = false;
   $("send").ariaDisabled = null;
 };
@@ -147,15 +151,20 @@ function fit() {
   const chosen = [field.ord_type.value, field.time_in_force.value];
   for (const label of form.querySelectorAll("[data-for]")) {
     label.hidden = !label.dataset.for.split(" ").some((word) => chosen.includes(word));
+    label.hidden ||= Boolean(ticket.changes && label.closest("#legs")); // A change cannot add legs.
     label.querySelector("input, select").disabled = label.hidden;
   }
   $("near").hidden = !hasPrice();
 }
+/** The prices of the legs belong to one order, and must not be attached to the next one unnoticed. */
+const clearLegs = () => (field.take_profit.value = field.stop_loss.value = "");
 const lock = (isFixed) => [field.ord_type, field.time_in_force, ...sides].forEach((one) => (one.disabled = isFixed));
 /** Nothing is changed any more; `isTouched` is false where even the price is another instrument's. */
 export function endChange(isTouched = true) {
   Object.assign(ticket, {changes: null, isTouched});
+  if (!isTouched) clearLegs();
   lock(false);
+  fit();
 }
 function beginChange(order) {
   if (order.symbol !== seen.symbol) lookAt({symbol: ($("symbol").value = order.symbol)});
