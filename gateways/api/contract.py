@@ -191,7 +191,7 @@ class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", ta
     last_qty: str | None = None
     last_price: str | None = None
     reason: str | None = None  # why a request was refused
-    cause: str | None = None  # why the order was canceled, reduced or restated
+    cause: str | None = None  # the exact cause of a cancel, a restatement or a rejection
 
 
 class OrderEvents(msgspec.Struct, frozen=True):

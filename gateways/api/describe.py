@@ -17,7 +17,7 @@ from oms.gateways.api.order_states import Fill
 from oms.gateways.api.text import write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
-from oms.messages.event_records import unpack_auction, unpack_book_top, unpack_event
+from oms.messages.event_records import Event, unpack_auction, unpack_book_top, unpack_event
 from oms.messages.history import report_number
 from oms.messages.order import (
     BUSTED,
@@ -29,7 +29,7 @@ from oms.messages.order import (
     OrderState,
     StoredOrder,
 )
-from oms.messages.reasons import RestatedReason
+from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import trip_text
 from oms.messages.terms import Unit, named_terms
 from oms.messages.views import AccountView, BookView, DayLimitsView, InstrumentView, LevelView
@@ -44,7 +44,9 @@ _SIDES = cast("dict[int, fields.Side]", words.SIDES)
 _STATUSES = cast("dict[int, fields.OrdStatus]", words.STATUSES)
 _ORD_TYPES = cast("dict[int, fields.OrdType]", words.ORD_TYPES)
 _TIMES = cast("dict[int, fields.TimeInForce]", words.TIMES_IN_FORCE)
-_CAUSES: Final = {CANCELED: words.CANCELS, RESTATED: words.Words(RestatedReason)}
+_CAUSES: Final = {CANCELED: words.CANCELS, RESTATED: words.RESTATEMENTS} | dict.fromkeys(
+    REFUSALS, words.Words(RejectReason, NameReject)
+)
 
 
 def _unless_0(units: int, scale: int) -> str | None:
@@ -146,8 +148,14 @@ def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
         last_qty=write_decimal(event.qty, quantity_scale) if is_trade else None,
         last_price=write_decimal(event.price, price_scale) if is_trade else None,
         reason=words.REFUSALS[event.reason] if event.kind in REFUSALS else None,
-        cause=_CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None,
+        cause=_cause(event),
     )  # fmt: skip
+
+
+def _cause(event: Event) -> str | None:
+    if event.kind == CANCELED and event.reject_reason == RejectReason.DAY_LIMIT:
+        return RejectReason.DAY_LIMIT.name
+    return _CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None
 
 
 def public_trade(data: bytes, offset: int, names: Names) -> c.Trade:

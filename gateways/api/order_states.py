@@ -111,6 +111,12 @@ class OrderStates(Orders):
             self._older[view.session_id, order.client_order_id] = order
         order.session_id, order.user_ref_num = view.session_id, view.user_ref_num
         self.add(order)
+        if not order.link_bits:
+            order.link_id, order.link_bits = view.link_id, view.link_bits
+        if view.first_stop and view.price == order.price:  # Otherwise a replace is on its way.
+            order.entry_stop_price = view.first_stop
+        if view.expires_ns and not order.entered_ns:  # The event with its expiry was not seen.
+            order.terms = order.terms._replace(expire_ns=view.expires_ns)
         if order.has_terms:
             if view.stop_price:  # it may trail
                 order.terms = order.terms._replace(stop_price=view.stop_price)

@@ -57,6 +57,7 @@ class Outcome(NamedTuple):
     canceled: "asyncio.Future[int] | None" = None
     refusal: bytes = b""  # the refusal's event with the record of its figures before it, if any
     later_orders: int | None = None  # How many orders of a link follow the rejected one, if known.
+    exact_reason: int = 0  # The venue's own code, which can be more specific than `reason`.
 
 
 class Requests:
@@ -168,7 +169,9 @@ class Requests:
         if not event_seq >= answer.event_seq > 0:
             flags = account_id = 0
         is_repeat, canceled = bool(flags & _REPEATED), self._await_canceled(answer)
-        return Outcome(reason, answer.order_id, account_id, is_repeat, canceled, *self._cause)
+        return Outcome(
+            reason, answer.order_id, account_id, is_repeat, canceled, *self._cause, answer.reason
+        )
 
     def _await_canceled(self, answer: Answer) -> "asyncio.Future[int] | None":
         event_seq, number = self._mass_cancel
@@ -241,8 +244,8 @@ class Requests:
 def _cause_before(data: bytes, offset: int) -> tuple[bytes, int | None]:
     """Find the cause of the refusal that the ANSWERED event at `offset` reports.
 
-    Returns the last two fields of `Outcome`. Each order of a link has an answer of its own, and all
-    but one of them have the reason LINK_REFUSED.
+    Returns `refusal` and `later_orders` of `Outcome`. Each order of a link has an answer of its
+    own, and all but one of them have the reason LINK_REFUSED.
     """
     later_orders = 0
     for at in range(offset - EVENT_BYTES, 0, -EVENT_BYTES):

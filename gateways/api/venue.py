@@ -40,7 +40,9 @@ from oms.messages.enums import EventKind, OrdStatus, OrdType, Phase
 from oms.messages.event_records import pick
 from oms.messages.link import GetAccount, GetBook
 from oms.messages.order import OrderState, StoredOrder
-from oms.messages.refusals import refusal_at
+from oms.messages.reasons import earlier
+from oms.messages.refusals import Refusal as Measured
+from oms.messages.refusals import refusal_at, refusal_of
 from oms.messages.views import AccountView, BookView, InstrumentView
 from oms.messages.words import NS_PER_MS
 from oms.process_log import Log
@@ -261,10 +263,10 @@ class Venue:
             if outcome.order_id in states.by_id:
                 return await self._look(states, states.by_id[outcome.order_id], is_target=is_target)
         if outcome.reason and outcome.reason != "UNKNOWN_ID":
-            text = (
-                f"the request with this client_order_id was rejected: {CODES[outcome.reason].title}"
-            )
-            raise Refusal(outcome.reason, text)
+            exact = _more_exactly(outcome)
+            cause = CODES[outcome.reason].title if exact is None else exact.text
+            text = f"the request with this client_order_id was rejected: {cause}"
+            raise Refusal(outcome.reason, text, measured=exact)
         state = await self._named_the_day_before(asker, name, is_target=is_target)
         if state is not None:
             return describe.order(state, self.names)
@@ -341,12 +343,12 @@ class Venue:
         """The refusal of a request: its id, its instrument, the order that it was to change."""
         reason = outcome.reason
         shown = None if order is None else describe.order(order, self.names)
-        text, measured = CODES[reason].title, None
+        measured = _more_exactly(outcome)
         if outcome.refusal:
             (instrument_id,) = _INSTRUMENT.unpack_from(outcome.refusal, EVENT_BYTES)
             scales = self.names.label(instrument_id)[1:]
             measured = refusal_at(outcome.refusal, EVENT_BYTES, scales)
-            text = measured.text
+        text = CODES[reason].title if measured is None else measured.text
         if reason == "CLIENT_ORDER_ID_USED":
             text = f"client_order_id {name} was already used for a different request"
             try:
@@ -355,7 +357,7 @@ class Venue:
                 shown = None  # the other request was refused
         elif reason == "ORDER_NOT_CANCELABLE" and shown is not None:
             text = f"the order is already {shown.ord_status}"
-        elif reason in {"BAD_PRICE", "BAD_QUANTITY"} and view is not None and measured is None:
+        elif reason in {"BAD_PRICE", "BAD_QUANTITY"} and view is not None and not outcome.refusal:
             text += f": {ticks.steps(view, self.names)}"
         return Refusal(reason, text, order=shown, measured=measured, is_replayed=outcome.is_repeat)
 
@@ -461,6 +463,12 @@ class Venue:
         assert isinstance(channel.content, MarketContent)
         trades = channel.content.trades_since(self.reader.day_seq)
         return [describe.public_trade(data, 0, self.names) for data in trades]
+
+
+def _more_exactly(outcome: Outcome) -> Measured | None:
+    """Describe a refusal without its figures, if its code does not already name the cause."""
+    code = outcome.exact_reason
+    return None if code == earlier(code) else refusal_of(code, None, (0, 0))
 
 
 def has_right(asker: Asker, account_id: int, *, reads: bool) -> bool:

@@ -31,11 +31,9 @@ def address(venue):
     return f"{host}:{port}"
 
 
-def example(language):
-    """The manual's first one in a language."""
-    found = re.search(rf"```{language}\n(.*?)```", PAGE, re.DOTALL)
-    assert found is not None
-    return found[1]
+def example(language, number=0):
+    """One of the manual's blocks in a language, counted from 0."""
+    return re.findall(rf"```{language}\n(.*?)```", PAGE, re.DOTALL)[number]
 
 
 def test_the_first_order_in_python(venue, address, capsys):
@@ -46,6 +44,8 @@ def test_the_first_order_in_python(venue, address, capsys):
     assert names["order"].ord_status == pb.NEW
     assert names["found"] == names["order"]
     assert names["canceled"].ord_status == pb.CANCELED
+    exec(example("python", 1), names)
+    assert capsys.readouterr().out == example("text", 1)
     venue.restart("r1")
     exec(example("python"), names)
     assert names["order"].order_id == names["canceled"].order_id

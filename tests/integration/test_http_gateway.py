@@ -121,10 +121,10 @@ def running(venue, tmp_path_factory):
 def test_the_first_order_by_curl(running):
     """The manual's commands print what it shows, except for IDs, times and sequence numbers."""
     blocks = re.findall(r"```console\n(.*?) *```", PAGE, re.DOTALL)
-    assert len(blocks) == 4
+    assert len(blocks) == 8
     script, shown = "", ""
     for block in map(dedent, blocks):
-        command = re.match(r"\$ ((?:.*\\\n)*.*\n)", block)
+        command = re.match(r"\$ ((?:.*[\\,]\n)*.*\n)", block)
         assert command is not None
         script += command[1].replace("python3", sys.executable)
         shown += block[command.end() :]
@@ -143,6 +143,17 @@ def test_a_signed_request_by_the_manual(running):
     for at in (0, 1):
         signed = names["sign"](running.key, GUEST, running.venue_id, "GET", path)
         assert "orders" in running.ask("GET", path, at=at, **signed)
+
+
+def test_a_repeated_link_at_another_gateway_is_the_same_link(running):
+    order = {"client_order_id": "bracket", "symbol": "ALDER", "side": "BUY", "order_qty": "1"}
+    body = json.dumps(order | {"price": "80", "take_profit": "120", "stop_loss": "70"})
+    with ThreadPoolExecutor(2) as pool:
+        both = list(pool.map(lambda at: running.send("POST", "/v1/orders", body, at), (0, 1)))
+    assert sorted(one.status for one in both) == [200, 201]
+    assert both[0].body == both[1].body
+    link = running.ask("DELETE", f"/v1/links/{both[0].body['link_id']}", at=1)
+    assert [one["ord_status"] for one in (link["entry"], *link["legs"])] == ["CANCELED"] * 3
 
 
 def test_a_repeat_at_another_gateway_is_the_same_order(running):

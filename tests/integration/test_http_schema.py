@@ -10,6 +10,7 @@ import pytest
 from oms.gateways.api import venue
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.served_api import order, play
+from tests.unit.gateways.test_http_links import bracket
 
 TOOL = shutil.which("schemathesis", path=str(Path(sys.executable).parent))
 CHECKS = (
@@ -34,6 +35,7 @@ def test_every_answer_is_documented_and_none_is_a_fault(monkeypatch):
     async def scenario(api):
         await api.log_in()
         assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
+        assert (await api.call("POST", "/v1/links", bracket())).status == 201
         asked = await asyncio.create_subprocess_exec(
             str(TOOL), "run", f"http://127.0.0.1:{api.server.port}/openapi.json",
             "--header", f"Authorization: Bearer {api.token}",

@@ -4,6 +4,7 @@ It sends those of carol's requests that end with `by=grpc`.
 """
 
 import msgspec
+from google.protobuf.message import Message
 
 from oms.gateways.grpc import messages
 from oms.grpc import quorate_pb2
@@ -27,7 +28,9 @@ def _fields(message):
     found = {}
     for field in message.DESCRIPTOR.fields:
         value = getattr(message, field.name)
-        if field.message_type is not None:  # The compared answers contain only lists of messages.
+        if isinstance(value, Message):
+            value = _fields(value) if message.HasField(field.name) else None
+        elif field.message_type is not None:
             value = [_fields(one) for one in value]
         elif field.enum_type is not None:
             value = field.enum_type.values_by_number[value].name if value else None

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import msgspec
 
-from oms.gateways.api import contract
+from oms.gateways.api import contract, link_members, links
 from oms.gateways.api.bars import statistics
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
@@ -17,8 +17,10 @@ from oms.gateways.api.venue import Venue
 from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import words
-from oms.messages.enums import OrdType, Phase, TimeInForce, Trigger
+from oms.messages.enums import DayLimit, OrdType, Phase, TimeInForce, Trigger
+from oms.messages.links import Membership
 from oms.messages.terms import TERMS, Unit
+from oms.messages.views import DayLimitsView
 from oms.process_log import Log
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
@@ -33,7 +35,6 @@ AMOUNTS = (
     "peg_offset",
 )  # fmt: skip
 DEPTH = 100
-SESSION_ID = 5  # carol's session for the API (stage.py)
 MONEY = 10**words.MONEY_DIGITS
 
 
@@ -90,6 +91,12 @@ class RestReader:
             await self._repeat(order, change)
             return
         named = parse(line, Numbering(), 0)
+        if isinstance(named, c.NewLink):
+            entry = self.carry_request(contract.LinkEntry, self._link_fields(named))
+            link, _ = await links.enter(venue, asker, link_members.of_link(entry, ""))
+            found = await links.find(venue, asker, int(link.link_id))
+            agree(self.name, "a link that was just entered", self.carry_answer(found), link)
+            return
         request, name = named.request, named.client_order_id.decode()
         if isinstance(request, c.NewOrder):
             entry = self.carry_request(contract.OrderEntry, self._entry_fields(request))
@@ -128,6 +135,15 @@ class RestReader:
             for name, unit in units.items()
             if getattr(request, name)
         }
+
+    def _link_fields(self, link):
+        orders = [
+            self._entry_fields(order) | {"client_order_id": name.client_order_id.decode()}
+            for order, name in zip(link.orders, link.names, strict=True)
+        ]
+        shape = Membership(bits=link.policy)
+        fields = {"entry": orders.pop(0)} if shape.has_entry else {}
+        return fields | {"legs": orders, "reduces": shape.reduces, "protects": shape.protects}
 
     def _entry_fields(self, request):
         fields = self._amounts(request, request.instrument_id) | {
@@ -181,13 +197,12 @@ class RestReader:
     def _check_moving_limit(self, number, fields):
         """The limit of a trailing stop-limit order must belong to the stop price that is shown."""
         truth = self._truth
-        view, life = truth.live.get(number), truth.lives[number]
+        view = truth.live.get(number)
         if view is None or view.ord_type != OrdType.TRAILING_STOP_LIMIT:
             return
         price = fields.pop("price")
         state = number, price, view.price, view.stop_price
-        # The replace of another protocol is ambiguous (README.md here, Known gaps).
-        if life.replaced_by <= {SESSION_ID} and state not in self._limits_seen:
+        if state not in self._limits_seen:
             self._limits_seen.add(state)
             expected = truth.limit_when_triggered(number)
             agree(self.name, "the limit of a trailing stop", price, expected, f"order {number}")
@@ -222,6 +237,16 @@ class RestReader:
         account, truth = self.carry_answer(answer), self._truth
         view = truth.accounts[account_id]
         agree(self.name, "cash", Fraction(account.balances[0].cash), Fraction(view.cash, MONEY))
+        day = view.day_limits or DayLimitsView()
+        usage = {
+            "LOSS": (Fraction(day.day_loss, MONEY), Fraction(day.max_day_loss, MONEY)),
+            "VALUE": (Fraction(day.day_value, MONEY), Fraction(day.max_day_value, MONEY)),
+            "FILLS": (day.day_fills, day.max_day_fills),
+        }
+        shown = {one.name: (Fraction(one.used), Fraction(one.most)) for one in account.day_limits}
+        agree(self.name, "daily limits", shown, {name: of for name, of in usage.items() if of[1]})
+        trip = DayLimit[account.trip.name] if account.trip else 0
+        agree(self.name, "the trip of an account", trip, day.tripped_by)
         for one in account.positions:
             expected = truth.positions[account_id, world.instrument_id(one.symbol)]
             agree(self.name, "a position of an account", Fraction(one.qty), expected, one.symbol)
@@ -251,8 +276,9 @@ class RestReader:
 
 def fields_of(order):
     fields = {name: Fraction(getattr(order, name) or 0) for name in AMOUNTS}
-    for name in ("symbol", "side", "ord_type", "ord_status", "is_hidden"):
+    for name in ("symbol", "side", "ord_type", "ord_status", "is_hidden", "is_dormant"):
         fields[name] = getattr(order, name)
+    fields |= {"link_id": int(order.link_id or 0), "link_role": order.link_role or ""}
     fields["time_in_force"] = TimeInForce[order.time_in_force]
     fields["trigger"] = Trigger[order.trigger or "LAST_TRADE"]
     return fields

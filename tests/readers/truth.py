@@ -63,7 +63,6 @@ class Life:
     last: object  # the event of its acceptance or latest replace
     link: Membership
     fills: dict = field(default_factory=dict)  # price and quantity by match ID, including busts
-    replaced_by: set = field(default_factory=set)  # session IDs
     busted: int = 0
     busts: set = field(default_factory=set)  # match IDs
     prevented: int = 0  # the quantity that self-trade prevention has subtracted
@@ -137,7 +136,6 @@ class Truth:
                 before = event.session_id, event.orig_user_ref_num
                 life = self.lives.get(event.order_id) or self._by_number[before]
                 life.last = event
-                life.replaced_by.add(event.session_id)
                 self.lives[event.order_id] = self._by_number[number] = life
             elif event.kind == EventKind.ORDER_EXECUTED:
                 self.lives[event.order_id].fills[event.match_id] = (

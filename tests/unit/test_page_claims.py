@@ -94,7 +94,10 @@ CLAIMS = {
         *single("unit/gateways/test_fix_examples.py", "text", *FIX_EXAMPLES),
     ],
     "docs/protocols/grpc.md": single(
-        "integration/test_grpc_gateway.py", OUTPUT_OF_PYTHON, "Place and cancel an order"
+        "integration/test_grpc_gateway.py",
+        OUTPUT_OF_PYTHON,
+        "Place and cancel an order",
+        "Linked orders",
     ),
     "docs/protocols/http.md": [
         Claim("integration/test_http_gateway.py", "console"),

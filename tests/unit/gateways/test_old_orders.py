@@ -240,3 +240,38 @@ def test_a_trailing_stop_says_where_it_stands(days: int, *, is_forgotten: bool) 
             assert (changed.status, changed.body["stop_price"]) == (200, "100")
 
     play(scenario)
+
+
+@pytest.mark.parametrize("rule_version", [6, 9])
+def test_a_late_gateway_shows_the_moved_limit_and_the_exact_expiry(
+    monkeypatch: pytest.MonkeyPatch, rule_version: int
+) -> None:
+    """It has neither the orders' events nor a reporting database."""
+    monkeypatch.setattr("oms.local.genesis.RULE_VERSION", rule_version)
+
+    async def scenario(api: ServedApi) -> None:
+        async def trade(price: str) -> None:
+            for side in ("SELL", "BUY"):
+                await api.call("POST", "/v1/orders", order(side + price, side=side, price=price))
+
+        await api.log_in()
+        await trade("100")
+        terms = {"ord_type": "TRAILING_STOP_LIMIT", "trail": "2", "stop_price": "98", "price": "97"}
+        life = {"time_in_force": "GTT", "expire_after_ms": DAY_MS}
+        made = await api.call("POST", "/v1/orders", order("t", side="SELL", **terms, **life))
+        await trade("103")
+        client = api.venue.log_in()
+        of_ouch = msgspec.structs.replace(
+            api.venue.order(client, 1), time_in_force=int(TimeInForce.GTD), expire_ns=GTD_NS
+        )
+        api.venue.link.submit(client.window, [of_ouch])
+        api.venue.step()
+        await pass_days(api, 2, is_forgotten=True)
+        trailing, other = (await api.call("GET", "/v1/orders?account=A1&open=true")).body["orders"]
+        assert (trailing["stop_price"], trailing["price"]) == ("101", "100")
+        assert trailing["expire_at"] == made.body["expire_at"]
+        assert other["expire_at"] == "2026-12-31T00:00:00.000000000Z"
+        changed = (await api.call("PATCH", f"{BY_NAME}t", {"order_qty": "9"})).body
+        assert (changed["stop_price"], changed["price"]) == ("101", "100")
+
+    play(scenario)
