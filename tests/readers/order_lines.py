@@ -5,7 +5,7 @@ sends orders with client order IDs, as a FIX gateway does, or through REST or gR
 """
 
 from oms.messages.enums import OrdType, Phase, Side
-from tests.readers.truth import FOR_AUCTIONS, WITHOUT_LIMIT
+from tests.readers.truth import WITHOUT_LIMIT
 from tests.scenarios import world
 
 AUCTION_TIMES = {
@@ -173,7 +173,7 @@ def repeat_own_terms(dice, view, who, target):
     if who == "carol":
         line = f"carol repeats {target} as c{number}{dice.choice(ROUTES[2:])}"
         yield from _renaming(dice, view, line, f"c{number}")
-    elif who == "alice" and view.time_in_force not in FOR_AUCTIONS:  # OUCH cannot repeat these.
+    elif who == "alice":
         yield f"alice repeats {target} as #{number}"
 
 

@@ -250,6 +250,17 @@ def test_a_venue_with_older_rules_rejects_every_order_of_a_link(monkeypatch):
     assert {order.state for order in link.orders} == {OrderState.REJECTED}
 
 
+def test_a_daily_limit_is_named_in_a_cancel_and_in_a_rejection(market, me):
+    market.admin("set-risk", "--account", "GST", "--max-day-fills", 1)
+    resting = me.enter("ALDER", "BUY", 100, "107.00")
+    me.settle()
+    trade(market, me, "SELL", 10, "107.00")
+    assert resting.why.startswith("the venue canceled the order: DAY_LIMIT")
+    with pytest.raises(OrderRejected, match=r"DAY_LIMIT: .* on fills.*fills 1, limit 1") as raised:
+        me.enter("ALDER", "BUY", 1, "107.00").outcome(timeout=5)
+    assert raised.value.reason == RejectCode.RESTRICTED
+
+
 def test_the_asyncio_client_has_the_same_links(market):
     async def main():
         async with await market.async_client("GUEST") as client:
