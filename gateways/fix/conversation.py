@@ -12,7 +12,9 @@ import msgspec
 from oms.gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
 from oms.gateways.fix.head import SENDING_TIME, check_head, check_ids, check_repeat
 from oms.gateways.fix.inbound import Inbound, Taken, read_number
+from oms.gateways.fix.list_requests import LIST_REQUESTS, NEEDS_RULES, ListRequests
 from oms.gateways.fix.logon import Terms
+from oms.gateways.fix.order_lists import Declined
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.parties import WITH_PARTIES, check_parties, parties_of
 from oms.gateways.fix.plain import order_reader
@@ -23,6 +25,7 @@ from oms.gateways.fix.translate import REQUESTS, TEXT_BYTES_MAX, Fields, Transla
 from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Named, SessionMessage
+from oms.messages.views import OrderView
 from oms.wire.fix import Field
 
 ASK_AGAIN_NS: Final = 10_000_000_000  # until missing messages are requested again
@@ -31,6 +34,7 @@ _NOT_AUTHORIZED: Final = 6
 _MSG_TYPE_BYTES_MAX: Final = 4  # FIX has no longer ones: a refusal leaves them out
 _ADMINISTRATIVE: Final = frozenset((b"0", b"3", b"4"))
 _SESSION_LEVEL: Final = _ADMINISTRATIVE | {b"1", b"2", b"5", b"A"}
+_ALL_REQUESTS: Final = LIST_REQUESTS | REQUESTS.keys()
 
 
 def _is_old(message: Fields) -> bool:
@@ -75,6 +79,9 @@ class Conversation:
         self._asked_for = asked_for
         self._asked_ns = now.now_ns
         self._logout_number = 0  # of the client's Logout, if messages before it were missing
+        self._lists = ListRequests(translator, dictionary, outbound.lists, outbound.logon_number)
+        self._waiting: list[Field] = []  # This is the next message, if it waits for the lists.
+        self.waiting_since_ns = 0
         self.use_names(translator.names)
 
     def use_names(self, names: DirectoryIndex) -> None:
@@ -92,12 +99,17 @@ class Conversation:
         """Whether our Logout was sent, and no message before the client's Logout is missing."""
         return self.outbound.has_logged_out and self.inbound.expected >= self._logout_number
 
+    @property
+    def is_waiting(self) -> bool:
+        """Whether a message waits for `resume`. The caller must hold later messages back."""
+        return bool(self._waiting)
+
     # ---- from the client
 
     def take_plain(self, data: bytes, at: int, actions: list[Action]) -> int:
         """Take plain orders that are next. Returns the offset of the first other message."""
         inbound, now = self.inbound, self.now
-        if inbound.is_missing or self.is_leaving or self._terms.reads_copies:
+        if inbound.is_missing or self.is_leaving or self._waiting or self._terms.reads_copies:
             return at
         orders: list[Named] = []
         at = self._orders.read_run(
@@ -126,9 +138,28 @@ class Conversation:
         if is_logon and not self.is_leaving and asks_to_begin_anew(message):
             return message if self._may_begin_anew(fields, message, actions) else None
         self._sort_in(fields, message, actions)
-        for one in self.inbound.ready():
-            self._take(one, dict(one), actions)
+        self._take_ready(actions)
         return None
+
+    def _take_ready(self, actions: list[Action]) -> None:
+        for fields in self.inbound.ready():
+            message = dict(fields)
+            if self._lists.must_wait(message, actions):
+                self._waiting, self.waiting_since_ns = fields, self.now.now_ns
+                return
+            self._take(fields, message, actions)
+
+    def orders_listed(self, orders: list[OrderView], actions: list[Action]) -> None:
+        self._lists.look_up(orders, self.now.not_after_ns, actions)
+
+    def resume(self, actions: list[Action]) -> bool:
+        """Handle the waiting message if that is now possible. Returns whether none waits now."""
+        fields, message = self._waiting, dict(self._waiting)
+        if not self._lists.must_wait(message, actions):
+            self._waiting = []
+            self._take(fields, message, actions)
+            self._take_ready(actions)
+        return not self._waiting
 
     def _may_begin_anew(self, fields: list[Field], message: Fields, actions: list[Action]) -> bool:
         """Whether a logged-on client's Logon with 141=Y is accepted: both sides restart at 1."""
@@ -179,17 +210,20 @@ class Conversation:
             else:
                 self._refuse(message, fault_of(WRONG_TYPE, b""), actions)
             return
+        if msg_type in LIST_REQUESTS and not self._lists.are_offered:
+            self._decline(message, _NOT_SUPPORTED, NEEDS_RULES, actions)
+            return
         parties = parties_of(fields) if msg_type in WITH_PARTIES else b""
+        if msg_type == b"G":
+            parties = self._lists.echo_of_replace(message, parties)
         fault = self._check_fields(msg_type, fields) or check_ids(message) or check_parties(parties)
         if fault is not None:
             self._refuse(message, fault, actions)
-        elif msg_type in REQUESTS and self._terms.reads_copies:
+        elif msg_type in _ALL_REQUESTS and self._terms.reads_copies:
             text = b"a drop copy session cannot send requests"
             self._decline(message, _NOT_AUTHORIZED, text, actions)
-        elif msg_type in REQUESTS:
-            actions.append(
-                self.translator.request(msg_type, message, self.now.not_after_ns, parties)
-            )
+        elif msg_type in _ALL_REQUESTS:
+            self._request(fields, message, parties, actions)
         elif msg_type == b"1":
             self.say(actions, b"0", message=message, text=message[b"112"])
         elif msg_type == b"2":
@@ -201,6 +235,24 @@ class Conversation:
         elif msg_type not in _ADMINISTRATIVE:
             text = b"this message type is sent only by the venue"
             self._decline(message, _NOT_SUPPORTED, text, actions)
+
+    def _request(
+        self, fields: list[Field], message: Fields, parties: bytes, actions: list[Action]
+    ) -> None:
+        msg_type, not_after_ns = message[b"35"], self.now.not_after_ns
+        problem = None
+        if msg_type == b"E":
+            problem = self._lists.enter(fields, message, not_after_ns, actions)
+        elif msg_type == b"K":
+            problem = self._lists.cancel(message, not_after_ns, actions)
+        else:
+            actions.append(self.translator.request(msg_type, message, not_after_ns, parties))
+            if msg_type == b"G":
+                self._lists.note_replace(message)
+        if isinstance(problem, Declined):
+            self._decline(message, problem.reason, problem.text.encode(), actions)
+        elif problem is not None:
+            self._refuse(message, problem, actions)
 
     def _check_fields(self, msg_type: bytes, fields: list[Field]) -> Fault | None:
         keeps = self._terms.keeps_user_tags
@@ -262,6 +314,8 @@ class Conversation:
     ) -> None:
         """Send a message, perhaps about one of the client's, through the log, which numbers it."""
         translator, heard = self.translator, self.inbound.expected - 1
+        if self._waiting:  # After a crash, the client has to resend the waiting message.
+            heard = int(dict(self._waiting)[b"34"]) - 1
         about = b"" if message is None else message[b"35"]
         number = ref_msg_seq if message is None else int(message[b"34"])
         command = SessionMessage(

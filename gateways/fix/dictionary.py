@@ -115,6 +115,8 @@ class Dictionary:
             for tag, words in (table.fields | dict(own_fields)).items()
         }
         everywhere = (*table.header, *table.trailer, *map(int, own_fields))
+        self._everywhere = _tags(everywhere)
+        self._names = {tag.encode(): words.partition(" ")[0] for tag, words in table.fields.items()}
         self._messages = {
             kind.encode(): _MessageRule(
                 rule.name,
@@ -134,11 +136,45 @@ class Dictionary:
     def is_known(self, msg_type: bytes) -> bool:
         return msg_type in self._messages or msg_type in self._others
 
+    def is_of_body(self, tag: bytes) -> bool:
+        """Whether the tag is a standard field outside the header and the trailer."""
+        return tag in self._names and tag not in self._everywhere
+
+    def label(self, tag: bytes) -> str:
+        """The name and tag of a standard field, such as "Symbol (55)"."""
+        return f"{self._names[tag]} ({tag.decode()})"
+
+    def split_group(self, fields: list[Field], tag: bytes) -> tuple[list[Field], list[list[Field]]]:
+        """Separate the entries of a repeating group from the other fields of a checked message."""
+        group = self._fields[tag].group
+        assert group is not None, "the tag counts the entries of a group"
+        start = next(at for at, field in enumerate(fields, 1) if field[0] == tag)
+        end = self._end_of_group(fields, start, group)
+        entries: list[list[Field]] = []
+        for field in fields[start:end]:
+            if field[0] == group.first:
+                entries.append([])
+            entries[-1].append(field)
+        return fields[:start] + fields[end:], entries
+
+    def check_entry(
+        self, tag: bytes, entry: list[Field], required: tuple[bytes, ...]
+    ) -> Fault | None:
+        """Check one entry of a repeating group as strictly as a message."""
+        group = self._fields[tag].group
+        assert group is not None, "the tag counts the entries of a group"
+        allowed = {member: self._fields[member] for member, _ in entry if member in group.fields}
+        return self._check(_MessageRule("", required, allowed), entry, keeps_user_tags=False)
+
     def check(
         self, msg_type: bytes, fields: list[Field], *, keeps_user_tags: bool = False
     ) -> Fault | None:
         """The first fault; `keeps_user_tags`: unknown fields above USER_TAGS_FROM are none."""
-        rule = self._messages[msg_type]
+        return self._check(self._messages[msg_type], fields, keeps_user_tags=keeps_user_tags)
+
+    def _check(
+        self, rule: _MessageRule, fields: list[Field], *, keeps_user_tags: bool
+    ) -> Fault | None:
         seen: set[bytes] = set()
         is_body = False
         at = 0

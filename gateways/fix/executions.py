@@ -7,14 +7,15 @@ from typing import Final
 
 from oms.gateways.fix import reasons
 from oms.gateways.fix.order_terms import TermsWriter, terms_at
-from oms.gateways.fix.parties import as_sent, read_parties
-from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of
-from oms.gateways.fix.texts import wording_at
+from oms.gateways.fix.parties import as_sent, list_id_in, read_parties
+from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums
+from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
 from oms.messages.history import report_number
+from oms.messages.links import membership_at
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
@@ -27,6 +28,8 @@ ORDER: Final = pick(  # of an event
     "account_id", "instrument_id", "order_id", "price", "qty", "leaves_qty", "match_id"
 )
 _CANCELED: Final = pick("reason", "flags", "leaves_qty", "reject_reason")
+_FLAGS: Final = pick("flags")
+_DORMANT: Final = int(EventFlag.DORMANT)
 _DISCONNECTED: Final = int(EventFlag.DISCONNECTED)  # arithmetic on flag enums is slow
 _UNDISCLOSED: Final = b"7"  # FIX 54 if the side is unknown, or the version does not have it
 _STATUS_ID: Final = b"0"  # FIX 17 of reports that are no execution
@@ -50,10 +53,12 @@ LIQUIDITY: Final[dict[int, bytes]] = {  # FIX 851; 4.4 has none for a call
 # FIX 378 of a partial cancel: by the owner, in another protocol, or by the venue.
 _VERBAL_CHANGE: Final = b"2"
 _PARTIAL_DECLINE: Final = b"5"
-_REPORTED: Final = (RestatedReason.ELECTED, RestatedReason.SPLIT, RestatedReason.PROTECTED)
+_REPORTED: Final = frozenset((
+    RestatedReason.ELECTED, RestatedReason.RELEASED, RestatedReason.SPLIT, RestatedReason.PROTECTED,
+))  # fmt: skip
 _CORPORATE_ACTION: Final = b"0"
 _REPRICING: Final = b"3"
-_ENTERS_BOOK: Final = {True: b"4", False: b"8"}  # FIX 378 of an elected stop, by whether it is 4.2
+_ENTERS_BOOK: Final = {True: b"4", False: b"8"}  # FIX 378 of a trigger or release, by is_42
 
 
 class ExecutionWriter:
@@ -78,6 +83,9 @@ class ExecutionWriter:
         account_id, instrument_id, order_id, price, qty, leaves, match_id = ORDER.unpack_from(
             data, offset
         )
+        wording = wording_at(timestamp_ns, self.names.views)
+        if data[offset] == _K.ORDER_CANCELED and wording is CURRENT:  # Older reports are frozen.
+            subject = without_sums(subject)
         kind, own = subject.kind, subject.order
         exec_type = self._exec_type(kind, reason, own, leaves)
         if exec_type is None:
@@ -89,7 +97,8 @@ class ExecutionWriter:
         if is_bust or kind == _K.ORDER_STATUS:
             leaves = max(own.order_qty - own.traded, 0)
         number = report_number(event_seq, timestamp_ns, self.names.views)
-        fields = _order_ids(order_id, subject) + _exec_ids(kind, number, fill_id(match_id, side))
+        fields = _order_ids(order_id, subject) + _list_id(data, offset)
+        fields += _exec_ids(kind, number, fill_id(match_id, side))
         if self._is_42:
             fields.append((b"20", _TRANSACTIONS_42.get(kind, b"0")))
         fields += [(b"150", exec_type), (b"39", self._status(kind, own))]
@@ -115,23 +124,34 @@ class ExecutionWriter:
         if kind == _K.ORDER_EXECUTED and not self._is_42 and reason in LIQUIDITY:
             fields.append((b"851", LIQUIDITY[reason]))
         fields.append((b"60", self.time(timestamp_ns)))
-        wording = wording_at(timestamp_ns, self.names.views)
         scales = self.names.scales.get(instrument_id)
         if is_refused:
             text = reasons.measured_text(wording, data, offset, scales)
             text = text or reasons.text_of(wording, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]
-        if kind == _K.ORDER_RESTATED:
-            if reason == RestatedReason.SPLIT:
-                return [*fields, (b"378", _CORPORATE_ACTION), (b"58", wording.split)]
-            if reason == RestatedReason.PROTECTED:
-                return [*fields, (b"378", _REPRICING), (b"58", wording.protected)]
-            works = [] if self._is_42 or own.ord_status != _NEW else [(b"636", b"Y")]
-            elected = (b"378", _ENTERS_BOOK[self._is_42]), *works, (b"58", wording.triggered)
-            return [*fields, *elected]
+        return fields + self._explanation(wording, data, offset, own, scales)
+
+    def _explanation(
+        self, wording: Wording, data: bytes, offset: int, own: OrderName,
+        scales: tuple[int, int] | None,
+    ) -> list[Field]:  # fmt: skip
+        """Whether the order is dormant, and why it was restated or canceled."""
+        is_dormant = _FLAGS.unpack_from(data, offset)[0] & _DORMANT and own.ord_status not in OVER
+        fields = [(b"636", b"N")] if is_dormant and not self._is_42 else []
+        if data[offset] == _K.ORDER_RESTATED:
+            return fields + self._why_restated(wording, _HEAD.unpack_from(data, offset)[1], own)
         if data[offset] == _K.ORDER_CANCELED:
             return fields + _why_canceled(wording, data, offset, scales)
-        return fields
+        return [*fields, (b"58", wording.dormant)] if is_dormant else fields
+
+    def _why_restated(self, wording: Wording, reason: int, own: OrderName) -> list[Field]:
+        if reason == RestatedReason.SPLIT:
+            return [(b"378", _CORPORATE_ACTION), (b"58", wording.split)]
+        if reason == RestatedReason.PROTECTED:
+            return [(b"378", _REPRICING), (b"58", wording.protected)]
+        works = [] if self._is_42 or own.ord_status != _NEW else [(b"636", b"Y")]
+        text = wording.released if reason == RestatedReason.RELEASED else wording.triggered
+        return [(b"378", _ENTERS_BOOK[self._is_42]), *works, (b"58", text)]
 
     def _exec_type(self, kind: int, reason: int, own: OrderName, leaves: int) -> bytes | None:
         if kind == _K.ORDER_CANCELED:
@@ -179,6 +199,15 @@ def _order_ids(order_id: int, subject: Subject) -> list[Field]:
         b"41": subject.before,
     }
     return [(tag, name) for tag, name in names.items() if name]
+
+
+def _list_id(data: bytes, offset: int) -> list[Field]:
+    """ListID (66) of a linked order. A link from another protocol has its link ID there."""
+    link = membership_at(data, offset)
+    if not link.bits:
+        return []
+    list_id = list_id_in(echo_of(data, offset)) or (b"%d" % link.link_id if link.link_id else b"")
+    return [(b"66", list_id)] if list_id else []
 
 
 def _exec_ids(kind: int, number: int, fill: bytes) -> list[Field]:

@@ -12,6 +12,7 @@ from typing import Final
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import Originals, read_copies
 from oms.gateways.fix.logon import UnnamedOrders
+from oms.gateways.fix.open_lists import OpenLists
 from oms.gateways.fix.plain import Head, ReportWriters
 from oms.gateways.fix.refused_changes import is_about_refused_change
 from oms.gateways.fix.reports import Message, Reporter
@@ -47,6 +48,7 @@ class Outbound:
         self.trading_date = login.trading_date
         self.began_ns = login.began_ns
         self.has_logged_out = False  # our Logout was sent
+        self.lists = OpenLists(session_id=session_id, conn_epoch=login.conn_epoch)
         self._begin_string, self._comp_id, self._client_id = head
         self._reporter = Reporter(
             names,
@@ -119,6 +121,7 @@ class Outbound:
         plain = self._plain.at(time_ns).write(data, offset, now_ns)
         if plain is not None:
             return plain
+        self.lists.apply(data, offset)  # No event of a linked order is plain.
         message = self._reporter.report(data, offset) or _gap_fill(number + 1)
         if message[0] == b"5":
             self.has_logged_out = True

@@ -2,7 +2,8 @@
 
 Called by the FIX session for requests, and by the reports. Pure. Parties (453 and its group) are
 the people and firms behind an order; only FIX 4.4 has them. If an order is refused because the
-venue cannot read a value, or has no such name, the refusal repeats the value.
+venue cannot read a value, or has no such name, the refusal repeats the value. The text of an order
+of a NewOrderList begins with its ListID (66).
 """
 
 from collections.abc import Mapping
@@ -15,23 +16,33 @@ from oms.wire.fix import SOH, Field
 
 WITH_PARTIES: Final = frozenset((b"D", b"G"))  # messages whose parties are kept with the order
 _COUNT: Final = b"453"
+_LIST_ID: Final = b"66="
 # Account, symbol, quantities and prices, which may be any text.
 _UNREAD: Final = frozenset((b"1", b"55", b"38", b"44", b"99", b"110", b"111"))
-_MEMBERS: Final = frozenset((_COUNT, b"448", b"447", b"452", b"802", b"523", b"803"))
+PARTY_TAGS: Final = frozenset((_COUNT, b"448", b"447", b"452", b"802", b"523", b"803"))
 
 
 def parties_of(fields: list[Field]) -> bytes:
     """The parties of a message that has passed the dictionary; empty if it has none."""
-    return SOH.join([b"%b=%b" % field for field in fields if field[0] in _MEMBERS])
+    return SOH.join([b"%b=%b" % field for field in fields if field[0] in PARTY_TAGS])
 
 
 def check_parties(parties: bytes) -> Fault | None:
     """Refuse parties that are too long for the log, instead of cutting them."""
     if len(parties) > ECHO_BYTES_MAX or parties.endswith(b"\0"):
-        return Fault(
-            WRONG_VALUE, _COUNT, f"the Parties group must not exceed {ECHO_BYTES_MAX} bytes"
-        )
+        what = "ListID and Parties" if list_id_in(parties) else "the Parties group"
+        return Fault(WRONG_VALUE, _COUNT, f"{what} must not exceed {ECHO_BYTES_MAX} bytes")
     return None
+
+
+def with_list_id(list_id: bytes, parties: bytes = b"") -> bytes:
+    """The echo text for an order of a list."""
+    return _LIST_ID + list_id + (SOH + parties if parties else b"")
+
+
+def list_id_in(text: bytes) -> bytes:
+    """The ListID in an echo text, or b"" if the text has none."""
+    return text.partition(SOH)[0].removeprefix(_LIST_ID) if text.startswith(_LIST_ID) else b""
 
 
 def with_unread(parties: bytes, fields: Mapping[bytes, bytes]) -> bytes:
@@ -53,4 +64,4 @@ def as_sent(fields: list[Field], data: bytes, offset: int) -> list[Field]:
 def read_parties(text: bytes) -> list[Field]:
     """The parties in the text that the log repeats with an order's events."""
     fields = [(tag, value) for tag, _, value in (one.partition(b"=") for one in text.split(SOH))]
-    return [field for field in fields if field[0] in _MEMBERS]  # the text has other fields, too
+    return [field for field in fields if field[0] in PARTY_TAGS]  # the text has other fields, too

@@ -24,6 +24,8 @@ Reason = RejectReason | NameReject
 _R = RejectReason
 _N = NameReject
 _OTHER_44: Final = 99
+# These reasons are sent under an older code, whose words do not describe them.
+_OWN_WORDS: Final = frozenset((_R.BAD_LINK, _R.LINK_REFUSED, _R.DAY_LIMIT))
 
 
 class _Codes(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -60,6 +62,8 @@ def measured_text(
 def text_of(wording: Wording, code: int, scales: tuple[int, int] | None = None) -> bytes:
     """FIX 58: the reason's name and words. `scales`: the instrument's decimals, if it is known."""
     reason = reason_of(code)
+    if code in _OWN_WORDS:
+        return f"{reason.name}: {refusal_of(code, None, (0, 0), wording.meanings).text}".encode()
     shared = refusal_of(reason, None, (0, 0), wording.meanings)
     words = wording.rejects.get(reason.name) or shared.text
     if "{" in words:

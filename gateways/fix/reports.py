@@ -9,6 +9,7 @@ from typing import Final
 
 from oms.gateways.fix.executions import NOTHING_KNOWN, ORDER, ExecutionWriter, fill_id
 from oms.gateways.fix.logon import UnnamedOrders
+from oms.gateways.fix.parties import list_id_in
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
 from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
 from oms.gateways.fix.subjects import is_unnamed
@@ -17,7 +18,15 @@ from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import CommandKind, EventKind, OrdStatus, StatusFlag
-from oms.messages.event_records import OrderName, called_as, lead_of, names_at, pick, place_of
+from oms.messages.event_records import (
+    OrderName,
+    called_as,
+    echo_of,
+    lead_of,
+    names_at,
+    pick,
+    place_of,
+)
 from oms.messages.history import report_number
 from oms.messages.reasons import RejectReason
 from oms.wire.fix import Field
@@ -143,10 +152,12 @@ class Reporter:
         )
         is_known = meant.ord_status != OrdStatus.REJECTED
         code = cxl_rej_reason(reason, is_known=is_known, is_42=self._is_42)
+        list_id = list_id_in(echo_of(data, offset))
         return b"9", [
             (b"37", b"%d" % order_id if order_id else NOTHING_KNOWN),
             (b"11", own.client_order_id),
             (b"41", called_as(data, offset) or meant.client_order_id),
+            *([(b"66", list_id)] if list_id else []),
             (b"39", bytes((meant.ord_status,))),
             (b"434", b"2" if is_replace else b"1"),
             (b"102", b"%d" % code),

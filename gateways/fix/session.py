@@ -33,6 +33,7 @@ from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading
 from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.link.window import LoggedIn
+from oms.messages.link import Orders
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
 from oms.wire.fix_values import NS
@@ -109,10 +110,10 @@ class Session(tcp.Session):
         return actions
 
     def _take_message(self, message: bytes, actions: list[Action]) -> None:
-        if self.state is State.CHECKING:
+        conversation = self.conversation
+        if self.state is State.CHECKING or (conversation is not None and conversation.is_waiting):
             self._held.add(message, actions)
             return
-        conversation = self.conversation
         if conversation is not None and not conversation.listens:
             return
         fields = parse(message)
@@ -276,11 +277,17 @@ class Session(tcp.Session):
         return conversation
 
     def _receive_held(self, actions: list[Action]) -> None:
+        actions.append(ResumeReading())  # Reading pauses again if the messages are held again.
         for message in self._held.take():
             self._take_message(message, actions)
             if self.state is State.CLOSED:
                 return
-        actions.append(ResumeReading())
+
+    def _resume(self, conversation: Conversation, actions: list[Action]) -> None:
+        """Continue with the client's messages, if one of them has waited for the venue."""
+        if conversation.is_waiting and self.state is State.LIVE and conversation.resume(actions):
+            self._follow(conversation, actions)
+            self._receive_held(actions)
 
     # ---- from the venue
 
@@ -302,6 +309,7 @@ class Session(tcp.Session):
             conversation.fetch_events(actions)
         if conversation.is_over:
             self._close(actions, "logged out")
+        self._resume(conversation, actions)
         return actions
 
     def replayed(self, records: bytes) -> list[Action]:
@@ -317,6 +325,14 @@ class Session(tcp.Session):
         conversation.fetch_events(actions)
         if conversation.is_over:
             self._close(actions, "logged out")
+        self._resume(conversation, actions)
+        return actions
+
+    def orders_listed(self, found: Orders) -> list[Action]:
+        actions: list[Action] = []
+        if self.conversation is not None and self.state is State.LIVE:
+            self.conversation.orders_listed(found.orders, actions)
+            self._resume(self.conversation, actions)
         return actions
 
     def voided(self, reason: str) -> list[Action]:
@@ -362,6 +378,9 @@ class Session(tcp.Session):
         if conversation.outbound.trading_date != self._directory.trading_date:  # it begins at 1
             actions.append(conversation.outbound.end_day(self._now.log_ns))
             self._close(actions, "a new trading day has started")
+            return
+        if conversation.is_waiting and now_ns - conversation.waiting_since_ns >= DECIDE_BEFORE_NS:
+            self._close(actions, "timed out waiting for the venue to list the session's orders")
             return
         due = self._pulse.due(now_ns)
         if due is Due.END:

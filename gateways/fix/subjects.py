@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.totals import read_total
-from oms.gateways.fix.translate import ASKED_MARK, QUESTION_MARK, UNNAMED
+from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, QUESTION_MARK, UNNAMED
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
 from oms.messages.reasons import CancelReason, RejectReason
@@ -51,6 +51,8 @@ def subject_of(data: bytes, offset: int) -> Subject | None:
     if own.client_order_id.startswith(QUESTION_MARK):
         return _of_many(data, offset, own, other)
     if kind == EventKind.ORDER_STATUS:
+        if own.client_order_id == LOOKUP_NAME:
+            return None
         return _answer(own, other, is_repeat=bool(_FLAGS.unpack_from(data, offset)[0] & _REPEATED))
     if kind == EventKind.ORDER_REJECTED:
         own = _as_asked(data, offset, own)
@@ -59,6 +61,20 @@ def subject_of(data: bytes, offset: int) -> Subject | None:
     if other is None or other.client_order_id == own.client_order_id:
         return Subject(kind, own)
     return Subject(kind, own, other.client_order_id)
+
+
+def without_sums(subject: Subject) -> Subject:
+    """Describe a canceled order without a client order ID by the quantity that was open.
+
+    If the cancel request has an ID, the log has the order's traded quantity but not its value.
+    """
+    order = subject.order
+    if order.value or not order.traded:
+        return subject
+    is_open = order.ord_status == OrdStatus.PARTIALLY_FILLED
+    status = int(OrdStatus.NEW) if is_open else order.ord_status
+    order = order._replace(order_qty=order.order_qty - order.traded, traded=0, ord_status=status)
+    return subject._replace(order=order)
 
 
 def is_unnamed(data: bytes, offset: int) -> bool:

@@ -6,18 +6,19 @@ becomes a command with the reason, so that the log has its refusal. Client order
 """
 
 from collections.abc import Container, Mapping
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 
 from oms.bounds import ORDER_QTY_MAX
 from oms.gateways.fix import other_orders
-from oms.gateways.fix.parties import with_unread
+from oms.gateways.fix.parties import with_list_id, with_unread
 from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import kept_terms
 from oms.messages.enums import NameOption, OrdType, Policy, PostOnly, Side, TimeInForce
 from oms.messages.reasons import RejectReason
+from oms.messages.views import OrderView
 from oms.wire.fix import SOH
 from oms.wire.fix_values import read_decimal, read_time
 
@@ -27,6 +28,7 @@ TEXT_BYTES_MAX: Final = 64  # of a session message's text in the log, and of a c
 # Prefixes of ids in the log; no client order id can begin so.
 QUESTION_MARK: Final = SOH  # a question about many orders
 ASKED_MARK: Final = b"\x02"  # a question about one order
+LOOKUP_NAME: Final = b"\x03"  # The gateway's own status query, which has no report.
 UNNAMED: Final = b"OUCH "  # before the number of an order without a client order id
 POLICY: Final = int(Policy.KEEPS_PRIORITY_ON_REDUCE)
 _OK: Final = 0
@@ -41,6 +43,8 @@ ORD_TYPE_OF: Final = {
     b"4": OrdType.STOP_LIMIT,
     b"K": OrdType.MARKET_TO_LIMIT,
 }
+# FIX 4.2 has no TimeInForce for the close. It has these order types instead.
+ON_CLOSE_42: Final = {b"5": OrdType.MARKET, b"B": OrdType.LIMIT}
 TIME_OF: Final = {
     b"0": TimeInForce.DAY,
     b"1": TimeInForce.GTC,
@@ -60,11 +64,18 @@ _CAPACITIES: Final = {b"A": ord("A"), b"P": ord("P"), b"R": ord("R")}
 _RULES_80A: Final = {b"A": ord("A"), b"P": ord("P")}
 _SELL: Final = int(Side.SELL)
 _OTHER_CAPACITY: Final = ord("O")
-_CURRENCIES: Final = frozenset((b"15", b"120"))  # of the price, and of the settlement
+_CURRENCIES: Final = (b"15", b"120")  # of the price, and of the settlement
 _OF_INSTRUMENT: Final = b"1"  # FIX 530 and 585
 _ALL: Final = b"7"
 _NO_SUCH_ID: Final = 0xFFFF_FFFF  # stands for an unknown name; 0 means that none was given
 _NO_SUCH_SIDE: Final = 0xFF
+
+
+class ListedOrder(NamedTuple):
+    """An order of a NewOrderList, and the text that its events repeat."""
+
+    fields: Fields
+    echo: bytes
 
 
 class _Terms:
@@ -72,6 +83,7 @@ class _Terms:
 
     def __init__(self, fields: Fields, price_scale: int, quantity_scale: int) -> None:
         self.refuse = other_orders.why_not(fields)
+        self.unsupported_tag = b""  # This is the first field whose value is not offered.
         self._price_scale = price_scale
         self.qty = self._quantity(fields, b"38", quantity_scale)
         self.min_qty = self._quantity(fields, b"110", quantity_scale)
@@ -82,21 +94,34 @@ class _Terms:
         self.time_in_force = int(TIME_OF.get(fields.get(b"59", b"0"), 0))
         if not self.time_in_force:
             self.time_in_force = int(TimeInForce.DAY)
-            self._refuse(RejectReason.NOT_OFFERED)
+            self.refuse_value(b"59")
         self.expire_ns = self._expiry(fields)
         self.post_only = self.trail = self.peg_offset = 0
         self._followed = b""  # the instruction (18) with the price that the order's follows
         self.ord_type = int(ORD_TYPE_OF.get(fields.get(b"40", b""), 0))
         if fields.get(b"40") == b"P":
             self._follow(fields)
+        elif fields.get(b"40") in ON_CLOSE_42:
+            self._wait_for_close(fields)
         if not self.ord_type:  # the log has no order without a type
             self.ord_type = int(OrdType.LIMIT)
-            self._refuse(RejectReason.NOT_OFFERED)
+            self.refuse_value(b"18" if fields.get(b"40") == b"P" else b"40")
         for instruction in fields.get(b"18", b"").split():
             if instruction == _POST_ONLY:
                 self.post_only = int(PostOnly.CANCEL)
             elif instruction not in _NEUTRAL and instruction != self._followed:
-                self._refuse(RejectReason.NOT_OFFERED)
+                self.refuse_value(b"18")
+
+    def refuse_value(self, tag: bytes) -> None:
+        """Reject the order because the venue does not offer the value of this field."""
+        self.unsupported_tag = self.unsupported_tag or tag
+        self._refuse(RejectReason.NOT_OFFERED)
+
+    def _wait_for_close(self, fields: Fields) -> None:
+        if self.time_in_force != TimeInForce.DAY:
+            self.refuse_value(b"59")
+        self.ord_type = int(ON_CLOSE_42[fields[b"40"]])
+        self.time_in_force = int(TimeInForce.AT_THE_CLOSE)
 
     def _refuse(self, reason: RejectReason) -> None:
         self.refuse = self.refuse or int(reason)
@@ -186,22 +211,67 @@ class Translator:
         command, echo = REQUESTS[msg_type](self, fields, not_after_ns), parties
         if isinstance(command.request, c.NewOrder):
             order = command.request
-            if order.refuse_reason or not order.instrument_id or not order.account_id:
+            if _is_unreadable(order):
                 echo = with_unread(parties, fields)
             elif not echo:
                 echo = kept_terms.text_of(order, command.client_order_id.decode("latin-1"))
         return msgspec.structs.replace(command, echo=echo) if echo else command
 
     def new_order(self, fields: Fields, not_after_ns: int) -> c.Named:
+        return self._command(self._order(fields), fields, not_after_ns, None)
+
+    def new_link(
+        self, message: Fields, policy: int, listed: list[ListedOrder], not_after_ns: int
+    ) -> c.NewLink:
+        """NewOrderList (35=E)."""
+        orders = tuple(self._order(one.fields) for one in listed)
+        names = tuple(
+            c.LinkName(fields[b"11"], with_unread(echo, fields) if _is_unreadable(order) else echo)
+            for (fields, echo), order in zip(listed, orders, strict=True)
+        )
+        return c.NewLink(
+            self.session_id, self.conn_epoch, self.count_command(), not_after_ns, policy, orders,
+            names, _name_options(message), int(message[b"34"]),
+            enter_before_ns=self._enter_before_ns(message),
+        )  # fmt: skip
+
+    def cancel_legs(self, message: Fields, legs: list[bytes], not_after_ns: int) -> list[c.Named]:
+        """ListCancelRequest (35=K), which has no ClOrdID of its own.
+
+        Only the last command has the MsgSeqNum, so the client resends a request that was cut short.
+        """
+        request = c.CancelOrder(0, 0, 0, 0, POLICY, 0, 0)
+        return [
+            c.Named(
+                self.session_id, self.conn_epoch, self.count_command(), not_after_ns, request, b"",
+                msg_seq=int(message[b"34"]) if leg == legs[-1] else 0,
+                enter_before_ns=self._enter_before_ns(message),
+                meant=c.Meant(leg, int(NameOption.ANY_NAME)), echo=with_list_id(message[b"66"]),
+            )
+            for leg in legs
+        ]  # fmt: skip
+
+    def look_up(self, order: OrderView, not_after_ns: int) -> c.Named:
+        """A status query whose response has the order's ClOrdID and echo text."""
+        meant = c.Meant(b"", 0, order.order_id, self.session_id, order.user_ref_num)
+        return c.Named(
+            self.session_id, self.conn_epoch, self.count_command(), not_after_ns,
+            c.OrderStatusQuery(0, 0, 0, 0), LOOKUP_NAME, meant=meant,
+        )  # fmt: skip
+
+    def unsupported_tag(self, order: Fields) -> bytes:
+        """The tag of an order's first field whose value is not offered, or b"" if there is none."""
+        return self._read_terms(order)[1].unsupported_tag
+
+    def _order(self, fields: Fields) -> c.NewOrder:
         instrument_id, terms = self._read_terms(fields)
         side = _side(fields)
-        request = c.NewOrder(
+        return c.NewOrder(
             0, 0, 0, 0, POLICY, 0, self._account(fields), instrument_id, side, terms.ord_type,
             terms.time_in_force, terms.qty, terms.price, b"", b"", terms.display,
             _capacity(fields), ord("N"), ord("N"), terms.refuse, terms.min_qty, 0, terms.post_only,
             terms.expire_ns, terms.display_qty, terms.stop_price, 0, terms.trail, terms.peg_offset,
         )  # fmt: skip
-        return self._command(request, fields, not_after_ns, None)
 
     def replace_order(self, fields: Fields, not_after_ns: int) -> c.Named:
         """OrderCancelReplaceRequest (35=G): 38 is the total, including the executed quantity."""
@@ -270,10 +340,9 @@ class Translator:
         *,
         name: bytes = b"",
     ) -> c.Named:
-        repeats = fields.get(b"97") == b"Y"
         return c.Named(
             self.session_id, self.conn_epoch, self.count_command(), not_after_ns, request,
-            name or fields.get(b"11", b""), int(NameOption.ANSWERS_REPEAT) if repeats else 0,
+            name or fields.get(b"11", b""), _name_options(fields),
             int(fields[b"34"]), enter_before_ns=self._enter_before_ns(fields), meant=meant,
         )  # fmt: skip
 
@@ -288,9 +357,9 @@ class Translator:
         instrument_id = self.names.instruments.get(fields.get(b"55", b""), 0)
         price_scale, quantity_scale = self.names.scales.get(instrument_id, (4, 0))
         terms = _Terms(fields, price_scale, quantity_scale)
-        codes = {fields[tag] for tag in _CURRENCIES & fields.keys()}
-        if not all(self._is_currency_of(instrument_id, code) for code in codes):
-            terms.refuse = terms.refuse or _NOT_OFFERED
+        for tag in _CURRENCIES:
+            if tag in fields and not self._is_currency_of(instrument_id, fields[tag]):
+                terms.refuse_value(tag)
         return instrument_id, terms
 
     def _is_currency_of(self, instrument_id: int, code: bytes) -> bool:
@@ -318,6 +387,15 @@ class Translator:
             instrument_id=self.names.instruments.get(symbol, _NO_SUCH_ID) if symbol else 0,
             side=_side(fields),
         )
+
+
+def _is_unreadable(order: c.NewOrder) -> bool:
+    """Whether the command lacks a value of the request, which its rejection has to repeat."""
+    return bool(order.refuse_reason) or not order.instrument_id or not order.account_id
+
+
+def _name_options(fields: Fields) -> int:
+    return int(NameOption.ANSWERS_REPEAT) if fields.get(b"97") == b"Y" else 0
 
 
 def _side(fields: Fields) -> int:

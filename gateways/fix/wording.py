@@ -39,6 +39,8 @@ class Wording(NamedTuple):
     split: bytes
     triggered: bytes
     protected: bytes
+    dormant: bytes
+    released: bytes
     busted: bytes  # The ExecID, OrderID, quantity, symbol and price.
     logon: LogonTexts
 

@@ -1,5 +1,5 @@
 """Writes plain ExecutionReports: of orders with a ClOrdID, a price and a quantity, but no further
-terms, that were accepted, replaced, executed or canceled.
+terms, that were accepted, replaced, executed or canceled, and are neither linked nor dormant.
 
 Called by the FIX gateway for live events, and for messages that are sent again. Promises: the bytes
 are those of the Python code (`gateways/fix/executions.py`), which handles all other reports.
@@ -16,8 +16,8 @@ from oms._core.layout.event_records cimport (
 )
 from oms._core.layout.types cimport (
     EVENT_BYTES, EVENT_ORDER_ACCEPTED, EVENT_ORDER_CANCELED, EVENT_ORDER_EXECUTED, EVENT_ORDER_NAME,
-    EVENT_ORDER_REPLACED, EVENT_TRADE, FLAG_DISCONNECTED, FLAG_HAS_NAME, NAME_ROLE_ECHO,
-    NAME_ROLE_MEANT, NAME_ROLE_OWN,
+    EVENT_ORDER_REPLACED, EVENT_TRADE, FLAG_DISCONNECTED, FLAG_DORMANT, FLAG_HAS_NAME,
+    NAME_ROLE_ECHO, NAME_ROLE_MEANT, NAME_ROLE_OWN,
 )
 
 from oms.wire.fix_values import write_time
@@ -289,7 +289,7 @@ cdef inline bint is_plain(const EventRecord* event) noexcept nogil:
             or (event.kind == EVENT_ORDER_CANCELED and not event.leaves_qty
                 and not event.reject_reason)
         )
-        and event.flags & FLAG_HAS_NAME and not event.flags & FLAG_DISCONNECTED
+        and event.flags & FLAG_HAS_NAME and not event.flags & (FLAG_DISCONNECTED | FLAG_DORMANT)
         and event.order_id and event.side and event.price >= 0 and event.timestamp_ns >= 0
     )
 
@@ -331,7 +331,7 @@ cdef bint read_names(Names* names, const char* records, Py_ssize_t offset) noexc
 cdef inline bint asks_for_more(const OrderTerms* terms) noexcept nogil:
     return (
         terms.stop_price or terms.min_qty or terms.display_qty or terms.trail or terms.post_only
-        or terms.hides or terms.expire_ns or terms.peg_offset
+        or terms.hides or terms.expire_ns or terms.peg_offset or terms.link_bits
     )
 
 

@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
 from tests.support.foreign_dictionary import JARS
+from tests.support.leaders import leader_of
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PRICES, with_two_gateways
 
@@ -148,9 +149,9 @@ def lose_the_gateway(engine, venue, begins):
         assert len(accepted) == len(set(accepted)), "each order was accepted once"
 
 
-@pytest.mark.usefixtures("calls")
-def test_quickfixj_trades_every_order_type_and_resumes(venue, new_user, tmp_path):
-    """In both versions; its dictionaries check every message of ours."""
+@pytest.fixture
+def quickfixj(venue, new_user, tmp_path):
+    """An engine with a session in each version. Its dictionaries check every message of ours."""
     first, second = new_user(), new_user()
     project = PEERS / "quickfixj"
     jars = tmp_path / "jars"
@@ -167,17 +168,79 @@ def test_quickfixj_trades_every_order_type_and_resumes(venue, new_user, tmp_path
              "LogonTag": f"95={len(secret)}", "LogonTag1": f"96={secret}"},
         ],
     )  # fmt: skip
-    begins = {"FIX.4.4": Instrument("ALDER"), "FIX.4.2": Instrument("BIRCH")}
     command = ["java", "-cp", f"{jars}/*", str(project / "Peer.java"), str(file)]
     engine = Engine(command, tmp_path / "quickfixj.log")
-    try:
-        for begin, here in begins.items():
-            engine.until(begin, "on")
-            trade(engine, begin, here)
-        lose_the_gateway(engine, venue, begins)
-    finally:
-        engine.close()
-    assert engine.refused() == []
+    yield engine
+    engine.close()
+
+
+BEGINS = {"FIX.4.4": Instrument("ALDER"), "FIX.4.2": Instrument("BIRCH")}
+
+
+@pytest.mark.usefixtures("calls")
+def test_quickfixj_trades_every_order_type_and_resumes(quickfixj, venue):
+    for begin, here in BEGINS.items():
+        quickfixj.until(begin, "on")
+        trade(quickfixj, begin, here)
+    lose_the_gateway(quickfixj, venue, BEGINS)
+    assert quickfixj.refused() == []
+
+
+def order_list(here, list_id, contingency, **orders):
+    """A NewOrderList whose orders are for 100 shares each."""
+    head = f"35=E|66={list_id}|394=3|68={len(orders)}|1385={contingency}"
+    entries = [
+        f"11={name}|67={number}|55={here.symbol}|38=100|{terms}"
+        for number, (name, terms) in enumerate(orders.items(), 1)
+    ]
+    return " + ".join((head, *entries))
+
+
+def open_bracket(engine, begin, here):
+    """The entry is filled, and then a part of the take-profit order."""
+    bracket = order_list(
+        here, "bracket", 2, entry=f"54=1|40=2|44={here.at(0)}",
+        profit=f"54=2|40=2|44={here.at(50)}", loss=f"54=2|40=3|99={here.at(-50)}",
+    )  # fmt: skip
+    engine.send(begin, bracket)
+    dormant = engine.until(begin, "11=loss", "66=bracket", "150=0")
+    assert dormant.get("636") == ("N" if begin == "FIX.4.4" else None)
+    engine.send(begin, here.order("seller", 2, 100, "40=2", f"44={here.at(0)}"))
+    engine.until(begin, "11=entry", "66=bracket", "39=2")
+    assert engine.until(begin, "11=profit", "66=bracket", "150=D")["58"].startswith("RELEASED")
+    engine.send(begin, here.order("buyer", 1, 30, "40=2", f"44={here.at(50)}"))
+    engine.until(begin, "11=loss", "66=bracket", "150=D", "378=5", "151=70")
+    pair = order_list(
+        here, "pair", 1, low=f"54=1|40=2|44={here.at(-90)}", high=f"54=1|40=3|99={here.at(90)}"
+    )
+    engine.send(begin, pair)
+    engine.until(begin, "11=high", "66=pair", "150=0")
+
+
+def finish_lists(engine, begin, here):
+    """The pair is canceled by its ListID, and the bracket's stop-loss order sells the rest."""
+    engine.send(begin, f"35=K|66=pair|{TIME}")
+    engine.until(begin, "11=high", "66=pair", "150=4")
+    engine.until(begin, "11=low", "66=pair", "150=4")
+    engine.send(begin, here.order("bid", 1, 80, "40=2", f"44={here.at(-50)}"))
+    engine.send(begin, here.order("drop", 2, 10, "40=2", f"44={here.at(-50)}"))
+    engine.until(begin, "11=profit", "66=bracket", "150=4", "14=30")
+    engine.until(begin, "11=loss", "66=bracket", "39=2", "14=70")
+    engine.send(begin, f"35=K|66=bracket|{TIME}")
+    engine.until(begin, "35=j", "372=K", "380=1")
+
+
+def test_quickfixj_sees_lists_through_the_loss_of_the_gateway_and_the_leader(quickfixj, venue):
+    for begin, here in BEGINS.items():
+        quickfixj.until(begin, "on")
+        open_bracket(quickfixj, begin, here)
+    venue.kill("f1")
+    venue.kill(leader_of(venue))
+    for begin, here in BEGINS.items():
+        quickfixj.until(begin, "off")
+        quickfixj.until(begin, "on")
+        finish_lists(quickfixj, begin, here)
+    assert quickfixj.refused() == []
 
 
 def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path):

@@ -22,7 +22,7 @@ COPY_SESSION_ID = 99
 class FixReader:
     def __init__(self, stage, truth, *, is_42):
         self._name = "FIX 4.2" if is_42 else "FIX 4.4"
-        self._stage, self._truth = stage, truth
+        self._stage, self._truth, self._is_42 = stage, truth, is_42
         self._reporter = Reporter(
             stage.directory, session_id=COPY_SESSION_ID, is_42=is_42, time_digits=9
         )
@@ -44,12 +44,21 @@ class FixReader:
         for life, report in self._reports.items():
             number = int(report[b"37"])
             if report[b"39"] in LIVE:
-                live[number] = _fields(report, is_named=life.is_named)
+                live[number] = _fields(report, is_named=life.is_named) | self._link(report)
             if life.is_named:
                 filled[life] = _amount(report, b"14")
                 truth.check_average(self._name, number, filled[life], _amount(report, b"6"))
         truth.check_live_orders(self._name, live)
         truth.check_positions(self._name, filled, {3})
+
+    def _link(self, report):
+        """ExecutionReports have no field for an order's role, and none for dormancy in FIX 4.2."""
+        fields = {"link_id": int(report.get(b"66", 0))}
+        if not self._is_42:
+            fields["is_dormant"] = report.get(b"636") == b"N"
+        elif report[b"150"] in {b"0", b"5"}:
+            fields["is_dormant"] = report.get(b"58", b"").startswith(b"DORMANT")
+        return fields
 
 
 def _amount(report, tag):

@@ -25,6 +25,8 @@ from oms.messages.link import (
     GetAccount,
     GetBook,
     GetDirectory,
+    GetOpenOrders,
+    Orders,
     Push,
     Records,
     Refusal,
@@ -212,6 +214,9 @@ class LinkVenue:
             return [b"1", self._records(self._topic(request))]
         if isinstance(request, GetAccount):
             return [b"1", encode(self.engine.account(request.account_id))]
+        if isinstance(request, GetOpenOrders):
+            orders = self.engine.session_orders(request.session_id)
+            return [b"1", encode(Orders(self.log_index, orders))]
         if isinstance(request, GetBook):
             return [b"1", encode(self.engine.book(request.instrument_id, request.depth))]
         msg = f"the fake venue does not answer {request}"

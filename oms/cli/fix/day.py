@@ -31,7 +31,7 @@ _TIME_AT: Final = 4  # of BATCH_HEADER's values
 _LEADS_MAX: Final = 5
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
 _LOGGED_IN: Final = int(EventKind.SESSION_LOGGED_IN)
-_ORDER_NAME: Final = int(CommandKind.ORDER_NAME)
+_LEADING: Final = frozenset((int(CommandKind.ORDER_NAME), int(CommandKind.LINK_MEMBER)))
 _LOGIN: Final = int(CommandKind.LOGIN)
 _FOR_EVER_NS: Final = 1 << 62
 
@@ -195,7 +195,7 @@ class Day:
                 self.faults.append(str(reader.damage))
 
     def _commands(self, batch: bytes) -> Iterator[list[bytes]]:
-        """The session's commands in an entry, each after its names."""
+        """The session's commands in an entry, each after its names and its link's other orders."""
         words = memoryview(batch)[BATCH_HEADER_BYTES:].cast("I")
         sessions = words[_SESSION_OF_COMMAND_AT :: COMMAND_BYTES // 4].tolist()
         if self._session_id not in sessions:
@@ -204,7 +204,7 @@ class Day:
         for place, session_id in enumerate(sessions):
             offset = BATCH_HEADER_BYTES + place * COMMAND_BYTES
             records.append(batch[offset : offset + COMMAND_BYTES])
-            if records[-1][0] == _ORDER_NAME:
+            if records[-1][0] in _LEADING:
                 continue
             if session_id == self._session_id:
                 yield records

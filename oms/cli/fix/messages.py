@@ -9,15 +9,17 @@ that read events.
 import tomllib
 from collections.abc import Callable, Iterator
 from importlib import resources
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.fix.parties import WITH_PARTIES, read_parties
+from oms.gateways.fix.order_lists import POLICIES
+from oms.gateways.fix.parties import WITH_PARTIES, list_id_in, read_parties
 from oms.gateways.fix.pieces import Piece, Totals
 from oms.gateways.fix.proposal import BEGIN_STRINGS, VERSIONS, Proposal
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.texts import wording_at
-from oms.gateways.fix.translate import ORD_TYPE_OF, QUESTION_MARK, TIME_OF
+from oms.gateways.fix.translate import LOOKUP_NAME, ON_CLOSE_42, ORD_TYPE_OF, QUESTION_MARK, TIME_OF
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
 from oms.messages.event_records import pick
@@ -37,6 +39,9 @@ _PEGS: Final = {
     "TRAILING_STOP_LIMIT": b"a",
 }  # fmt: skip
 _TIMES: Final = {time.name: value for value, time in TIME_OF.items()}
+_ON_CLOSE_42: Final = {ord_type.name: value for value, ord_type in ON_CLOSE_42.items()}
+# The contingency types 3 and 4 result in the same command, which is shown as 3.
+_CONTINGENCIES: Final = {policy: value for value, policy in reversed(POLICIES.items())}
 _SIDES: Final = {"BUY": b"1", "SELL": b"2", "SELL_SHORT": b"5", "SELL_SHORT_EXEMPT": b"6"}
 _REQUESTS: Final = {
     "NAMED_NEW_ORDER": b"D", "NAMED_REPLACE_ORDER": b"G", "NAMED_CANCEL_ORDER": b"F",
@@ -170,20 +175,41 @@ class Listener:
             return self._message(time_ns, _whole_number(fields, "msg_seq"), b"A", body)
         if kind == "SESSION_MESSAGE":
             return self._message_without_effect(fields, time_ns)
+        if kind == "NEW_LINK":
+            return self._order_list(commands, time_ns)
         if kind not in _REQUESTS:
             return None
-        leads = {str(one.fields.get("role")): one.fields for one in commands[:-1]}
+        leads = _by_role(commands[:-1])
         own, meant = leads.get("OWN", {}), leads.get("MEANT", {})
+        number, list_id = _whole_number(own, "msg_seq"), list_id_in(_echo(leads))
+        if _text(own, "client_order_id") == LOOKUP_NAME:
+            return None  # The gateway has sent this query by itself.
+        if kind == "NAMED_CANCEL_ORDER" and list_id:  # Only its last command has the number.
+            return self._message(time_ns, number, b"K", [(b"66", list_id)]) if number else None
         body = self._order_ids(kind, _text(own, "client_order_id"), _text(meant, "client_order_id"))
         msg_type = _REQUESTS[kind]
         if body[0][0] == b"584":
             msg_type = b"AF"
         body += self._order_terms(fields)
         if msg_type in WITH_PARTIES:
-            echo = _text(leads.get("ECHO", {}), "client_order_id")
-            echo += _text(leads.get("ECHO_MORE", {}), "client_order_id")
-            body += read_parties(echo)
-        return self._message(time_ns, _whole_number(own, "msg_seq"), msg_type, body)
+            body += read_parties(_echo(leads))
+        return self._message(time_ns, number, msg_type, body)
+
+    def _order_list(self, commands: list[CommandText], time_ns: int) -> FixMessage:
+        """The NewOrderList for the orders of a link, each of which follows its names."""
+        ends = [at for at, command in enumerate(commands) if command.kind != "ORDER_NAME"]
+        names = [_by_role(commands[before + 1 : end]) for before, end in pairwise((-1, *ends))]
+        orders: list[Field] = []
+        for place, (leads, end) in enumerate(zip(names, ends, strict=True), 1):
+            cl_ord_id = _text(leads.get("OWN", {}), "client_order_id")
+            orders += [(b"11", cl_ord_id), (b"67", b"%d" % place)]
+            orders += read_parties(_echo(leads)) + self._order_terms(commands[end].fields)
+        count = b"%d" % len(ends)
+        contingency = _CONTINGENCIES.get(_whole_number(commands[-1].fields, "policy"), b"")
+        head = [(b"66", list_id_in(_echo(names[0]))), (b"394", b"3"), (b"1385", contingency)]
+        body = [*(field for field in head if field[1]), (b"68", count), (b"73", count), *orders]
+        number = _whole_number(names[-1].get("OWN", {}), "msg_seq")
+        return self._message(time_ns, number, b"E", body)
 
     def _message(self, time_ns: int, number: int, msg_type: bytes, body: list[Field]) -> FixMessage:
         return FixMessage(self._begin_string, True, time_ns, number, msg_type, body)
@@ -208,13 +234,17 @@ class Listener:
         price_scale, quantity_scale = self._names.scales.get(instrument_id, (4, 0))
         symbol = self._names.symbols.get(instrument_id, b"").rstrip(b" ")
         kind = str(fields.get("ord_type", ""))
+        ord_type = b"P" if kind in _PEGS else _ORD_TYPES.get(kind, b"")
+        time_in_force = str(fields.get("time_in_force", ""))
+        if time_in_force == "AT_THE_CLOSE" and SPOKEN[self._begin_string] is FixVersion.FIX42:
+            ord_type, time_in_force = _ON_CLOSE_42.get(kind, ord_type), ""
         found: list[tuple[bytes, bytes]] = [
             (b"1", self._names.account_names.get(_whole_number(fields, "account_id"), b"")),
             (b"55", symbol),
             (b"54", _SIDES.get(str(fields.get("side", "")), b"")),
-            (b"40", b"P" if kind in _PEGS else _ORD_TYPES.get(kind, b"")),
+            (b"40", ord_type),
             (b"18", _PEGS.get(kind, b"6" if fields.get("post_only") else b"")),
-            (b"59", _TIMES.get(str(fields.get("time_in_force", "")), b"")),
+            (b"59", _TIMES.get(time_in_force, b"")),
             (b"530", _text(fields, "firm")),
         ]
         numbers = (
@@ -229,6 +259,14 @@ class Listener:
         if fields.get("expire_ns"):
             found.append((b"126", write_time(_whole_number(fields, "expire_ns"))))
         return [(tag, value) for tag, value in found if value]
+
+
+def _by_role(names: list[CommandText]) -> dict[str, dict[str, Value]]:
+    return {str(one.fields.get("role")): one.fields for one in names}
+
+
+def _echo(leads: dict[str, dict[str, Value]]) -> bytes:
+    return b"".join(_text(leads.get(role, {}), "client_order_id") for role in ("ECHO", "ECHO_MORE"))
 
 
 def _text(fields: dict[str, Value], key: str) -> bytes:

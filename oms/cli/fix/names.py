@@ -17,7 +17,7 @@ MEANINGS: Final[dict[str, dict[str, str]]] = {
     },
     "40": {
         "1": "market", "2": "limit", "3": "stop", "4": "stop limit", "K": "market to limit",
-        "P": "pegged",
+        "P": "pegged", "5": "market on close", "B": "limit on close",
     },
     "43": _YES_NO,
     "54": {"1": "buy", "2": "sell", "5": "sell short", "6": "sell short exempt"},
@@ -57,11 +57,17 @@ MEANINGS: Final[dict[str, dict[str, str]]] = {
         "4": "application not available", "5": "conditionally required field missing",
         "6": "not authorized",
     },
+    "394": {"3": "no bidding process"},
     "434": {"1": "cancel request", "2": "cancel/replace request"},
     "530": _SCOPES,
     "531": {"0": "rejected", **_SCOPES},
     "532": {"99": "other"},
     "585": _SCOPES,
+    "636": _YES_NO,
     "797": _YES_NO,
     "912": _YES_NO,
+    "1385": {
+        "1": "one cancels the other", "2": "one triggers the other",
+        "3": "one updates the other, absolute", "4": "one updates the other, proportional",
+    },
 }  # fmt: skip

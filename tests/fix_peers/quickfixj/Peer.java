@@ -3,6 +3,7 @@
 // Its argument is a settings file. Each line of standard input is a session's BeginString and a
 // message, `FIX.4.4 35=D|11=a|...`, which the engine sends under its next number. It prints what
 // happens: `FIX.4.4 on`, `off`, `in MESSAGE`, `out MESSAGE`. The end of the input ends it.
+// Each order of a NewOrderList follows after ` + `.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -11,6 +12,7 @@ import java.util.Map;
 import quickfix.Application;
 import quickfix.DefaultMessageFactory;
 import quickfix.FileStoreFactory;
+import quickfix.Group;
 import quickfix.MemoryStoreFactory;
 import quickfix.Message;
 import quickfix.MessageStoreFactory;
@@ -18,6 +20,7 @@ import quickfix.Session;
 import quickfix.SessionID;
 import quickfix.SessionSettings;
 import quickfix.SocketInitiator;
+import quickfix.field.NoOrders;
 
 public final class Peer implements Application {
     private static synchronized void say(SessionID session, String what) {
@@ -50,13 +53,23 @@ public final class Peer implements Application {
         say(session, "in " + message);
     }
 
-    private static Message read(String text) {
+    private static Message read(String text, SessionID session) {
+        String[] sections = text.split(" \\+ ");
         Message message = new Message();
-        for (String field : text.split("\\|")) {
+        for (String field : sections[0].split("\\|")) {
             String[] parts = field.split("=", 2);
             int tag = Integer.parseInt(parts[0]);
             boolean isOfHeader = tag == 35 || tag == 97;
             (isOfHeader ? message.getHeader() : message).setString(tag, parts[1]);
+        }
+        for (int at = 1; at < sections.length; at++) {
+            String version = session.getBeginString();
+            Group order = new DefaultMessageFactory().create(version, "E", NoOrders.FIELD);
+            for (String field : sections[at].split("\\|")) {
+                String[] parts = field.split("=", 2);
+                order.setString(Integer.parseInt(parts[0]), parts[1]);
+            }
+            message.addGroup(order);
         }
         return message;
     }
@@ -75,7 +88,8 @@ public final class Peer implements Application {
         BufferedReader lines = new BufferedReader(new InputStreamReader(System.in));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             String[] parts = line.split(" ", 2);
-            Session.sendToTarget(read(parts[1]), sessions.get(parts[0]));
+            SessionID session = sessions.get(parts[0]);
+            Session.sendToTarget(read(parts[1], session), session);
         }
         initiator.stop();
     }

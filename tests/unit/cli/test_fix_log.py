@@ -1,5 +1,6 @@
 """`oms fix log`: days that are over, numbers that begin anew, and what cannot be shown."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -9,9 +10,12 @@ from oms.cli.fix.log import Form, MessageFilter
 from oms.cli.log.directory import kept_directory
 from oms.config import SettingsError
 from oms.gateways.fix.proposal import Proposal
+from oms.gateways.fix.translate import ListedOrder, Translator
+from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login, Named, SessionMessage
 from oms.messages.enums import FixVersion, Phase, Protocol, SessionOption
+from oms.messages.links import link_policy
 from oms.node.snapshot_shelf import NodeFolder
 from tests.support.node_parts import GATEWAY, NOW_NS, order
 from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day
@@ -79,11 +83,15 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     client.log_on(FixVersion.FIX42)
     client.enter(b"\x1b[2J")
     day.end()
+    read_from(day, monkeypatch)
+    return day.folder
+
+
+def read_from(day: Day, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fix_log, "one_node", lambda _data, _node: day.folder)
     monkeypatch.setattr(fix_log, "directory_of", lambda _data, folder: kept_directory(folder))
     monkeypatch.setattr(fix_log, "newest_event", lambda _data: 0)  # no node runs
     monkeypatch.setattr(fix_log, "_comp_id", lambda _data: "QUORATE")
-    return day.folder
 
 
 def shown(
@@ -121,6 +129,37 @@ def test_who_reads_copies_is_told_of_the_owners_reports(
         assert line.endswith("797 CopyMsgIndicator=Y (yes)")
     assert "150 ExecType=0 (new)" in accepted
     assert "150 ExecType=C (expired)" in expired
+
+
+def test_a_list_and_its_cancel_are_one_message_each(tmp_path, monkeypatch, capsys):
+    """The gateway's own status query is not shown as a message of the client."""
+    day = Day(tmp_path / "n1")
+    numbered = int(SessionOption.NUMBERS_LOGINS)
+    day.administer(ac.OpenSession, SESSION, USER, 1, Protocol.FIX, numbered)
+    Client(day).log_on(FixVersion.FIX42)
+    names = DirectoryIndex(day._engine.directory())
+    translator = Translator(session_id=SESSION, conn_epoch=1, default_account_id=1, names=names)
+    later, both = NOW_NS * 2, {b"55": b"OAK", b"54": b"1", b"38": b"10"}
+    entry = both | {b"11": b"a", b"40": b"B", b"44": b"99"}
+    leg = both | {b"11": b"b", b"40": b"2", b"44": b"98"}
+    orders = [ListedOrder(fields, b"66=L") for fields in (entry, leg)]
+    day.say(translator.new_link({b"34": b"2"}, link_policy(has_entry=True), orders, later))
+    day.say(translator.look_up(day._engine.session_orders(SESSION)[0], later))
+    day.say(*translator.cancel_legs({b"34": b"3", b"66": b"L"}, [b"b"], later))
+    day.end()
+    read_from(day, monkeypatch)
+    assert fix_log.log(day.folder.path, None, "U1", MessageFilter(), Form.TEXT) == 0
+    lines = capsys.readouterr().out.splitlines()
+    _logon, entered, canceled = (line[13:] for line in lines if line[13:15] == "in")
+    assert " ".join(re.findall(r"\b\d+ \w+=\w+", entered)) == (
+        "66 ListID=L 394 BidType=3 1385 ContingencyType=2 68 TotNoOrders=2 73 NoOrders=2"
+        " 11 ClOrdID=a 67 ListSeqNo=1 1 Account=A1 55 Symbol=OAK 54 Side=1 40 OrdType=B"
+        " 38 OrderQty=10 44 Price=99"
+        " 11 ClOrdID=b 67 ListSeqNo=2 1 Account=A1 55 Symbol=OAK 54 Side=1 40 OrdType=2"
+        " 59 TimeInForce=0 38 OrderQty=10 44 Price=98"
+    )
+    assert canceled == "in      3 ListCancelRequest: 66 ListID=L"
+    assert sum("ExecutionReport" in line and "66 ListID=L" in line for line in lines) == 4
 
 
 def test_numbers_that_began_anew(folder: NodeFolder, capsys: pytest.CaptureFixture[str]) -> None:

@@ -18,6 +18,7 @@ from oms.messages.commands import Login
 from oms.wire.fix import SOH, Field, Framer, encode, parse
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
+from tests.unit.gateways.test_fix_lists import ENTRY, PROFIT, STOP, order_list, send
 from tests.unit.gateways.test_fix_numbers import pass_time
 from tests.unit.gateways.test_fix_orders import logged_on
 
@@ -185,6 +186,17 @@ async def _old_version(day: Conversation) -> None:
     await day.show("Logout", 1, day.saying(b"5"))
 
 
+async def _lists(day: Conversation) -> None:
+    await day.connect()
+    await day.show("", 1, day.line.login)
+    other = await logged_on(day.served, "u2")
+    bracket = order_list(ENTRY, PROFIT, STOP, list_id="L-1", prefix="C-")
+    await day.show("Bracket order", 3, lambda: send(day.line, bracket))
+    await day.show("Release of the legs", 3, lambda: other.enter(1, qty=100, _54="2"))
+    await day.show("Linked reduction", 2, lambda: other.enter(2, qty=30, _44="101"))
+    await day.show("List cancel", 2, day.saying(b"K", (b"66", b"L-1"), (b"60", _TIME)))
+
+
 def examples() -> dict[str, str]:
     """By their titles."""
     found: dict[str, str] = {}
@@ -204,8 +216,13 @@ def examples() -> dict[str, str]:
         await _old_version(day)
         found.update(day.examples)
 
+    async def with_lists(served: ServedVenue) -> None:
+        day = Conversation(served)
+        await _lists(day)
+        found.update(day.examples)
+
     with mock.patch("tests.support.link_venue.VenueLink", FixLink):
-        for one in (scenario, in_42):
+        for one in (scenario, with_lists, in_42):
             play(one, dataclasses.replace(FIX, line=TapedLine))
     found.pop("")  # what only leads to the others
     return found

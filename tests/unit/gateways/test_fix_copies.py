@@ -6,6 +6,8 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
+from oms.local import genesis
+from oms.messages.commands import CancelOrder, Meant, Named
 from oms.messages.enums import SessionOption
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX, FixLine
@@ -154,5 +156,25 @@ def test_an_entry_may_say_more_than_one_answer_holds() -> None:
         reader.send(b"2", (b"7", b"2"), (b"16", b"0"))
         await served.until(lambda: len(reader.messages) == 281)
         assert [told(message) for message in reader.messages[141:]] == first[1:]
+
+    play(scenario, FIX)
+
+
+@pytest.mark.parametrize(("rules", "sums"), [(9, "38=20 14=0 6=0"), (8, "38=30 14=10 6=0")])
+def test_a_named_cancel_of_an_ouch_order_has_no_fill_without_a_price(monkeypatch, rules, sums):
+    """The report of an older rule version stays as it was first sent."""
+    monkeypatch.setattr(genesis, "RULE_VERSION", rules)
+
+    async def scenario(served: ServedVenue) -> None:
+        reader, line = await reader_and_trader(served)
+        by_ouch(served, {"side": 2, "order_qty": 30})
+        await answer(served, reader)
+        line.enter(1)
+        await served.until(lambda: len(reader.of_type(b"8")) == 4)
+        (order,) = served.venue.engine.session_orders(BY_OUCH)
+        meant = Meant(b"", 0, order.order_id, BY_OUCH, order.user_ref_num)
+        cancel = CancelOrder(0, 0, 0, 0, 0, 0, 0)
+        served.venue.apply([Named(BY_OUCH, 1, 2, 1 << 62, cancel, b"c", meant=meant)])
+        check(await answer(served, reader), f"150=4 39=4 151=0 {sums}")
 
     play(scenario, FIX)

@@ -9,6 +9,7 @@ import itertools
 import struct
 from collections.abc import Iterator
 
+import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
@@ -16,6 +17,7 @@ from oms.gateways.fix import conversation, head
 from oms.gateways.fix.dictionary import TEXTS, load
 from oms.gateways.fix.executions import EXEC_TYPES
 from oms.gateways.fix.reports import Reporter
+from oms.link.directory import DirectoryIndex
 from oms.messages.enums import (
     CommandKind,
     EventFlag,
@@ -145,7 +147,8 @@ def test_every_message_is_one_of_its_version(version: str, events: object) -> No
         )
     own = load(version.lower().replace(".", ""), {})
     is_42 = version == "FIX.4.2"
-    reporter = Reporter(NAMES, session_id=SESSION, is_42=is_42, time_digits=3)
+    names = DirectoryIndex(msgspec.structs.replace(NAMES.views, rules_9_since_ns=1))
+    reporter = Reporter(names, session_id=SESSION, is_42=is_42, time_digits=3)
     told = set()
     for data in events():  # type: ignore[operator]
         message = reporter.report(data, len(data) - EVENT_BYTES)

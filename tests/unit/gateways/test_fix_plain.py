@@ -75,7 +75,8 @@ DISPLAYS = st.sampled_from([ord("Y"), ord("Y"), ord("N")])
 REJECT_REASONS = st.sampled_from([0, 0, 0, int(RejectReason.ENTRY_OFF)])
 # What makes a report one for the twin, each on its own.
 ODD_EVENTS: dict[str, list[int]] = {
-    "kind": [EventKind.ORDER_RESTATED], "flags": [EventFlag.DISCONNECTED], "side": [0],
+    "kind": [EventKind.ORDER_RESTATED], "side": [0], "link": [0x71, 0x76],
+    "flags": [EventFlag.DISCONNECTED, EventFlag.DORMANT],
     "session_id": [5], "account_id": [99], "instrument_id": [99], "order_id": [0],
     "leaves_qty": [1, 7], "name": [1], "parties": [1],
 }  # fmt: skip
@@ -100,6 +101,14 @@ def terms_record(record: bytes, terms: OrderTerms) -> bytes:
     return bytes(out)
 
 
+def linked(record: bytes, bits: int) -> bytes:
+    """The ORDER_TERMS record of an order of the link 7."""
+    out = bytearray(record)
+    out[place_of("flags")], out[place_of("link_bits")] = EventFlag.HAS_TERMS, bits
+    out[place_of("link_id")] = 7
+    return bytes(out)
+
+
 @st.composite
 def events(draw: st.DrawFn) -> bytes:
     """An event behind what leads it, without its number; in one of four something is odd."""
@@ -118,12 +127,14 @@ def events(draw: st.DrawFn) -> bytes:
         text = b"453=1\x01448=ANN" if "parties" in say else text
         for role, part in ((NameRole.ECHO, text[:64]), (NameRole.ECHO_MORE, text[64:])):
             lead += draw(names(role, st.just(part))) if part else b""
-    terms = draw(st.one_of(st.none(), TERMS))
+    terms = {} if "link" in say else draw(st.one_of(st.none(), TERMS))
     kind = say.get("kind") or draw(st.sampled_from(kinds))
     if terms is not None:
         said = OrderTerms(**dict.fromkeys(OrderTerms._fields, 0) | terms)
         lead += EVENT.pack(EventKind.ORDER_TERMS, *[0] * 22, b"", b"", 0, 0, 0)
         lead = lead[:-EVENT_BYTES] + terms_record(lead[-EVENT_BYTES:], said)
+        if "link" in say:
+            lead = lead[:-EVENT_BYTES] + linked(lead[-EVENT_BYTES:], say["link"])
         say["flags"] = say.get("flags", 0) | EventFlag.HAS_TERMS
     record = bytearray(
         EVENT.pack(

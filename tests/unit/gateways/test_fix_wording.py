@@ -118,6 +118,7 @@ def texts_of(wording: Wording) -> dict[str, list[str]]:
     found["others"] = [*(text.decode() for text in others), wording.ouch_order, *wording.logon]
     if wording.protected:
         found["protected"] = [wording.protected.decode()]
+        found["dormant"] = [wording.dormant.decode(), wording.released.decode()]
     return found
 
 

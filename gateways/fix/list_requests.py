@@ -1,0 +1,95 @@
+"""Turns the requests that concern a list of orders into commands.
+
+Called by `conversation.py`. Pure. A ListCancelRequest needs the orders of its ListID. A replace
+with Parties needs its order's ListID, because both share the echo text. Such a request waits until
+`OpenLists` is up to date. The first one of a login also loads the lists of earlier logins: a node
+lists the session's open orders, and a status query for each linked order returns its echo text.
+"""
+
+from typing import Final
+
+from oms.gateways.fix.dictionary import Dictionary, Fault
+from oms.gateways.fix.open_lists import OpenLists
+from oms.gateways.fix.order_lists import UNKNOWN_ID, Declined, OrderList, check_cancel, read_list
+from oms.gateways.fix.parties import with_list_id
+from oms.gateways.fix.translate import LOOKUP_NAME, Fields, Translator
+from oms.gateways.tcp.actions import Action, ListOrders
+from oms.messages.records import RULES_OF_LINKS
+from oms.messages.views import OrderView
+from oms.wire.fix import Field
+
+LIST_REQUESTS: Final = frozenset((b"E", b"K"))
+NEEDS_RULES: Final = f"order lists require rule version {RULES_OF_LINKS}".encode()
+
+
+class ListRequests:
+    """The list requests of one login. `logon_number` is the MsgSeqNum of the venue's Logon."""
+
+    def __init__(
+        self, translator: Translator, dictionary: Dictionary, lists: OpenLists, logon_number: int
+    ) -> None:
+        self._translator = translator
+        self._dictionary = dictionary
+        self._lists = lists
+        self._logon_number = logon_number
+        self._has_asked_node = self._has_listing = False
+
+    @property
+    def are_offered(self) -> bool:
+        return self._translator.names.views.rule_version >= RULES_OF_LINKS
+
+    def must_wait(self, message: Fields, actions: list[Action]) -> bool:
+        """Whether the message needs an index that is not up to date. Starts loading the index."""
+        msg_type = message[b"35"]
+        if msg_type not in {b"G", b"K"} or not self.are_offered:
+            return False
+        if (msg_type == b"K" or b"453" in message) and not self._has_listing:
+            if not self._has_asked_node:
+                self._has_asked_node = True
+                session_id, conn_epoch = self._translator.session_id, self._translator.conn_epoch
+                actions.append(ListOrders(session_id, conn_epoch, self._logon_number))
+            return True
+        return not self._lists.is_current
+
+    def look_up(self, orders: list[OrderView], not_after_ns: int, actions: list[Action]) -> None:
+        """Query the linked orders that the index lacks, among the session's open orders."""
+        self._has_listing = True
+        for order in orders:
+            if order.link_id and order.order_id not in self._lists:
+                query = self._translator.look_up(order, not_after_ns)
+                self._lists.expect(query.client_seq, LOOKUP_NAME)
+                actions.append(query)
+
+    def enter(
+        self, fields: list[Field], message: Fields, not_after_ns: int, actions: list[Action]
+    ) -> Fault | Declined | None:
+        """Handle a NewOrderList. Returns the problem if the gateway rejects it."""
+        found = read_list(fields, self._dictionary, self._translator)
+        if not isinstance(found, OrderList):
+            return found
+        link = self._translator.new_link(message, found.policy, found.orders, not_after_ns)
+        self._lists.expect(link.client_seq, link.names[-1].client_order_id)
+        actions.append(link)
+        return None
+
+    def cancel(
+        self, message: Fields, not_after_ns: int, actions: list[Action]
+    ) -> Fault | Declined | None:
+        """Handle a ListCancelRequest. Returns the problem if the gateway rejects it."""
+        if problem := check_cancel(message, self._dictionary):
+            return problem
+        legs = self._lists.legs_to_cancel(message[b"66"])
+        if not legs:
+            return Declined(UNKNOWN_ID, "this session has no open list with this ListID (66)")
+        actions += self._translator.cancel_legs(message, legs, not_after_ns)
+        return None
+
+    def echo_of_replace(self, message: Fields, parties: bytes) -> bytes:
+        """The order's new echo text, or b"" if the text stays as it is."""
+        if not parties or not self.are_offered:
+            return parties
+        list_id = self._lists.list_id_of(message.get(b"41", b"")) or message.get(b"66", b"")
+        return with_list_id(list_id, parties) if list_id else parties
+
+    def note_replace(self, message: Fields) -> None:
+        self._lists.note_replace(old=message[b"41"], new=message[b"11"])
