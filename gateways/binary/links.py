@@ -2,7 +2,7 @@
 
 Called by `session.py` for one login. Pure. Nothing of a link reaches the log as an order before its
 last message has arrived, so a lost connection leaves no trace of it. The orders of an incomplete
-link are passed on only to be rejected. The caller assigns `client_seq` to the returned commands.
+link are passed on only to be rejected. The caller assigns `client_seq` with `numbered`.
 """
 
 from typing import Final, NamedTuple
@@ -76,3 +76,8 @@ class LinkCollector:
         ]
         self.parts.clear()
         return rejected
+
+
+def numbered(commands: list[OrderCommand], *, first: int) -> list[OrderCommand]:
+    """The commands with consecutive values of `client_seq`."""
+    return [replace(command, client_seq=seq) for seq, command in enumerate(commands, first)]

@@ -6,7 +6,7 @@ Order object stays valid for the program that holds it.
 """
 
 from collections.abc import Callable
-from typing import Any, TypedDict
+from typing import TypedDict
 from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
@@ -40,10 +40,10 @@ class OrderTable:
     def __init__(
         self,
         make_order: Callable[[int], Order],
-        make_link: Callable[[LinkFields], Link[Any]] = Link,
+        make_link: Callable[[LinkFields], Link[Order]] = Link,
     ) -> None:
         self._make_link = make_link
-        self._links: WeakValueDictionary[int, Link[Any]] = WeakValueDictionary()  # by link ID
+        self._links: WeakValueDictionary[int, Link[Order]] = WeakValueDictionary()  # by link ID
         self._make_order = make_order
         self._orders: dict[int, Order] = {}
         # Orders that have traded, while the program holds them: a trade may still be taken back.
@@ -223,7 +223,9 @@ class OrderTable:
             kept_qty = cum_qty * order.kept_qty // order.cum_qty if order.cum_qty else cum_qty
             order.cum_qty, order.kept_qty = cum_qty, kept_qty
             order.terms = restated_terms(order.terms, said)
-            order.leaves_qty, order.price = display_qty, PriceUnits(display_price)
+            order.leaves_qty = display_qty
+            if order.price != m.PRICE_MARKET:  # A market order is restated with its collar.
+                order.price = PriceUnits(display_price)
             order.order_qty = order.cum_qty + display_qty
         elif said.get(Tag.VENUE_REASON) == RestatedReason.PROTECTED:
             order.leaves_qty, order.price = display_qty, PriceUnits(display_price)

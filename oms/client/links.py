@@ -7,7 +7,8 @@ express.
 
 from collections.abc import Sequence
 from dataclasses import KW_ONLY, dataclass
-from typing import Final, Generic, TypeVar
+from operator import attrgetter
+from typing import Final, Generic, TypeVar, cast
 
 from oms.bounds import LINK_ORDERS_MAX
 from oms.client.orders import Order, OrderState
@@ -16,7 +17,7 @@ from oms.client.terms import NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.messages.enums import Side
 from oms.wire.link_fields import LinkFields
 
-OrderT = TypeVar("OrderT", bound=Order)
+OrderT_co = TypeVar("OrderT_co", bound=Order, covariant=True)
 ENTRY_NAME: Final = "the entry"
 
 
@@ -46,7 +47,7 @@ class OrderRequest:
     terms: Terms = NO_TERMS
 
 
-class Link(Generic[OrderT]):
+class Link(Generic[OrderT_co]):
     """Linked orders: a bracket, a one-cancels-other pair, or an entry with one leg.
 
     The client creates and updates these objects, so treat them as read-only. After a replace, the
@@ -64,20 +65,20 @@ class Link(Generic[OrderT]):
         self.reduces, self.protects = fields.reduces, fields.protects
         self._has_entry = fields.has_entry
         self._names = names or default_names(fields)
-        self._orders: dict[int, OrderT] = {}  # by their place, counted from 1
+        self._orders: dict[int, OrderT_co] = {}  # by their place, counted from 1
 
     @property
-    def orders(self) -> list[OrderT]:
+    def orders(self) -> list[OrderT_co]:
         """The entry, if there is one, and then the legs."""
         return [self._orders[place] for place in sorted(self._orders)]
 
     @property
-    def entry(self) -> OrderT | None:
+    def entry(self) -> OrderT_co | None:
         """The entry, or None if the link has none."""
         return self._orders.get(1) if self._has_entry else None
 
     @property
-    def legs(self) -> list[OrderT]:
+    def legs(self) -> list[OrderT_co]:
         """The legs in the order of the request. In a bracket, the take-profit comes first."""
         return [order for order in self.orders if order is not self.entry]
 
@@ -86,12 +87,12 @@ class Link(Generic[OrderT]):
         """Whether any order of the link can still be filled."""
         return any(order.is_open for order in self._orders.values())
 
-    def put(self, place: int, order: OrderT) -> None:
+    def put(self, place: int, order: Order) -> None:
         """Make an order the one at this place.
 
         :meta private:
         """
-        self._orders[place] = order
+        self._orders[place] = cast("OrderT_co", order)
         order.link = self
 
     def names(self) -> Sequence[str]:
@@ -101,14 +102,14 @@ class Link(Generic[OrderT]):
         """
         return self._names
 
-    def _unanswered(self) -> OrderT | None:
+    def _unanswered(self) -> OrderT_co | None:
         """The last order, if it has no response yet. The venue responds in order."""
         last = self.orders[-1]
         return last if last.state in (OrderState.PENDING, OrderState.UNKNOWN) else None
 
     def _raise_rejection(self) -> None:
         """Raise the error of the order that caused a rejection, if the link was rejected."""
-        for order in sorted(self.orders, key=lambda order: order.is_rejected_for_other):
+        for order in sorted(self.orders, key=attrgetter("is_rejected_for_other")):
             order.result()
 
     def __repr__(self) -> str:

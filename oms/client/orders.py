@@ -8,7 +8,7 @@ Units: prices 10^-4, quantities whole shares, `timestamp_ns` nanoseconds since m
 
 from dataclasses import dataclass, field
 from enum import unique
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -137,7 +137,7 @@ class Order:
     fills: dict[int, int] = field(default_factory=dict)
     is_triggered: bool = field(default=False, kw_only=True)
     is_from_earlier_day: bool = field(default=False, kw_only=True)
-    link: "Link[Any] | None" = field(default=None, kw_only=True)
+    link: "Link[Order] | None" = field(default=None, kw_only=True)
     is_dormant: bool = field(default=False, kw_only=True)
     # for the session's own use
     is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link

@@ -25,37 +25,37 @@ _NO_LINKS: Final = (
 _INCOMPLETE: Final = "BAD_LINK: the gateway did not receive all orders of the link in succession"
 
 
-def cause_text(order: Order, code: int, said: Mapping[int, int]) -> str:
-    """The cause of a rejection with this OUCH code. `said` has the message's optional fields."""
-    reason = said.get(Tag.REJECT_REASON)
+def cause_text(order: Order, code: int, numbers: Mapping[int, int]) -> str:
+    """The cause of a rejection with this OUCH code. `numbers` are the optional fields."""
+    reason = numbers.get(Tag.REJECT_REASON)
     if reason is None:
         return reject_text(code)
-    figures = Figures(*(said.get(tag, 0) for tag in _FIGURE_TAGS))
+    figures = Figures(*(numbers.get(tag, 0) for tag in _FIGURE_TAGS))
     scale = order.quantity_scale
     refusal = refusal_of(reason, figures, (MONEY_DIGITS - scale, scale))
     return f"{refusal.reason}: {refusal.text}"
 
 
-def explain_rejected(order: Order, code: int, said: Mapping[int, int]) -> None:
+def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> None:
     """Set `why` of a rejected new order, and of the orders that were rejected because of it."""
-    fields, reason = read_link_fields(said), said.get(Tag.REJECT_REASON)
+    fields, reason = read_link_fields(numbers), numbers.get(Tag.REJECT_REASON)
     if fields is None or not fields.is_valid:
         if reason == RejectReason.BAD_LINK:
             order.why = _INCOMPLETE
         elif order.link is not None and reason is None and code == RejectCode.NOT_OFFERED:
             order.why = _NO_LINKS
         else:
-            order.why = cause_text(order, code, said)
+            order.why = cause_text(order, code, numbers)
         return
     names = default_names(fields) if order.link is None else order.link.names()
     order.is_rejected_for_other = reason == RejectReason.LINK_REFUSED
     if not order.is_rejected_for_other:
-        order.why = f"{names[fields.place - 1]} of the link: {cause_text(order, code, said)}"
-    elif 1 <= (place := said.get(Tag.REJECT_NEEDED, 0)) <= len(names):
-        cause = cause_text(order, code, {Tag.REJECT_REASON: said.get(Tag.REJECT_HAD, 0)})
+        order.why = f"{names[fields.place - 1]} of the link: {cause_text(order, code, numbers)}"
+    elif 1 <= (place := numbers.get(Tag.REJECT_NEEDED, 0)) <= len(names):
+        cause = cause_text(order, code, {Tag.REJECT_REASON: numbers.get(Tag.REJECT_HAD, 0)})
         order.why = f"{names[place - 1]} of the link: {cause}"
     else:
-        order.why = cause_text(order, code, said)
+        order.why = cause_text(order, code, numbers)
     _share_cause([] if order.link is None else order.link.orders)
 
 

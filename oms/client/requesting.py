@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Any, Final, Generic, TypeVar, cast
+from typing import Final, Generic, TypeVar, cast
 
 from oms.bounds import CLIENT_EVENTS_MAX, CLIENT_SILENT_NS
 from oms.client.addresses import Address, read_addresses
@@ -20,7 +20,7 @@ NS: Final = 1_000_000_000
 CLIENT_SILENT_S: Final = CLIENT_SILENT_NS / NS
 TICK_S: Final = 0.1
 _Order = TypeVar("_Order", bound=Order)
-_Link = TypeVar("_Link", bound=Link[Any])
+_Link = TypeVar("_Link", bound=Link[Order])
 
 
 class Requesting(ABC, Generic[_Order, _Link]):
@@ -28,7 +28,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
 
     def __init__(
         self, addresses: Address | Sequence[Address], user: str, password: str,
-        make_order: Callable[[int], _Order], make_link: type[_Link], *, from_seq: int,
+        make_order: Callable[[int], _Order], make_link: type[Link[_Order]], *, from_seq: int,
         reconnect: bool, silent_s: float,
     ) -> None:  # fmt: skip
         self.session = Session(

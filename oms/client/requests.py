@@ -63,6 +63,11 @@ def replace_packet(order: Order, original: Order) -> bytes:
             raise ValueError(
                 f"the replacement of an {order.time_in_force} order cannot have lives_s"
             )
+        if order.price == m.PRICE_MARKET:
+            raise ValueError(
+                f"the replacement of an {order.time_in_force} order needs a limit price; to change"
+                " a market order, reduce it, or cancel it and enter a new one"
+            )
         options.append(Option(Tag.CROSS_TYPE, CROSS_OF_TIME[order.time_in_force]))
     message = m.ReplaceRequest(
         orig_user_ref_num=original.urn,

@@ -240,6 +240,17 @@ def test_a_replace_keeps_an_order_for_its_auction(market, me, tif):
     assert not order.is_dormant
 
 
+def test_a_market_order_for_the_close_stays_one(market, me):
+    order = me.enter("ALDER", "BUY", 100, None, tif="AT_THE_CLOSE")
+    with pytest.raises(ValueError, match="needs a limit price"):
+        me.replace(order, 50, None)
+    me.settle()
+    market.admin("phase", "ALDER", "HALTED")
+    market.admin("split", "ALDER", "2:1")
+    me.settle()
+    assert repr(order) == "Order(urn=1, BUY 200 ALDER @ market, LIVE, cum=0, leaves=200, dormant)"
+
+
 def test_a_venue_with_older_rules_rejects_every_order_of_a_link(monkeypatch):
     monkeypatch.setattr("oms.local.genesis.RULE_VERSION", 8)
     market = Market()
