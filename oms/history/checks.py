@@ -7,6 +7,7 @@ from typing import Final
 
 import msgspec
 
+from oms.history import links
 from oms.history.splits import totals_of_split_orders
 from oms.history.store import sum_of_row
 
@@ -100,6 +101,25 @@ CHECKS: Final = {
         OR o.canceled_e4 <> coalesce(s.canceled, v.canceled)
           AND o.canceled_e4 <> v.canceled  -- Releases up to 0.28.0 stored it without conversion.
     """,
+    # A split converts only open orders, so this adds up events, which keep their units. A fill
+    # of one leg and the cancel that it causes in the other leg have the same units.
+    "the legs of each link filled at most the quantity of the largest leg": """
+      WITH leg_kinds AS MATERIALIZED (
+        SELECT kind, standing FROM kinds WHERE status <> '' AND link_role(standing) = 'LEG'
+      ), legs AS MATERIALIZED (
+        SELECT first_seq, open_e4, link_id(standing, order_id) AS link
+        FROM order_rows JOIN leg_kinds USING (kind) WHERE order_id > 0
+      )
+      SELECT 'link ' || link FROM (
+        SELECT link, sum(iif(what = 'EXECUTED', quantity_e4, 0)) AS filled,
+          iif(
+            max(what = 'RESTATED' AND reason = 'SPLIT'),
+            legs.open_e4 + sum(iif(what IN ('EXECUTED', 'CANCELED'), quantity_e4, 0)),
+            sum(iif(what = 'ACCEPTED', quantity_e4, 0))
+          ) AS size
+        FROM legs JOIN order_events USING (first_seq) GROUP BY first_seq
+      ) GROUP BY link HAVING sum(filled) > max(size)
+    """,
 }
 
 
@@ -121,6 +141,7 @@ def damaged(db: sqlite3.Connection) -> list[str]:
 def faults(db: sqlite3.Connection, check: str, most: int) -> list[str]:
     """The places where a check fails, at most `most` of them."""
     query = f"{CHECKS[check]} LIMIT {most}"
+    links.add_functions(db)
     try:
         totals = totals_of_split_orders(db) if _SPLIT_TOTALS in query else {}
         return [str(place) for (place,) in db.execute(query, {"split_totals": json.dumps(totals)})]

@@ -7,8 +7,10 @@ average is rounded half up once, to four digits.
 import sqlite3
 from collections.abc import Generator
 from enum import Enum
+from operator import itemgetter
 from typing import Final, NamedTuple
 
+from oms.history import links
 from oms.history.order_rows import e4
 from oms.history.standings import factors_of
 from oms.messages.order import read_standing
@@ -83,7 +85,7 @@ ORDERS: Final = Report(
         "user": _T, "symbol": _T, "side": _W, "ord_type": _W, "time_in_force": _W, "price": _A,
         "ordered": _A, "filled": _A, "canceled": _A, "open": _A, "busted": _A, "average_price": _A,
         "value": _A, "fee": _A, "status": _W, "reason": _W, "order_id": _N, "client_order_id": _T,
-        "stop_price": _A, "shown": _A, "entry_stop_price": _A,
+        "stop_price": _A, "shown": _A, "entry_stop_price": _A, "link_id": _N, "link_role": _W,
     },
     f"""
     SELECT o.trading_date, o.entered_ns, o.changed_ns, a.account, s.user_name, i.symbol, o.side,
@@ -96,7 +98,8 @@ ORDERS: Final = Report(
       o.value_e4, o.fee_e4, o.status, o.reason, o.order_id, o.client_order_id,
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
-      iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL)
+      iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
+      link_id(o.standing, o.order_id), link_role(o.standing)
     FROM orders AS o
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
@@ -116,7 +119,7 @@ TICKET: Final = Report(
     {
         "time": Holds.TIME, "what": _W, "reason": _W, "asked_by": _T, "account": _T, "symbol": _T,
         "side": _W, "price": _A, "quantity": _A, "open": _A, "order_id": _N, "log_index": _N,
-        "event": _N, "explanation": _T,
+        "event": _N, "explanation": _T, "link_id": _N, "link_role": _W,
     },
     """
     WITH ticket AS (
@@ -139,7 +142,7 @@ TICKET: Final = Report(
       -- An order without a limit has a price where it trades, and nowhere else.
       iif(o.price_e4 IS NULL AND v.what NOT IN ('EXECUTED', 'TRADE_BUSTED'), NULL, v.price_e4),
       v.quantity_e4, v.open_e4, v.order_id, v.log_index, v.event_seq,
-      v.explanation
+      v.explanation, link_id(o.standing, o.order_id), link_role(o.standing)
     FROM lines AS v JOIN orders AS o USING (first_seq)
       LEFT JOIN accounts AS a USING (account_id) LEFT JOIN instruments AS i USING (instrument_id)
       LEFT JOIN sessions AS s USING (session_id)
@@ -287,6 +290,7 @@ def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator
     db.create_function("term_e4", 2, _term_e4, deterministic=True)
     db.create_function("entry_stop_price_e4", 1, _entry_stop_price_e4, deterministic=True)
     db.create_function("kept_value_e4", 2, _kept_value_e4, deterministic=True)
+    links.add_functions(db)
     query, values = report.query, wanted._asdict()
     for name, value in values.items():
         if value:  # lets SQLite use an index
@@ -294,8 +298,11 @@ def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator
     if report is not TICKET:
         yield from db.execute(query, values)
         return
-    for (first_seq,) in db.execute(_CALLED, values).fetchall():
-        yield from db.execute(query, {"first_seq": first_seq})
+    called = db.execute(_CALLED, values).fetchall()
+    by_event = itemgetter(list(TICKET.columns).index("event"))
+    for orders in dict.fromkeys(tuple(links.orders_of_link(db, seq)) for (seq,) in called):
+        lines = [line for seq in orders for line in db.execute(query, {"first_seq": seq})]
+        yield from sorted(lines, key=by_event)
 
 
 def _kept_value_e4(standing: bytes, value_e4: int) -> int:

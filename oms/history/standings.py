@@ -51,6 +51,7 @@ def _add(order: OrderState, scales: tuple[int, int], numbers: tuple[int, ...], s
     ) = numbers  # fmt: skip
     price_factor, factor = factors_of(scales)
     order.order_id += sign * order_id
+    order.link_id += sign * order_id if order.link_bits else 0
     order.session_id += sign * session_id
     order.user_ref_num += sign * user_ref_num
     order.account_id += sign * account_id

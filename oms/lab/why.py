@@ -19,6 +19,7 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
+from oms.lab import why_links
 from oms.lab.tape import Rows, fills_of, play_alone
 from oms.local.decimals import SCALE, price_text, quantity_text
 from oms.messages import words
@@ -38,9 +39,10 @@ from oms.messages.order import (
     read_event,
 )
 from oms.messages.queue_places import quantity_ahead, stands_at
-from oms.messages.reasons import CancelReason, NameReject, RestatedReason
+from oms.messages.reasons import CancelReason, NameReject, RejectReason, RestatedReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
+from oms.messages.trips import is_canceled_by_trip, trip_of
 
 Entries = Callable[[int], Iterator[tuple[int, bytes]]]  # of a log, from an index on
 
@@ -63,8 +65,8 @@ _NUMBERS: Final = compiled(_COMMAND, ("session_id", "user_ref_num"))
 _PRICE_AT: Final = _COMMAND["price"][0]
 _PRICE: Final = compiled(_COMMAND, ("price",), start=_PRICE_AT)
 _NAME_AT: Final = LAYOUTS[CommandKind.ORDER_NAME]["client_order_id"][0] - COMMAND_BYTES
-_ENTER: Final = (CommandKind.NEW_ORDER, CommandKind.REPLACE_ORDER)
-_ENTER_NAMED: Final = (CommandKind.NAMED_NEW_ORDER, CommandKind.NAMED_REPLACE_ORDER)
+_ENTER: Final = (CommandKind.NEW_ORDER, CommandKind.REPLACE_ORDER, CommandKind.LINK_MEMBER)
+_ENTER_NAMED: Final = (CommandKind.NAMED_NEW_ORDER, CommandKind.NAMED_REPLACE_ORDER, CommandKind.LINK_MEMBER)
 
 
 def explain(entries: Entries, name: str, user: str = "") -> "Why":
@@ -128,8 +130,14 @@ def _repeats_an_id(events: bytes, offset: int) -> bool:
 def _refusal(engine: Engine, events: bytes, offset: int) -> str:
     if events[offset] != _REJECTED:
         return ""
-    scale = _quantity_scale(engine, unpack_event(events, offset).instrument_id)
-    return refusal_at(events, offset, (SCALE - scale, scale)).text
+    event = unpack_event(events, offset)
+    scale = _quantity_scale(engine, event.instrument_id)
+    scales = SCALE - scale, scale
+    text = refusal_at(events, offset, scales).text
+    if event.reason == RejectReason.LINK_REFUSED:
+        cause = why_links.cause_of_rejection(events, offset, scales)
+        return f"{text} ({cause})" if cause else text
+    return text
 
 
 def _quantity_scale(engine: Engine, instrument_id: int) -> int:
@@ -164,6 +172,8 @@ class Why:
         self._own = order.session_id, order.user_ref_num
         self._qty = self._left = order.leaves or order.order_qty
         self._ahead: int | None = -1
+        self._is_dormant = False
+        self._others = why_links.OtherOrders(order.link, self._quantity)
         self._level: set[tuple[int, int]] = set()  # orders at the same price
         if book := engine.book(order.instrument_id, 1):
             bid, ask = (
@@ -192,7 +202,8 @@ class Why:
         elif order.terms.stop_price:
             stop = f", stop price {stop_price}"
         what = f"{self._quantity(self._qty)} {symbols.get(order.instrument_id, '(unknown symbol)')}"
-        return f"{words.SIDES[order.side]} {what} at {at}{stop}"
+        link = f" ({why_links.membership_text(order.link)})" if order.link_bits else ""
+        return f"{words.SIDES[order.side]} {what} at {at}{stop}{link}"
 
     def _price(self, price: int) -> str:
         return price_text(price, self._quantity_scale)
@@ -221,6 +232,7 @@ class Why:
             for nth, (kind, session_id, number, left, before) in enumerate(
                 _EVENT.iter_unpack(events)
             ):
+                self._others.note(events, nth * EVENT_BYTES)
                 if kind == BUSTED:
                     self._note_bust(unpack_event(events, nth * EVENT_BYTES))
                 if kind not in _CHANGES:
@@ -228,19 +240,19 @@ class Why:
                 touched |= {(session_id, number), (session_id, before)}
                 if (session_id, number) == self._own:
                     is_open = left > 0
-                    end = self._note_event(unpack_event(events, nth * EVENT_BYTES), end)
+                    end = self._note_event(engine, events, nth * EVENT_BYTES) or end
                     if kind == RESTATED:
                         self._note_restatement(events, nth * EVENT_BYTES)
                 elif kind == REPLACED and (session_id, before) == self._own:
                     is_open = False
             if not is_open:
                 break
-            if not self._level or self._level & touched:
+            if not self._is_dormant and (not self._level or self._level & touched):
                 self._note_place_in_queue(engine)
         took = _delay_text(engine.last_timestamp_ns - order.created_ns)
         traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
-            end, took = "still open", "at the end of the log"
+            end, took = f"still open{' and dormant' * self._is_dormant}", "at the end of the log"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
         self._find_later_busts(engine, entries)
@@ -249,12 +261,8 @@ class Why:
             self.lines[half:-half] = [("...", f"{more:,} more events")]
         if not self._left:
             self.became = f"filled {took}"
-        elif order.ord_type == OrdType.LIMIT and not self._is_split:
-            alone = play_alone(self._before, Tape(bytes(log)))  # up to the end of the trading day
-            others = alone.marks[~self._is_own(alone.marks)].view("u1")
-            for ticks in TICKS:
-                price = self._price_moved_by(ticks if order.side == Side.BUY else -ticks)
-                self._try_price(Tape(self._log_with_price(log[: alone.end], price), others), price)
+        elif order.ord_type == OrdType.LIMIT and not self._is_split and not order.link.is_leg:
+            self._try_other_prices(log)
         if self._busted:
             self.became += f"; {self._quantity(self._busted)} of the filled quantity busted"
 
@@ -281,23 +289,42 @@ class Why:
         fill = f"{self._quantity(event.qty)} at {self._price(event.price)}"
         self._add_line(event.timestamp_ns, f"the fill of {fill} was busted, and is not reopened")
 
-    def _note_event(self, event: Event, end: str) -> str:
-        """Add an event of the order to the lines; returns how it ended so far."""
-        if event.kind == EXECUTED:
+    def _note_event(self, engine: Engine, events: bytes, offset: int) -> str:
+        """Add an event of the order to the lines. For the final cancel, return how it ended."""
+        event = unpack_event(events, offset)
+        if event.kind in ENTERS and self._order.is_dormant:
+            self._is_dormant = True
+            self._add_line(event.timestamp_ns, why_links.dormancy_text(self._order))
+        elif event.kind == EXECUTED:
             self._left -= event.qty
             self._fill_lines[event.match_id] = len(self.lines)
             text = f"filled {self._quantity(event.qty)} at {self._price(event.price)}"
             self._add_line(event.timestamp_ns, f"{text}, {self._quantity(self._left)} open")
-        elif event.kind == CANCELED and event.leaves_qty:
-            self._qty, self._left = self._qty - event.qty, event.leaves_qty
-            self._add_line(event.timestamp_ns, f"reduced, {self._quantity(self._left)} open")
         elif event.kind == CANCELED:
-            is_requested = event.reason == CancelReason.USER
-            end = (
-                "canceled on request" if is_requested else f"canceled ({cancel_text(event.reason)})"
-            )
-            self._add_line(event.timestamp_ns, end)
-        return end
+            cause = self._cause_of_cancel(engine, events, offset)
+            because = f", because {cause}" if cause else ""
+            if event.leaves_qty:
+                self._qty, self._left = self._qty - event.qty, event.leaves_qty
+                text = f"reduced, {self._quantity(self._left)} open{because}"
+                self._add_line(event.timestamp_ns, text)
+                return ""
+            end = f"canceled ({cancel_text(event.reason)})"
+            if event.reason == CancelReason.USER:
+                end = "canceled on request"
+            elif is_canceled_by_trip(event):
+                end = "canceled by a daily limit"
+            self._add_line(event.timestamp_ns, f"{end}{because}")
+            return end
+        return ""
+
+    def _cause_of_cancel(self, engine: Engine, events: bytes, offset: int) -> str:
+        """What has made the venue cancel the order, if the cancel reason does not show it."""
+        event = unpack_event(events, offset)
+        if event.reason == CancelReason.LINKED:
+            return self._others.cause_of_cancel(events, offset)
+        account = engine.account(event.account_id) if is_canceled_by_trip(event) else None
+        trip = None if account is None else trip_of(account)
+        return "" if trip is None else trip.text
 
     def _note_restatement(self, events: bytes, offset: int) -> None:
         """Add a line if the venue has triggered the order, or changed its quantity or limit."""
@@ -309,6 +336,9 @@ class Why:
             self._is_split, self._ahead, self._level = True, -1, set()
             change(self._terms, event, name, events, offset)
             self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
+        elif event.reason == RestatedReason.RELEASED:
+            self._is_dormant = False
+            self._add_line(event.timestamp_ns, why_links.release_text(self._order))
         elif event.reason == RestatedReason.ELECTED:
             text = f"triggered, and can trade at {self._price(event.price)} or better"
             self._add_line(event.timestamp_ns, text)
@@ -331,6 +361,15 @@ class Why:
             text = f"{self._quantity(ahead)} ahead in the queue" if ahead else "first in the queue"
             text = "waiting for the stop price" if ahead is None else text
             self._add_line(engine.last_timestamp_ns, text)
+
+    def _try_other_prices(self, log: bytearray) -> None:
+        alone = play_alone(self._before, Tape(bytes(log)))  # up to the end of the trading day
+        marks, own_numbers = alone.marks, [self._own[1], *self._others.numbers]
+        is_own = (marks["session_id"] == self._own[0]) & np.isin(marks["user_ref_num"], own_numbers)
+        others = marks[~is_own].view("u1")
+        for ticks in TICKS:
+            price = self._price_moved_by(ticks if self._order.side == Side.BUY else -ticks)
+            self._try_price(Tape(self._log_with_price(log[: alone.end], price), others), price)
 
     def _try_price(self, tape: Tape, price: int) -> None:
         """Play the same events with another price of the order."""

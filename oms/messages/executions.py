@@ -17,9 +17,9 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A drop copy of one order event, on the topic ``exec.ACCOUNT_ID|``.
 
     Prices are in price units (0.0001). A field that does not apply to the event is 0, "" or False.
-    The fields from `is_hidden` on are set as they were sent, when an order is accepted, replaced or
-    rejected. A restatement for a split repeats them in the new units, except for `is_hidden` and
-    `expire_ns`.
+    The fields from `is_hidden` to `peg_offset` are set as they were sent, when an order is
+    accepted, replaced or rejected. A restatement for a split repeats them in the new units, except
+    for `is_hidden` and `expire_ns`.
 
     Attributes:
         event: The kind of event, such as "ORDER_ACCEPTED", "ORDER_EXECUTED" or "ORDER_CANCELED".
@@ -63,6 +63,9 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         trigger: What triggers a stop order, either "LAST_TRADE" or "BEST_PRICE".
         trail: The distance of a trailing stop.
         peg_offset: The offset of a pegged order.
+        link_id: The ID of the order's link. A rejected link has no ID.
+        link_role: "ENTRY" or "LEG" for a linked order.
+        is_dormant: Whether the order is still waiting for its link's entry or for its auction.
     """
 
     event: str
@@ -105,6 +108,9 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     trigger: str = ""
     trail: int = 0
     peg_offset: int = 0
+    link_id: int = 0
+    link_role: str = ""
+    is_dormant: bool = False
 
     def __repr__(self) -> str:
         """Format the fields that apply to this event."""

@@ -12,8 +12,11 @@ PEGS = frozenset((OrdType.PEG_PRIMARY, OrdType.PEG_MARKET, OrdType.PEG_MIDPOINT)
 
 
 def stands_at(order: OrderView) -> int:
-    """The price of the level in which an order rests; 0: a waiting stop or suspended peg."""
-    if order.stop_price:
+    """The price of the level in which an order rests.
+
+    It is 0 for a waiting stop order, a dormant order and a suspended peg.
+    """
+    if order.stop_price or order.is_dormant:
         return 0
     return order.pegged_price if order.ord_type in PEGS else order.price
 

@@ -6,11 +6,15 @@ from the log's events. This module is pure.
 
 from typing import Final, NamedTuple
 
-from oms.messages.enums import DayLimit
-from oms.messages.event_records import pick
+from oms.messages.enums import DayLimit, EventKind
+from oms.messages.event_records import Event, pick
+from oms.messages.reasons import RejectReason
 from oms.messages.refusals import trip_text
+from oms.messages.views import AccountView
 
 _FIELDS: Final = pick("reason", "account_id", "day_limit", "day_used")
+_CANCELED: Final = int(EventKind.ORDER_CANCELED)
+_DAY_LIMIT: Final = int(RejectReason.DAY_LIMIT)
 
 
 class Trip(NamedTuple):
@@ -36,3 +40,15 @@ def trip_at(data: bytes | memoryview, offset: int = 0) -> Trip:
     """The ACCOUNT_TRIPPED event at `offset`."""
     kind, account_id, limit, used = _FIELDS.unpack_from(data, offset)
     return Trip(account_id, DayLimit(kind), used, limit)
+
+
+def trip_of(account: AccountView) -> Trip | None:
+    """The trip that is in force for an account, if any."""
+    day = account.day_limits
+    if not day.tripped_by:
+        return None
+    return Trip(account.account_id, DayLimit(day.tripped_by), day.tripped_used, day.tripped_limit)
+
+
+def is_canceled_by_trip(event: Event) -> bool:
+    return event.kind == _CANCELED and event.reject_reason == _DAY_LIMIT

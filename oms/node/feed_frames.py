@@ -16,6 +16,7 @@ from oms.messages.enums import EventFlag, EventKind, OrdType
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.event_records import Event, OrderTerms
 from oms.messages.executions import OrderEvent
+from oms.messages.links import membership_at
 from oms.messages.market_data import BookTop, CallState, CallTrade, PhaseChange, Trade, TradeBust
 from oms.messages.order import terms_at
 from oms.messages.reasons import RestatedReason
@@ -33,6 +34,8 @@ _CALL_KINDS: Final = frozenset((EventKind.AUCTION_STATE, EventKind.AUCTION_TRADE
 _HIDES: Final = ord("N")
 # As plain integers: arithmetic on flag enums costs a third of what a frame does.
 _HAS_NAME: Final = int(EventFlag.HAS_NAME)
+_HAS_TERMS: Final = int(EventFlag.HAS_TERMS)
+_DORMANT: Final = int(EventFlag.DORMANT)
 _HIDDEN: Final = int(EventFlag.HIDDEN)
 _LIVE: Final = int(EventFlag.LIVE)
 
@@ -221,6 +224,10 @@ def to_frame(data: bytes | memoryview, offset: int, symbol: str) -> bytes:
         if terms is not NO_TERMS:
             values = {term.name: value for term, value in named_terms(terms)}
             body = msgspec.structs.replace(body, **values)
+        if event.flags & _DORMANT and event.leaves_qty:
+            body = msgspec.structs.replace(body, is_dormant=True)
+        if event.flags & _HAS_TERMS and (link := membership_at(data, offset)).bits:
+            body = msgspec.structs.replace(body, link_id=link.link_id, link_role=link.role)
         if event.flags & _HAS_NAME:
             first = offset - event_records.lead_of(data, offset) * EVENT_BYTES
             name = event_records.unpack_order_name(data, first)

@@ -24,10 +24,10 @@ def new_order(dice):
     if dice.chance(0.2):
         modes = ("newest", "oldest", "decrement") + (() if who == "alice" else ("both",))
         terms += f" self={dice.choice(modes)}"
-    yield from _enter(dice, who, f"{side} {dice.quantity()} {dice.symbol} @ {price}", terms)
+    yield from enter(dice, who, f"{side} {dice.quantity()} {dice.symbol} @ {price}", terms)
 
 
-def _enter(dice, who, order, terms=""):
+def enter(dice, who, order, terms=""):
     number = dice.next_number()
     if who != "carol":
         yield f"{who} {order} #{number} {terms}".strip()
@@ -106,7 +106,7 @@ def gap(dice):
     """One small trade far from the market, which triggers stop orders and reaches bands."""
     price, lot = dice.price(dice.choice((-70, -8, 8, 70))), dice.instrument.lot_size
     for who, side in zip(dice.sample([*world.FIRMS], 2), ("buy", "sell"), strict=True):
-        yield from _enter(dice, who, f"{side} {lot * dice.choice((1, 60))} {dice.symbol} @ {price}")
+        yield from enter(dice, who, f"{side} {lot * dice.choice((1, 60))} {dice.symbol} @ {price}")
 
 
 def _with_live_order(kind):

@@ -32,10 +32,11 @@ def check(stage, truth, path):
             agree("oms report check", name, checks.faults(store.db, name, 3), [])
         agree("oms report check", checks.AS_WRITTEN, checks.damaged(store.db), [])
         _check_orders(store.db, truth)
+        _check_links(store.db, truth)
         _check_positions(store.db, truth)
 
 
-def _rows(db, report, selection=ALL_DAYS):
+def rows_of(db, report, selection=ALL_DAYS):
     return [
         dict(zip(report.columns, row, strict=True)) for row in reports.rows(db, report, selection)
     ]
@@ -47,12 +48,12 @@ def _amount(e4):
 
 def _check_orders(db, truth):
     live, kept = {}, Counter()
-    for fill in _rows(db, reports.FILLS):
+    for fill in rows_of(db, reports.FILLS):
         life = truth.lives[fill["order_id"]]
         shown = _amount(fill["price"]), _amount(fill["quantity"])
         agree(NAME, "a fill", shown, life.fills[fill["match_id"]], f"match {fill['match_id']}")
         kept[life] += 0 if fill["busted"] else fill["quantity"]
-    for row in _rows(db, reports.ORDERS):
+    for row in rows_of(db, reports.ORDERS):
         if row["status"] == "REJECTED":
             continue
         number, filled = row["order_id"], row["filled"] - row["busted"]
@@ -61,7 +62,8 @@ def _check_orders(db, truth):
         if row["status"] not in {"NEW", "PARTIALLY_FILLED"}:
             continue
         fields = live[number] = {name: _amount(row[column]) for name, column in FIELDS.items()}
-        fields |= {name: row[name] for name in ("symbol", "side", "ord_type")}
+        fields |= {name: row[name] for name in ("symbol", "side", "ord_type", "link_role")}
+        fields["link_id"] = row["link_id"] or 0
         fields |= {"cum_qty": _amount(filled), "ord_status": row["status"]}
         fields["time_in_force"] = TimeInForce[row["time_in_force"]]
         if "TRAILING" in row["ord_type"]:  # Its stop price moves without an event.
@@ -71,9 +73,20 @@ def _check_orders(db, truth):
     truth.check_live_orders(NAME, live)
 
 
+def _check_links(db, truth):
+    """The history of any order of a link has all of its orders."""
+    for life in dict.fromkeys(truth.lives.values()):
+        if life.link.bits:
+            rows = rows_of(db, reports.TICKET, ALL_DAYS._replace(order_id=life.last.order_id))
+            shown = [(row["order_id"], row["link_id"]) for row in rows if row["what"] == "ACCEPTED"]
+            link_id = life.link.link_id
+            expected = [(link_id + place, link_id) for place in range(life.link.size)]
+            agree(NAME, "the orders of a link", shown, expected, f"link {link_id}")
+
+
 def _check_positions(db, truth):
     for account_id, view in truth.accounts.items():
-        rows = _rows(db, reports.STATEMENT, ALL_DAYS._replace(account_id=account_id))
+        rows = rows_of(db, reports.STATEMENT, ALL_DAYS._replace(account_id=account_id))
         shown = {
             row["symbol"]: (_amount(row["position"]), row["cost"], row["realised"])
             for row in rows

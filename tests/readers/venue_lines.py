@@ -103,6 +103,7 @@ def day_limits(dice):
     limit = dice.choice(("fills=1", "fills=2", "value=50.00", "loss=0.01"))
     yield f"admin day limits {who} {limit}"
     yield from order_lines.gap(dice)
+    yield from order_lines.enter(dice, who, f"buy {dice.quantity()} {dice.symbol} @ market", "ioc")
     dice.soon(f"admin day limits {who} default=loss,value,fills")
     dice.soon(f"admin revives account {who}")
 

@@ -9,13 +9,14 @@ from fractions import Fraction
 
 from oms.lab.why import explain
 from oms.messages.enums import EventKind, OrdType
-from oms.messages.reasons import RestatedReason
+from oms.messages.reasons import CancelReason, RestatedReason
 from tests.readers.truth import agree
 
 NAME = "oms why"
 ORDERS_MAX = 4
 FILLED = re.compile(r"filled ([\d,.]+) at ([\d,.]+), ([\d,.]+) open")
 BUSTED = re.compile(r"([\d,.]+) of the filled quantity busted")
+CAUSE = re.compile(r"because the (?:entry|leg), order (\d+),")
 STEP = re.compile(r"triggered|filled")
 OUTCOME = re.compile(r"([\d,.]+) filled")
 
@@ -25,6 +26,7 @@ def check(stage, truth):
         truth.lives[event.order_id]
         for event in truth.events
         if event.kind in {EventKind.ORDER_RESTATED, EventKind.TRADE_BUSTED}
+        or (event.kind, event.reason) == (EventKind.ORDER_CANCELED, CancelReason.LINKED)
     }
     lives = sorted(
         dict.fromkeys(truth.lives.values()), key=lambda life: (life not in changed, not life.fills)
@@ -56,6 +58,7 @@ def _check_order(why, life, truth):
         said = OUTCOME.match(why.became)
         total = sum(life.fills[event.match_id][1] for event in fills)
         agree(NAME, "the filled quantity", _amount(said[1]) if said else 0, total, about)
+    _check_link(why, life, truth, about)
     busted = sum(life.fills[one.match_id][1] for one in fills if one.match_id in life.busts)
     said = BUSTED.search(why.became)
     agree(NAME, "the busted quantity", _amount(said[1]) if said else 0, busted, about)
@@ -77,3 +80,21 @@ def _check_order(why, life, truth):
         agree(NAME, "a fill", (_amount(price), _amount(qty)), expected, about)
         open_qty = event.leaves_qty * expected[1] / event.qty
         agree(NAME, "the open quantity after a fill", _amount(left), open_qty, about)
+
+
+def _check_link(why, life, truth, about):
+    """Each LINKED cancel must name another order of the same link."""
+    view = truth.live.get(life.last.order_id)
+    is_dormant = view is not None and view.is_dormant
+    agree(NAME, "whether an order is dormant", "dormant" in why.became, is_dormant, about)
+    if any(label == "..." for label, _ in why.lines):
+        return
+    cancels = [
+        event
+        for event in truth.events[life.last.event_seq - truth.events[0].event_seq :]
+        if (event.kind, event.reason) == (EventKind.ORDER_CANCELED, CancelReason.LINKED)
+        and event.order_id == life.last.order_id
+    ]
+    causes = [truth.lives[int(found[1])] for _, text in why.lines if (found := CAUSE.search(text))]
+    others = [one.link.link_id for one in causes if one is not life]
+    agree(NAME, "the causes of LINKED cancels", others, [life.link.link_id] * len(cancels), about)

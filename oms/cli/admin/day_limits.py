@@ -10,7 +10,7 @@ from oms.local.decimals import to_money, to_text
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import DayLimit
-from oms.messages.trips import Trip
+from oms.messages.trips import trip_of
 
 DAY_FIELDS: Final = {
     "max-day-loss": DayLimit.LOSS,
@@ -91,8 +91,5 @@ def _figure(bit: DayLimit, amount: int) -> str:
 
 def trip_line(account: views.AccountView) -> str:
     """Describe the account's trip with its figures. The text is empty if there is no trip."""
-    day = account.day_limits
-    if not day.tripped_by:
-        return ""
-    trip = Trip(account.account_id, DayLimit(day.tripped_by), day.tripped_used, day.tripped_limit)
-    return f"tripped to close-only by a daily limit: {trip.figures}"
+    trip = trip_of(account)
+    return "" if trip is None else f"tripped to close-only by a daily limit: {trip.figures}"

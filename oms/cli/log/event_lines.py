@@ -13,11 +13,12 @@ import msgspec
 from oms.cli.texts import inert, plain, utc_text
 from oms.local.decimals import SCALE, price_text, quantity_text, to_text
 from oms.messages import views, words
-from oms.messages.enums import CommandKind, EventKind, LaterKind, OrdType
+from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType
+from oms.messages.links import membership_at
 from oms.messages.order import REFUSALS, happened, read_event
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
-from oms.messages.trips import trip_at
+from oms.messages.trips import is_canceled_by_trip, trip_at
 from oms.messages.words import Words
 
 _K = EventKind
@@ -51,6 +52,7 @@ _REASONS: Final[dict[int, Words]] = {
     _K.PHASE_CHANGED: words.PHASES,
 }
 _COMMANDS: Final = Words(CommandKind, LaterKind)
+_DORMANT: Final = int(EventFlag.DORMANT)
 _BLANKS: Final = "\0 "
 _TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond
 _WRITTEN: Final = frozenset(("user", "account", "symbol", "client_order_id"))  # by somebody
@@ -75,6 +77,9 @@ class EventLine(msgspec.Struct, frozen=True, omit_defaults=True):
     order: int = 0  # UserRefNum
     client_order_id: str = ""
     explanation: str = ""  # of a refused request: a sentence with the figures
+    link_id: int = 0
+    link_role: str = ""
+    dormant: bool = False  # The order is open, but waits for its link's entry or its auction.
 
 
 class LogNames(NamedTuple):
@@ -126,7 +131,9 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
     price = _price(event.price, scale) if event.price else ""  # of a cancel: it was at market
     if event.ord_type == OrdType.MARKET:
         price = "market"
-    explained = refusal_at(data, offset, (SCALE - scale, scale)).text if kind in REFUSALS else ""
+    explained, link = "", membership_at(data, offset)
+    if kind in REFUSALS or is_canceled_by_trip(event):
+        explained = refusal_at(data, offset, (SCALE - scale, scale)).text
     return EventLine(
         event.event_seq,
         time,
@@ -142,6 +149,9 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
         order=event.user_ref_num,
         client_order_id=client_order_id,
         explanation=explained,
+        link_id=link.link_id,
+        link_role=link.role,
+        dormant=bool(leaves and event.flags & _DORMANT),
     )
 
 
@@ -157,6 +167,12 @@ def text_line(line: EventLine) -> str:
         end += f" {line.explanation}"  # the wrong field
     elif line.what == WORDS[_K.ACCOUNT_TRIPPED]:
         end += f" {line.explanation.rpartition(': ')[2]}"  # the figures
+    elif line.what == WORDS[_K.ORDER_CANCELED] and line.explanation:
+        end += " DAY_LIMIT"
+    if line.link_id:
+        end = f"{end} link {line.link_id}".lstrip()
+    if line.dormant:
+        end = f"{end} dormant".lstrip()
     owner = f"{line.user:6} {line.account:4}"
     return plain(f"{line.time[_TIME_OF_DAY]} {owner} {line.what:9} {order} {end}".rstrip())
 

@@ -113,7 +113,8 @@ def order(
 ) -> None:  # fmt: skip
     """Show the complete history of one order.
 
-    A rejected order has no order ID, so specify its client order ID.
+    The history of a linked order includes the other orders of its link. A rejected order has no
+    order ID, so specify its client order ID.
 
     Example: oms report order 4711
     """
