@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.relay import dial
-from oms.chaos.trader import Door, Gateways, OrderRequest, Trader
+from oms.chaos.trader import Door, Gateways, Leg, OrderRequest, Trader
 from oms.check.fix_recorder import FixRecorder, RecordedFixConnection
 from oms.check.history import Clock
 from oms.client.fix_session import BrokenSession, FixSession, Message
@@ -123,6 +123,9 @@ class FixTrader(Trader):
             self._open.pop(name, None)
 
     def _send(self, wanted: OrderRequest, *first: tuple[bytes, bytes]) -> None:
+        if wanted.legs:
+            self._write(self._session.send(b"E", [*first, *_list_of(wanted)], time.time_ns()))
+            return
         sent_at = time.strftime("%Y%m%d-%H:%M:%S", time.gmtime(wanted.at_s))
         body = [
             *first, (b"11", wanted.name.encode()), (b"55", wanted.symbol.encode()),
@@ -135,3 +138,23 @@ class FixTrader(Trader):
             body += [(b"38", qty), (b"40", b"2"), (b"44", price)]
         msg_type = b"D" if not wanted.meant else b"G" if wanted.qty else b"F"
         self._write(self._session.send(msg_type, body, time.time_ns()))
+
+
+def _list_of(bracket: OrderRequest) -> list[tuple[bytes, bytes]]:
+    """The body of a NewOrderList whose first order triggers the others."""
+    orders = [Leg(bracket.name, bracket.price), *bracket.legs]
+    count = b"%d" % len(orders)
+    body = [
+        (b"66", bracket.name.encode()), (b"394", b"3"), (b"1385", b"2"), (b"68", count),
+        (b"73", count),
+    ]  # fmt: skip
+    for number, order in enumerate(orders, 1):
+        is_buy = bracket.is_buy == (number == 1)
+        body += [
+            (b"11", order.name.encode()), (b"67", b"%d" % number), (b"55", bracket.symbol.encode()),
+            (b"54", b"1" if is_buy else b"2"), (b"38", b"%d" % bracket.qty),
+            (b"40", b"4" if order.stop_price else b"2"), (b"44", order.price.encode()),
+        ]  # fmt: skip
+        if order.stop_price:
+            body.append((b"99", order.stop_price.encode()))
+    return body

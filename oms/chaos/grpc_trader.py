@@ -151,6 +151,8 @@ def _call_of(method: str, target: str, body: bytes) -> tuple[str, Message]:
         return "CreateToken", ParseDict(said, pb.TokenRequest())
     if target == http_trader.ORDERS:
         return "EnterOrder", ParseDict(said, pb.OrderEntry())
+    if target == http_trader.LINKS:
+        return "EnterLink", ParseDict(said, pb.LinkEntry())
     assert target.startswith(http_trader.NAMED), target
     (name,) = parse_qs(target.partition("?")[2])["client_order_id"]
     order = pb.OrderWanted(client_order_id=name)
@@ -173,6 +175,8 @@ def _reason_of(error: grpc.aio.AioRpcError) -> str:
 def _plain(message: Message) -> dict[str, object]:
     """A message as a dict, with None for empty fields, as by HTTP."""
     said: dict[str, object] = MessageToDict(message, preserving_proto_field_name=True)
+    if isinstance(message, pb.Link):
+        said |= {"entry": _plain(message.entry), "legs": [_plain(leg) for leg in message.legs]}
     return dict.fromkeys(message.DESCRIPTOR.fields_by_name) | said
 
 

@@ -33,6 +33,7 @@ ANSWER_S: Final = 8.0  # the gateway gives up after six
 SILENT_S: Final = 3.0  # without a message, which a stream sends every second
 TOKENS: Final = "/v1/tokens"
 ORDERS: Final = "/v1/orders"
+LINKS: Final = "/v1/links"
 NAMED: Final = "/v1/orders/by-client-order-id?client_order_id="
 _REFUSED: Final = 400
 # Errors with which the outcome is unknown, or the request never left the gateway.
@@ -48,6 +49,11 @@ class _Order(msgspec.Struct):
     symbol: str
     side: str
     ord_status: str
+
+
+class _Link(msgspec.Struct):
+    entry: _Order
+    legs: list[_Order]
 
 
 class _Problem(msgspec.Struct):
@@ -198,7 +204,11 @@ class HttpTrader(Trader):
 
     def _is_decided(self, wanted: OrderRequest, answer: Answer) -> bool:
         is_accepted = answer.status < _REFUSED
-        if is_accepted:
+        if is_accepted and wanted.legs:
+            link = msgspec.json.decode(answer.body, type=_Link)
+            for order in (link.entry, *link.legs):
+                self._note_order(order)
+        elif is_accepted:
             self._note_order(msgspec.json.decode(answer.body, type=_Order))
         else:
             code = msgspec.json.decode(answer.body, type=_Problem).code
@@ -276,5 +286,14 @@ def _request_of(wanted: OrderRequest) -> tuple[str, str, bytes]:
     }  # fmt: skip
     if wanted.meant:
         return "PATCH", NAMED + wanted.meant, json.dumps(terms).encode()
-    side = "BUY" if wanted.is_buy else "SELL"
-    return "POST", ORDERS, json.dumps(terms | {"symbol": wanted.symbol, "side": side}).encode()
+    side, other_side = ("BUY", "SELL") if wanted.is_buy else ("SELL", "BUY")
+    entry = terms | {"symbol": wanted.symbol, "side": side}
+    if not wanted.legs:
+        return "POST", ORDERS, json.dumps(entry).encode()
+    legs = [
+        entry
+        | {"client_order_id": leg.name, "side": other_side, "price": leg.price}
+        | ({"ord_type": "STOP_LIMIT", "stop_price": leg.stop_price} if leg.stop_price else {})
+        for leg in wanted.legs
+    ]
+    return "POST", LINKS, json.dumps({"entry": entry, "legs": legs}).encode()

@@ -24,11 +24,21 @@ from oms.wire.fix_values import write_decimal
 WINDOW: Final = 16  # requests without an answer
 OPEN_MAX: Final = 24  # open orders; with more, one is canceled or replaced
 CANCEL_SHARE: Final = 0.5
+BRACKET_SHARE: Final = 0.2  # of the new orders
+LEG_TICKS_MAX: Final = 3  # between the entry and a leg
 SPREAD_TICKS: Final = 4
 LOTS: Final = (100, 200, 300)
 _PRICE_SCALE: Final = 4
 Door = tuple[str, int]  # a gateway's address for its clients
 Headers = Sequence[tuple[str, str]]
+
+
+class Leg(NamedTuple):
+    """A leg of a bracket. It has the entry's quantity and the opposite side."""
+
+    name: str
+    price: str
+    stop_price: str = ""  # empty: a limit order
 
 
 class OrderRequest(NamedTuple):
@@ -41,6 +51,7 @@ class OrderRequest(NamedTuple):
     qty: int  # 0: a cancel
     price: str
     at_s: int  # since 1970
+    legs: tuple[Leg, ...] = ()  # With legs, the new order is the entry of a bracket.
 
 
 class Gateways(NamedTuple):
@@ -125,17 +136,31 @@ class Trader(ABC):
 
     def _request(self, meant: str, symbol: str, *, is_buy: bool, cancels: bool = False) -> None:
         self._count += 1
-        qty, price = (0, "") if cancels else self._random_terms(symbol, is_buy=is_buy)
         name = f"{self.name}-{self._count}"
-        wanted = OrderRequest(name, meant, symbol, is_buy, qty, price, int(time.time()))
+        wanted = OrderRequest(name, meant, symbol, is_buy, 0, "", int(time.time()))
+        if not cancels:
+            wanted = self._with_random_terms(wanted)
         self._waiting[name] = wanted
-        if qty:
+        if wanted.qty:
             self._tally.sent += 1
             self._sent_ns[name] = time.perf_counter_ns()
         self._send(wanted)
 
-    def _random_terms(self, symbol: str, *, is_buy: bool) -> tuple[int, str]:
-        quoted = next(one for one in self._market.instruments if one.symbol == symbol)
-        away = self._draw.randint(-1, SPREAD_TICKS)
-        price = write_decimal(quoted.at(-away if is_buy else away), _PRICE_SCALE).decode()
-        return self._draw.choice(LOTS), price
+    def _with_random_terms(self, wanted: OrderRequest) -> OrderRequest:
+        quoted = next(one for one in self._market.instruments if one.symbol == wanted.symbol)
+        draw, away = self._draw, self._draw.randint(-1, SPREAD_TICKS)
+
+        def price(ticks_of_profit: int = 0) -> str:
+            ticks = ticks_of_profit - away
+            return write_decimal(
+                quoted.at(ticks if wanted.is_buy else -ticks), _PRICE_SCALE
+            ).decode()
+
+        legs: tuple[Leg, ...] = ()
+        if not wanted.meant and draw.random() < BRACKET_SHARE:
+            profit, loss = draw.randint(1, LEG_TICKS_MAX), draw.randint(1, LEG_TICKS_MAX)
+            legs = (
+                Leg(f"{wanted.name}-profit", price(profit)),
+                Leg(f"{wanted.name}-loss", price(-loss - LEG_TICKS_MAX), price(-loss)),
+            )
+        return wanted._replace(qty=draw.choice(LOTS), price=price(), legs=legs)

@@ -39,6 +39,16 @@ def is_near_enough(sent: bytes, told: bytes) -> bool:
     return is_same and _has_terms_as_sent(sent, told)
 
 
+def is_linked(sent: bytes) -> bool:
+    """Whether an Enter Order message is part of a link."""
+    try:
+        return len(sent) > _SENT_BYTES and Tag.LINK_PLACE in dict(
+            parse_appendage(sent[_SENT_BYTES:])
+        )
+    except ProtocolError:
+        return False
+
+
 def _has_terms_as_sent(sent: bytes, told: bytes) -> bool:
     """Whether the returned terms are as sent. A trailing stop's price depends on the market."""
     if len(told) == _TOLD_BYTES:

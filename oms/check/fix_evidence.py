@@ -19,7 +19,8 @@ Fields = dict[bytes, bytes]
 
 _LOGOUT: Final = b"5"
 _OF_STATUS: Final = b"0"
-_ENTERING: Final = frozenset((b"D", b"G"))
+_LIST: Final = b"E"
+_ENTERING: Final = frozenset((b"D", b"G", _LIST))
 _REQUESTS: Final = _ENTERING | {b"F", b"q"}
 _PER_SENDING: Final = frozenset((b"9", b"10", b"43", b"52", b"122"))  # others never change
 
@@ -42,7 +43,7 @@ class Line:
         self.time = answer.fields.get(b"52", b"")
         self.told: list[ReceivedMessage] = []
         self.times: dict[int, int] = {}  # when each new message was received, by number
-        self.sent: dict[int, bytes] = {}  # ClOrdID by MsgSeqNum
+        self.sent: dict[int, list[bytes]] = {}  # ClOrdIDs by MsgSeqNum
         self.next_new = answer.following
         self.next_again = 0
         self.wishes = {asked}  # numbers from which on messages had to be repeated
@@ -55,6 +56,7 @@ class FixEvidence(Owned):
         super().__init__(comp_id)
         self.lines: list[Line] = []
         self.sent: dict[bytes, int] = {}  # ClOrdID of new orders and replaces -> first written
+        self.sent_as_linked: dict[bytes, set[bool]] = {}  # whether it was part of a list
         self.answered: set[bytes] = set()  # ClOrdIDs with a report
         self.accepted: set[bytes] = set()
 
@@ -115,11 +117,14 @@ class _Reader:
         elif msg_type == b"2":
             line.wishes.add(_number(fields, b"7"))
         elif msg_type in _REQUESTS:
-            name = fields.get(b"11", b"")
-            line.sent[_number(fields, b"34")] = name
-            if msg_type in _ENTERING:
-                now_ns = frame.monotonic_ns if self._is_timed else 0
+            names = [fields.get(b"11", b"")]
+            if msg_type == _LIST:
+                names = [value for tag, value in parse(frame.body) or [] if tag == b"11"]
+            line.sent[_number(fields, b"34")] = names
+            now_ns = frame.monotonic_ns if self._is_timed else 0
+            for name in names if msg_type in _ENTERING else ():
                 evidence.sent[name] = min(evidence.sent.get(name, NEVER_NS), now_ns)
+                evidence.sent_as_linked.setdefault(name, set()).add(msg_type == _LIST)
 
     def _note_received(self, frame: Frame, fields: Fields) -> None:
         evidence, msg_type, number = self._evidence, fields.get(b"35", b""), frame.out_seq

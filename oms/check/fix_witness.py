@@ -12,6 +12,7 @@ import msgspec
 
 from oms.check.evidence import NEVER_NS, recorded
 from oms.check.fix_evidence import Fields, FixEvidence, FixStories, Line, ReceivedMessage
+from oms.check.link_rules import contradiction
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
 from oms.messages.enums import EventKind, Protocol
@@ -97,6 +98,11 @@ class FixWitness:
             session.line = session.by_logon.get((out_seq, time))
         elif own is not None:
             self._note_outcome(stream, evidence, kind, own.client_order_id)
+            sent = evidence.sent_as_linked.get(own.client_order_id, ())
+            is_entry = kind == _K.ORDER_ACCEPTED and evidence.is_complete
+            if is_entry and (text := contradiction(sent, events, offset)):
+                name = own.client_order_id.decode("latin-1")
+                self._stories.note(Kind.CONTRADICTED, evidence, f"order {name} {text}")
         if session.line is not None:
             told_ns = session.line.times.get(out_seq, NEVER_NS)
             self._real_time.note_told(told_ns, evidence.user, out_seq)
@@ -194,7 +200,7 @@ def _passed(line: Line) -> set[bytes]:
     """Requests before the last answered one of the same connection."""
     answers = {told.fields.get(b"11") for told in line.told if b"43" not in told.fields}
     refused = {told.fields.get(b"45") for told in line.told}  # by Reject, or as not supported
-    requests = sorted(line.sent.items())
+    requests = [(number, name) for number, names in line.sent.items() for name in names]
     last = max((number for number, name in requests if name in answers), default=0)
     return {name for number, name in requests if number < last and b"%d" % number not in refused}
 

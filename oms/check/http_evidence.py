@@ -6,7 +6,7 @@ missing or repeated, also after a new connection; a number has the same content 
 
 import contextlib
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, Generic, NamedTuple, TypeVar
 
 import msgspec
 
@@ -16,6 +16,8 @@ from oms.check.verdict import Kind, Verdict
 
 _ORDERS: Final = "orders:"  # such a channel's name continues with the account
 _ENTERING: Final = b"POST /v1/orders"
+_ENTERING_LINK: Final = b"POST /v1/links"
+_CANCELING_LINK: Final = b"DELETE /v1/links"
 _ABOUT_ONE: Final = (b"PATCH ", b"DELETE ")
 _REFUSED: Final = 400
 _FAILED: Final = 500
@@ -25,6 +27,7 @@ _UNDECIDED: Final = frozenset({
     "UNKNOWN_CREDENTIALS", "CLOCK_SKEW", "TOO_MANY_REQUESTS", "NOT_YET",
     "CLIENT_ORDER_ID_USED", "NOT_FOUND",
 })  # fmt: skip
+_T = TypeVar("_T")
 
 
 class Order(msgspec.Struct, frozen=True, gc=False):
@@ -65,6 +68,26 @@ class _Named(msgspec.Struct, frozen=True, gc=False):
 
     client_order_id: str | None = None
     code: str = ""
+    take_profit: object = None  # This or `stop_loss` makes an order the entry of a link.
+    stop_loss: object = None
+
+
+class _LinkOf(msgspec.Struct, Generic[_T], frozen=True):
+    """The orders of a link, in a request or in its response."""
+
+    legs: list[_T]
+    entry: _T | None = None
+
+    @property
+    def orders(self) -> list[_T]:
+        return self.legs if self.entry is None else [self.entry, *self.legs]
+
+
+class _Request(NamedTuple):
+    """A request about one order or link. An order without a client order ID has an empty name."""
+
+    names: list[str]
+    is_link: bool = False  # The response is a link.
 
 
 class HttpEvidence(Owned):
@@ -73,6 +96,7 @@ class HttpEvidence(Owned):
     def __init__(self, user: str) -> None:
         super().__init__(user)
         self.sent: dict[str, int] = {}  # when each client order id was first sent
+        self.sent_as_linked: dict[str, set[bool]] = {}  # whether it was part of a link
         self.accepted: dict[str, int] = {}  # when it was first accepted
         self.shown: dict[str, str] = {}  # the order_id in the answer
         self.refused: set[str] = set()
@@ -104,7 +128,7 @@ class _Reader:
         self._stories = stories
         self._evidence = evidence
         self._is_timed = is_timed
-        self._asked: dict[int, str | None] = {}  # by connection; None: not about a single order
+        self._asked: dict[int, _Request | None] = {}  # by connection; None: another request
         self._words: dict[str, bytes] = {}  # the first request with each client order id
         self._reused: set[str] = set()  # used by different requests
         self._last: dict[tuple[int, str], int] = {}  # the last number by connection and channel
@@ -129,38 +153,61 @@ class _Reader:
 
     def _note_request(self, frame: Frame) -> None:
         line, _, body = frame.body.partition(b"\n")
-        if not line.startswith(_ABOUT_ONE) and line != _ENTERING:
+        if not line.startswith(_ABOUT_ONE) and line not in {_ENTERING, _ENTERING_LINK}:
             self._asked[frame.connection] = None
             return
-        name = ""
+        orders: list[_Named] = []
         with contextlib.suppress(msgspec.MsgspecError):  # the client sent an invalid request
-            name = msgspec.json.decode(body or b"{}", type=_Named).client_order_id or ""
-        if name:
-            now_ns = frame.monotonic_ns if self._is_timed else 0
-            sent = self._evidence.sent
-            sent[name] = min(sent.get(name, NEVER_NS), now_ns)
-            if self._words.setdefault(name, frame.body) != frame.body:
-                self._reused.add(name)
-        self._asked[frame.connection] = name
+            if line == _ENTERING_LINK:
+                orders = msgspec.json.decode(body, type=_LinkOf[_Named]).orders
+            else:
+                orders = [msgspec.json.decode(body or b"{}", type=_Named)]
+        is_link = line.startswith((_ENTERING_LINK, _CANCELING_LINK))
+        for order in orders:
+            if order.client_order_id:
+                has_legs = (order.take_profit, order.stop_loss) != (None, None)
+                self._note_name(order.client_order_id, frame, is_linked=is_link or has_legs)
+        names = [order.client_order_id or "" for order in orders]
+        self._asked[frame.connection] = _Request(names, is_link)
+
+    def _note_name(self, name: str, frame: Frame, *, is_linked: bool) -> None:
+        evidence, now_ns = self._evidence, frame.monotonic_ns if self._is_timed else 0
+        evidence.sent[name] = min(evidence.sent.get(name, NEVER_NS), now_ns)
+        evidence.sent_as_linked.setdefault(name, set()).add(is_linked)
+        if self._words.setdefault(name, frame.body) != frame.body:
+            self._reused.add(name)
 
     def _note_answer(self, frame: Frame, told_ns: int) -> None:
-        evidence = self._evidence
-        name = self._asked.get(frame.connection)
-        if name is None:
+        request = self._asked.get(frame.connection)
+        if request is None:
             return
         if frame.out_seq < _REFUSED:
-            order = msgspec.json.decode(frame.body, type=Order)
-            evidence.orders[order] = None
+            self._note_acceptance(request, frame.body, told_ns)
+        elif frame.out_seq < _FAILED and (names := list(filter(None, request.names))):
+            self._note_rejection(names, msgspec.json.decode(frame.body, type=_Named).code)
+
+    def _note_acceptance(self, request: _Request, body: bytes, told_ns: int) -> None:
+        evidence = self._evidence
+        if request.is_link:
+            orders = msgspec.json.decode(body, type=_LinkOf[Order]).orders
+        else:
+            orders = [msgspec.json.decode(body, type=Order)]
+        evidence.orders |= dict.fromkeys(orders)
+        if len(orders) < len(request.names):
+            text = f"a link of {len(request.names)} orders was accepted with {len(orders)}"
+            self._stories.note(Kind.CONTRADICTED, evidence.user, text)
+        for name, order in zip(request.names, orders, strict=False):
             if name:
                 evidence.accepted[name] = min(evidence.accepted.get(name, NEVER_NS), told_ns)
                 evidence.shown[name] = order.order_id
-        elif frame.out_seq < _FAILED and name:
-            code = msgspec.json.decode(frame.body, type=_Named).code
-            if code == "CLIENT_ORDER_ID_USED" and name not in self._reused:
-                text = f"an identical retry of order {name} was treated as a different order"
-                self._stories.note(Kind.CONTRADICTED, evidence.user, text)
-            elif code not in _UNDECIDED:
-                evidence.refused.add(name)
+
+    def _note_rejection(self, names: list[str], code: str) -> None:
+        is_reused = len(set(names)) < len(names) or not self._reused.isdisjoint(names)
+        if code == "CLIENT_ORDER_ID_USED" and not is_reused:
+            text = f"an identical retry of order {names[0]} was treated as a different order"
+            self._stories.note(Kind.CONTRADICTED, self._evidence.user, text)
+        elif code not in _UNDECIDED:
+            self._evidence.refused.update(names)
 
     def _note_message(self, frame: Frame, told_ns: int) -> None:
         message = msgspec.json.decode(frame.body, type=Message)

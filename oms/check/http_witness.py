@@ -12,6 +12,7 @@ import msgspec
 from oms.bounds import EVENT_BYTES
 from oms.check.evidence import NEVER_NS, recorded
 from oms.check.http_evidence import HttpEvidence, HttpStories, Message, Order, ReceivedEvent
+from oms.check.link_rules import contradiction
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
 from oms.messages.enums import EventKind, OrdStatus, OrdType, Protocol
@@ -107,6 +108,12 @@ class HttpWitness:
             self._stood.add(made.order)
             if user is not None and is_new and events[offset] in _ENTERS:
                 told_ns = self._note_entered(user, name, made.order.order_id)
+                sent = user.evidence.sent_as_linked.get(name, ())
+                is_entry = events[offset] == _K.ORDER_ACCEPTED and user.evidence.is_complete
+                if is_entry and (text := contradiction(sent, events, offset)):
+                    self._stories.note(
+                        Kind.CONTRADICTED, user.evidence.user, f"order {name} {text}"
+                    )
         if account:
             self._made[account] = number
             told = self._stories.accounts[account].get(number)

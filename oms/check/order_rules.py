@@ -20,11 +20,11 @@ from oms.check.evidence import Day, Evidence
 from oms.check.verdict import Kind, Verdict
 from oms.messages.reasons import RestatedReason
 from oms.wire import ouch_messages as m
-from oms.wire.appendage import Tag, parse_appendage
+from oms.wire.appendage import Tag, numbers_of
 from oms.wire.errors import ProtocolError
 
 # The fields after type and timestamp, as in oms/wire/ouch_messages.py; unchecked ones are skipped.
-_ACCEPTED: Final = struct.Struct(">9xIBI8xQBxQ3xB14x")  # user_ref_num to time in force, id, state
+_ACCEPTED: Final = struct.Struct(">9xIBI8xQBxQ2xBB14x")  # up to time in force, id, cross, state
 _REPLACED: Final = struct.Struct(">9xIIBI8xQBxQ3xB14x")  # the original's number before them
 _CANCELED: Final = struct.Struct(">9xIIx")
 _PREVENTED: Final = struct.Struct(">9xII14xB")
@@ -35,6 +35,7 @@ _BROKEN: Final = struct.Struct(">9xIQ")
 _REJECTED: Final = struct.Struct(">9xI2x")
 _REPLACE_SENT: Final = struct.Struct(">xIII")  # the original, the new number, the total
 
+_LENGTH_BYTES: Final = 2  # of the length before the optional fields
 _TIMESTAMP: Final = slice(1, 9)
 _MARKET: Final = m.PRICE_MARKET
 _DEAD: Final = m.STATE_DEAD
@@ -53,6 +54,11 @@ class _Order(msgspec.Struct, gc=False):
     is_over: bool
     done: int = 0  # executed (or decremented) in the whole chain of replaces
     last_match: int = 0
+    is_for_the_open: bool = False  # It may wait for the opening auction of a later day.
+
+    @property
+    def ends_with_the_day(self) -> bool:
+        return self.tif == m.TIF_DAY and not self.is_for_the_open
 
 
 _Match = tuple[str, int, int, int, bool]  # user, UserRefNum, quantity, price, is a buy
@@ -162,12 +168,13 @@ class _UserRules:
         self._verdict.note(kind, f"{self._evidence.user}: {text}")
 
     def _check_accepted(self, data: bytes, now_ns: int) -> None:
-        urn, side, qty, price, tif, order_id, state = _ACCEPTED.unpack_from(data)
+        urn, side, qty, price, tif, order_id, cross_type, state = _ACCEPTED.unpack_from(data)
         self._day.accepted.add(urn)
         self._check_first(urn)
         self._check_as_sent(urn, data, now_ns)
         self._rules.note_order_id(self._evidence.user, order_id)
-        self._orders[urn] = _Order(side, qty, price, tif, state == _DEAD or qty == 0)
+        order = self._orders[urn] = _Order(side, qty, price, tif, state == _DEAD or qty == 0)
+        order.is_for_the_open = cross_type == m.CROSS_OPENING
 
     def _check_first(self, urn: int) -> None:
         """Check the order's answer; a number of an earlier day is a new order."""
@@ -211,7 +218,9 @@ class _UserRules:
         done = 0 if old is None else old.done
         self._check_replace(urn, old_urn, now_ns, qty=qty, done=-1 if old is None else done)
         self._rules.note_order_id(self._evidence.user, order_id)
-        self._orders[urn] = _Order(side, qty, price, tif, state == _DEAD or qty == 0, done)
+        order = self._orders[urn] = _Order(side, qty, price, tif, state == _DEAD or qty == 0, done)
+        said = self._optional_fields(data[_REPLACED.size + _LENGTH_BYTES :], urn, "replaced")
+        order.is_for_the_open = said.get(Tag.CROSS_TYPE) == m.CROSS_OPENING
 
     def _check_replace(self, urn: int, old_urn: int, now_ns: int, *, qty: int, done: int) -> None:
         """Check a replace. `done`: executed before; -1: unknown."""
@@ -282,16 +291,11 @@ class _UserRules:
             order.limit = price
 
     def _check_restated(self, data: bytes, _now_ns: int) -> None:
-        """Follow a split, and a stop order that stays open at its protection price."""
+        """Follow a split, a release, and a stop order that stays open at its protection price."""
         (urn,) = _RESTATED.unpack_from(data)
-        try:
-            options = parse_appendage(data[_RESTATED.size :])
-        except ProtocolError:
-            self._note(Kind.CONTRADICTED, f"order {urn} was restated with malformed fields")
-            return
-        said = {tag: value for tag, value in options if isinstance(value, int)}
-        is_split = Tag.EXECUTED_QUANTITY in said
-        if not is_split and said.get(Tag.VENUE_REASON) != RestatedReason.PROTECTED:
+        said = self._optional_fields(data[_RESTATED.size :], urn, "restated")
+        is_split, reason = Tag.EXECUTED_QUANTITY in said, said.get(Tag.VENUE_REASON)
+        if not is_split and reason not in {RestatedReason.PROTECTED, RestatedReason.RELEASED}:
             return
         order = self._living(urn, "restated")
         if order is None:
@@ -300,9 +304,16 @@ class _UserRules:
         leaves = said.get(Tag.DISPLAY_QUANTITY, 0)
         if is_split:
             order.leaves, order.done = leaves, said[Tag.EXECUTED_QUANTITY]
-        elif leaves != order.leaves:
+        elif reason == RestatedReason.PROTECTED and leaves != order.leaves:
             text = f"order {urn} was restated with {leaves} open instead of {order.leaves}"
             self._note(Kind.CONTRADICTED, text)
+
+    def _optional_fields(self, appendage: bytes, urn: int, what: str) -> dict[int, int]:
+        try:
+            return numbers_of(appendage)
+        except ProtocolError:
+            self._note(Kind.CONTRADICTED, f"order {urn} was {what} with malformed fields")
+            return {}
 
     def _check_broken(self, data: bytes, _now_ns: int) -> None:
         urn, match_id = _BROKEN.unpack_from(data)
@@ -317,7 +328,7 @@ class _UserRules:
     def _check_day_end(self, data: bytes, _now_ns: int) -> None:
         if data[9:10] == _DAY_END and self._is_whole:
             for urn, order in self._orders.items():
-                if order.tif == m.TIF_DAY and not order.is_over:
+                if order.ends_with_the_day and not order.is_over:
                     self._note(
                         Kind.IMPOSSIBLE, f"day order {urn} was still open after the end of its day"
                     )
@@ -327,7 +338,7 @@ class _UserRules:
         order = self._orders.get(urn)
         if order is None and urn in self._earlier:
             order = self._orders[urn] = self._earlier.pop(urn)
-            if order.tif == m.TIF_DAY:
+            if order.ends_with_the_day:
                 self._note(Kind.IMPOSSIBLE, f"order {urn} from an earlier day is still open")
         return order
 

@@ -44,6 +44,7 @@ class Verdict(msgspec.Struct, kw_only=True):
     unread: int = 0  # in the log after the last message that its client received
     unanswered: int = 0  # orders without an answer at their client
     unknown_resolved: int = 0  # of these, orders with an outcome in the log
+    links: int = 0  # in the log, whoever entered them
     entries: int = 0
     commands: int = 0
     seconds: float = 0.0

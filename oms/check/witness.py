@@ -13,11 +13,13 @@ from typing import Final
 import msgspec
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES, SYMBOL_BYTES_MAX
+from oms.check.as_sent import is_linked
 from oms.check.evidence import Day, Evidence, recorded
 from oms.check.fix_evidence import FixStories
 from oms.check.fix_witness import FixWitness
 from oms.check.http_evidence import HttpStories
 from oms.check.http_witness import HttpWitness
+from oms.check.link_rules import LinkRules, contradiction
 from oms.check.older_gateways import as_sent_by_0_28
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
@@ -26,6 +28,7 @@ from oms.messages.enums import CommandKind, EventKind, Protocol
 from oms.messages.event_records import pick
 from oms.messages.reasons import CancelReason
 from oms.reference.engine import Engine
+from oms.wire import ouch_messages as m
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 
 IsSkipped = Callable[[int, bytes], bool]  # log index, batch
@@ -34,7 +37,10 @@ _EVENT: Final = pick("kind", "reason", "session_id", "out_seq", "client_seq", "u
 _COMMAND: Final = records.pick(CommandKind.NEW_ORDER, "kind", "session_id", "user_ref_num")
 
 _NAME: Final = int(CommandKind.ORDER_NAME)  # belongs to the command after it
-_ENTERING: Final = frozenset((int(CommandKind.NEW_ORDER), int(CommandKind.REPLACE_ORDER)))
+_MEMBER: Final = int(CommandKind.LINK_MEMBER)  # likewise
+_ENTERING: Final = frozenset(
+    (int(CommandKind.NEW_ORDER), int(CommandKind.REPLACE_ORDER), _MEMBER, int(CommandKind.NEW_LINK))
+)
 _OUTCOMES: Final = frozenset(
     (int(EventKind.ORDER_ACCEPTED), int(EventKind.ORDER_REPLACED), int(EventKind.ORDER_REJECTED))
 )
@@ -81,6 +87,7 @@ class Witness:
         self._date = b""
         self._midnight_ns = 0
         self._real_time = RealTime(verdict)
+        self._links = LinkRules(verdict)
         self._fix = FixWitness(fix, verdict, self._real_time)
         self._http = HttpWitness(http, verdict, self._real_time)
 
@@ -93,7 +100,7 @@ class Witness:
                 engine.skip_to(log_index)
                 continue
             kinds = batch[BATCH_HEADER_BYTES::COMMAND_BYTES]
-            verdict.commands += len(kinds) - kinds.count(_NAME)
+            verdict.commands += len(kinds) - kinds.count(_NAME) - kinds.count(_MEMBER)
             made = engine.apply(log_index, batch)
             self._read_commands(batch)
             if made:
@@ -164,6 +171,8 @@ class Witness:
             self._compare(stream, packet[SOUP_HEADER_BYTES:], out_seq)
             if kind in _OUTCOMES:
                 self._note_outcome(stream, kind, urn, out_seq)
+                if kind == _ACCEPTED:
+                    self._check_link(stream, urn, events, offset)
             elif kind == _CANCELED and reason == _BY_USER and client_seq:
                 sent_ns = stream.day.first_cancel(urn)
                 self._real_time.note_sent(sent_ns, "cancel of", urn, stream.user.evidence.user)
@@ -172,6 +181,7 @@ class Witness:
                 self._real_time.note_told(told_ns, stream.user.evidence.user, out_seq)
         self._date, self._midnight_ns = date, midnight_ns
         self._http.hear(events)
+        self._links.hear(events)
 
     def _begin_stream(self, session_id: int) -> _Stream:
         user = self._users[session_id]
@@ -202,6 +212,12 @@ class Witness:
         elif kind == _ACCEPTED and evidence.is_complete and out_seq > evidence.base:
             text = f"{evidence.user}: order {urn} is in the log, but no client sent it"
             self._verdict.note(Kind.INVENTED, text)
+
+    def _check_link(self, stream: _Stream, urn: int, events: bytes, offset: int) -> None:
+        evidence = stream.user.evidence
+        sent = [is_linked(one) for one in stream.day.sent_under(urn, m.EnterOrder.TYPE)]
+        if evidence.is_complete and (text := contradiction(sent, events, offset)):
+            self._verdict.note(Kind.CONTRADICTED, f"{evidence.user}: order {urn} {text}")
 
     def _check_money_and_shares(self) -> None:
         totals = self._engine.totals()

@@ -125,6 +125,8 @@ def _verdict_lines(verdict: Verdict) -> Iterator[str]:
         f"log: {verdict.entries:,} entries, {verdict.commands:,} commands; replayed and compared "
         f"in {verdict.seconds:.1f} s"
     )
+    if verdict.links:
+        yield f"{verdict.links:,} links in the log were checked"
     if verdict.unanswered:
         yield (
             f"{verdict.unanswered:,} orders have no response; the log has an outcome for "

@@ -66,7 +66,11 @@ _PRICE_AT: Final = _COMMAND["price"][0]
 _PRICE: Final = compiled(_COMMAND, ("price",), start=_PRICE_AT)
 _NAME_AT: Final = LAYOUTS[CommandKind.ORDER_NAME]["client_order_id"][0] - COMMAND_BYTES
 _ENTER: Final = (CommandKind.NEW_ORDER, CommandKind.REPLACE_ORDER, CommandKind.LINK_MEMBER)
-_ENTER_NAMED: Final = (CommandKind.NAMED_NEW_ORDER, CommandKind.NAMED_REPLACE_ORDER, CommandKind.LINK_MEMBER)
+_ENTER_NAMED: Final = (
+    CommandKind.NAMED_NEW_ORDER,
+    CommandKind.NAMED_REPLACE_ORDER,
+    CommandKind.LINK_MEMBER,
+)
 
 
 def explain(entries: Entries, name: str, user: str = "") -> "Why":
@@ -173,7 +177,7 @@ class Why:
         self._qty = self._left = order.leaves or order.order_qty
         self._ahead: int | None = -1
         self._is_dormant = False
-        self._others = why_links.OtherOrders(order.link, self._quantity)
+        self._others = why_links.OtherOrders(order, self._quantity)
         self._level: set[tuple[int, int]] = set()  # orders at the same price
         if book := engine.book(order.instrument_id, 1):
             bid, ask = (
@@ -313,6 +317,8 @@ class Why:
                 end = "canceled on request"
             elif is_canceled_by_trip(event):
                 end = "canceled by a daily limit"
+            elif event.reason == CancelReason.LINKED and cause:
+                end = "canceled by its link"
             self._add_line(event.timestamp_ns, f"{end}{because}")
             return end
         return ""

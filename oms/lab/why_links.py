@@ -8,7 +8,7 @@ from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.client.orders import cancel_text
-from oms.messages.enums import EventKind, TimeInForce
+from oms.messages.enums import EventKind, Side, TimeInForce
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.links import Membership, membership_at
 from oms.messages.order import BUSTED, CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState
@@ -16,7 +16,7 @@ from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.messages.refusals import refusal_at
 
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
-_CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED, BUSTED}
+_CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED}
 _AUCTIONS: Final[dict[int, str]] = {
     TimeInForce.AT_THE_OPEN: "opening",
     TimeInForce.AT_THE_CLOSE: "closing",
@@ -55,16 +55,18 @@ def cause_of_rejection(events: bytes, offset: int, scales: tuple[int, int]) -> s
 class OtherOrders:
     """Follows the other orders of a link, to name the one that has caused a LINKED cancel."""
 
-    def __init__(self, link: Membership, quantity_text: Callable[[int], str]) -> None:
+    def __init__(self, order: OrderState, quantity_text: Callable[[int], str]) -> None:
         self.numbers: set[int] = set()  # their UserRefNums
-        self._link = link
+        self._link = order.link
+        self._account_id, self._is_buy = order.account_id, order.side == Side.BUY
         self._quantity_text = quantity_text
         self._cause = ""  # the latest event that can cancel or reduce the order
 
     def note(self, events: bytes, offset: int) -> None:
         """Note any event of the log, in order."""
-        other = self._other_at(events, offset)
-        if other is not None:
+        if events[offset] == BUSTED:
+            self._note_bust(unpack_event(events, offset))
+        elif (other := self._other_at(events, offset)) is not None:
             event = unpack_event(events, offset)
             self.numbers.add(event.user_ref_num)
             if text := self._effect(event):
@@ -81,6 +83,14 @@ class OtherOrders:
                 return f"{_name(other, event)} was triggered"
         return self._cause
 
+    def _note_bust(self, event: Event) -> None:
+        """The bust of an order that has ended names no link. If a cancel follows the bust without
+        another cause in between, the busted order was the entry.
+        """
+        if event.account_id == self._account_id and (event.side == Side.BUY) != self._is_buy:
+            qty = self._quantity_text(event.qty)
+            self._cause = f"the entry, order {event.order_id}, had a fill of {qty} busted"
+
     def _others_after(self, events: bytes, offset: int) -> Iterator[tuple[Membership, Event]]:
         for at in range(offset, len(events), EVENT_BYTES):
             if (other := self._other_at(events, at)) is not None:
@@ -95,13 +105,13 @@ class OtherOrders:
     def _effect(self, event: Event) -> str:
         if event.kind == EXECUTED:
             return "was partly filled" if event.leaves_qty else "was filled"
-        if event.kind == BUSTED:
-            return f"had a fill of {self._quantity_text(event.qty)} busted"
         if event.kind == REPLACED:
             return f"was replaced, with {self._quantity_text(event.qty)} open"
         if event.kind != CANCELED or event.reason == CancelReason.LINKED:
             return ""
-        why = "on request" if event.reason == CancelReason.USER else f"({cancel_text(event.reason)})"
+        why = (
+            "on request" if event.reason == CancelReason.USER else f"({cancel_text(event.reason)})"
+        )
         return f"was {'reduced' if event.leaves_qty else 'canceled'} {why}"
 
 

@@ -63,7 +63,8 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         trigger: What triggers a stop order, either "LAST_TRADE" or "BEST_PRICE".
         trail: The distance of a trailing stop.
         peg_offset: The offset of a pegged order.
-        link_id: The ID of the order's link. A rejected link has no ID.
+        link_id: The ID of the order's link. It is 0 for a rejected link, and for a bust after
+            the order has ended.
         link_role: "ENTRY" or "LEG" for a linked order.
         is_dormant: Whether the order is still waiting for its link's entry or for its auction.
     """

@@ -84,7 +84,7 @@ def test_a_rejected_link_is_explained_by_the_order_that_caused_it(stage, tables)
     )  # fmt: skip
     history = rows_of(tables(), reports.TICKET, ALL_DAYS._replace(client_order_id="e"))
     assert [(row["link_id"], row["link_role"], row["reason"]) for row in history] == [
-        (None, "ENTRY", "LINK_REFUSED"), (None, "LEG", "PRICE_OFF_TICK"),
+        (None, "ENTRY", "BAD_ORDER_TYPE"), (None, "LEG", "BAD_PRICE"),
     ]  # fmt: skip
     assert why(stage, "e")[0] == (
         "BUY 1 AAPL at 10.00 (the entry of a link): rejected: order 2 of the link was rejected"
@@ -117,14 +117,19 @@ def test_the_check_accepts_a_split_after_one_leg_has_ended(stage, tables):
 def test_why_explains_dormancy_and_the_release(stage):
     play(stage, BRACKET, "bob buy 1 AAPL @ 10.00 #4 at_the_close")
     assert why(stage, 2) == [
-        "SELL 100 AAPL at 11.00 (a leg of link 1): not filled, still open and dormant at the end"
-        " of the log",
+        (
+            "SELL 100 AAPL at 11.00 (a leg of link 1): not filled, still open and dormant at the end"
+            " of the log"
+        ),
         "best bid none, best ask none",
         "dormant until the link's entry has ended and trading is continuous",
     ]
     assert "dormant until the closing auction begins" in why(stage, 4)
     play(stage, FILLS_ENTRY, "admin phase AAPL CLOSING_AUCTION")
-    assert why(stage, 2)[3:] == ["released, because the link's entry has ended", "first in the queue"]
+    assert why(stage, 2)[3:] == [
+        "released, because the link's entry has ended",
+        "first in the queue",
+    ]
     assert "released for the closing auction" in why(stage, 4)
 
 
@@ -161,7 +166,7 @@ def test_a_cancel_and_a_rejection_by_a_trip_are_explained(stage, tables):
     assert why(stage, 3, "bob")[0].endswith(f"rejected: {TRIP_TEXT}: fills 1, limit 1")
     *_, cancel = rows_of(tables(), reports.TICKET, ALL_DAYS._replace(order_id=1))
     assert (cancel["what"], cancel["reason"]) == ("CANCELED", "SYSTEM")
-    assert cancel["explanation"].startswith(TRIP_TEXT)
+    assert cancel["explanation"].startswith("the account has reached a daily limit")
     *_, tripped, canceled, _rejected = map(text_line, log_lines(stage))
     assert tripped.split()[2:] == ["tripped", "DAY_LIMIT", "fills", "1,", "limit", "1"]
     assert canceled.endswith("SYSTEM DAY_LIMIT")
@@ -183,7 +188,7 @@ def test_the_log_shows_links_and_the_new_commands(stage):
 
 def test_the_execution_feed_has_links_and_market_data_has_no_dormant_order(stage):
     executions, market_data = (Feed(stage, topic, None, 0) for topic in ("exec.2|", "md.AAPL|"))
-    play(stage, BRACKET, "bob sell 7 AAPL @ 10.50 #4 at_the_close")
+    play(stage, BRACKET, "bob sell 7 AAPL @ 10.50 #4 at_the_close", "tick 1")
     tops = [(top.bid_qty, top.ask_qty) for top in iter(lambda: market_data.next(0), None)]
     assert tops == [(100, 0)]
     play(stage, FILLS_ENTRY)

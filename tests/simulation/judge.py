@@ -4,8 +4,9 @@ While it runs, `Agreement` holds. When all is over: the oracle replays the histo
 every client is what the replay sends to this session on that day, byte for byte from the first
 message on; every order has one outcome, and an order that its client had an answer to is in the log
 exactly once; money and shares are conserved; every linearizable read includes what anybody had
-received before it was asked, and is what the oracle answers at that index. Each
-node's archive is complete and contains the oracle's events (archives.py).
+received before it was asked, and is what the oracle answers at that index. A link is entered whole
+or not at all, and its legs never fill more than its quantity. Each node's archive is complete and
+contains the oracle's events (archives.py).
 """
 
 from collections import defaultdict
@@ -15,6 +16,8 @@ from typing import Final
 import msgspec
 
 from oms.bounds import EVENT_BYTES
+from oms.check.link_rules import LinkRules
+from oms.check.verdict import Verdict
 from oms.client import orders as o
 from oms.link.directory import DirectoryIndex
 from oms.messages import link
@@ -32,6 +35,7 @@ from tests.simulation.traders import Tape, TraderProcess, Visitor
 from tests.simulation.world import World
 
 _VOID: Final = frozenset({o.OrderState.IGNORED, o.OrderState.REJECTED})
+_UNDECIDED: Final = frozenset({o.OrderState.PENDING, o.OrderState.UNKNOWN})
 
 
 class _Stream:
@@ -89,6 +93,7 @@ class Judge(Agreement):
                 stream.encode(directory.symbols)
             if isinstance(trader, TraderProcess):
                 self._compare_entries(trader, sessions[session_id])
+                self._compare_links(trader)
             last = trader.tapes[-1] if isinstance(trader, TraderProcess) else None
             for tape in trader.tapes:
                 self._compare(tape, sessions[session_id], is_last=tape is last)
@@ -97,7 +102,8 @@ class Judge(Agreement):
 
     def _replay(self, reads: dict[int, list[Read]]) -> tuple[Engine, dict[int, _Days]]:
         """The oracle's state at the end, and what it sends to each session."""
-        engine = Engine()
+        engine, verdict = Engine(), Verdict()
+        links = LinkRules(verdict)
         sessions: defaultdict[int, _Days] = defaultdict(dict)
         for log_index in range(1, max(self.history, default=0) + 1):
             if log_index not in self.history:
@@ -109,6 +115,7 @@ class Judge(Agreement):
             elif engine.apply(log_index, entry):
                 self._tell(log_index, engine, sessions)
                 self._add_to_day(engine)
+                links.hear(engine.events())
             if self.digests.get(log_index, engine.digest()) != engine.digest():
                 self._world.fault(f"the oracle has another state at {log_index}")
                 break
@@ -118,6 +125,9 @@ class Judge(Agreement):
                     expected = msgspec.structs.replace(expected, applied_index=log_index)
                 if expected != read.answer:
                     self._world.fault(f"{read.node} answered {read.answer!r}, not {expected!r}")
+        for text in verdict.examples:
+            self._world.fault(text)
+        self._world.seen["link"] += verdict.links
         return engine, sessions
 
     def _add_to_day(self, engine: Engine) -> None:
@@ -196,11 +206,18 @@ class Judge(Agreement):
                 if order.state in _VOID:
                     if order.urn in entered and order.urn not in held:
                         self._world.fault(f"{trader.user}: {order!r} is in the log")
-                elif (
-                    order.state not in {o.OrderState.PENDING, o.OrderState.UNKNOWN}
-                    and order.urn not in later
-                ):
+                elif order.state not in _UNDECIDED and order.urn not in later:
                     self._world.fault(f"{trader.user}: {order!r} is not in the log")
+
+    def _compare_links(self, trader: TraderProcess) -> None:
+        """The orders of a link that have an outcome must be all void, or all linked."""
+        for tape in trader.tapes:
+            for orders in tape.links:
+                decided = [order for order in orders if order.state not in _UNDECIDED]
+                are_void = {order.state in _VOID for order in decided}
+                link_ids = {order.link.link_id if order.link else 0 for order in decided}
+                if len(are_void) > 1 or (are_void == {False} and 0 in link_ids):
+                    self._world.fault(f"{trader.user}: only a part of {orders!r} was linked")
 
     def _compare_times(self, reads: Sequence[Read], days: dict[str, _Days]) -> None:
         """A linearizable read sees all that any client knew, and no less than an earlier read."""

@@ -47,6 +47,7 @@ def test_every_client_is_told_the_truth(seed: int, seen: Counter[str], runner: R
     print(f"seed={seed} {dict(result.done)}")
     assert not result.faults
     assert result.acknowledged > 100
+    assert result.seen["link"] > 0
     assert result.verdict is not None
     assert not result.verdict.examples
     assert result.verdict.acknowledged > 100

@@ -12,6 +12,7 @@ from oms.check.history import Recorder
 from oms.client import orders as o
 from oms.client.aio import CLIENT_SILENT_S
 from oms.client.errors import ClientError
+from oms.client.links import OrderRequest
 from oms.client.session import SessionState
 from oms.messages.enums import Side
 from tests.simulation.client_histories import ClientHistories
@@ -34,6 +35,7 @@ class Tape:
         self.connection = client.taped
         self.session = client.session
         self.orders: list[o.Order] = []
+        self.links: list[list[o.Order]] = []  # the orders with which each link was sent
 
 
 class WatchedClient(TapedClient):
@@ -142,6 +144,8 @@ class TraderProcess(LoopProcess):
             order = draw.choice(orders)
             qty = order.order_qty + draw.randrange(3)
             self.tapes[-1].orders.append(client.replace(order, qty, self._price()))
+        elif self._has_terms and choice > 0.85:
+            self._enter_link(client)
         else:
             for _ in range(1 if draw.random() < 0.9 else draw.randrange(2, 12)):
                 side = draw.choice((Side.BUY, Side.SELL))
@@ -156,6 +160,25 @@ class TraderProcess(LoopProcess):
                 )  # fmt: skip
                 self._entered_ns[order.urn] = self.world.now_ns
                 self.tapes[-1].orders.append(order)
+
+    def _enter_link(self, client: WatchedClient) -> None:
+        """A bracket or a pair, with legs so close to the market that they often trade."""
+        draw = self._draw
+        symbol, qty, price = draw.choice(self._symbols), draw.randrange(1, 200), self._price()
+        side, other_side, step = draw.choice(
+            ((Side.BUY, Side.SELL, _TICK), (Side.SELL, Side.BUY, -_TICK))
+        )
+        stop_price = price - step * draw.randrange(1, 6)
+        legs = [
+            OrderRequest(symbol, other_side, qty, price + step * draw.randrange(1, 4)),
+            OrderRequest(
+                symbol, other_side, qty, stop_price - 4 * step, terms=o.Terms(stop_price=stop_price)
+            ),
+        ]
+        entry = OrderRequest(symbol, side, qty, price) if draw.random() < 0.7 else None
+        link = client.link(entry, legs, reduces=draw.random() < 0.7, protects=draw.random() < 0.7)
+        self.tapes[-1].orders += link.orders
+        self.tapes[-1].links.append([*link.orders])
 
     def _price(self) -> int:
         return _PRICE + self._draw.randrange(-8, 9) * _TICK
