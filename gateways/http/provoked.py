@@ -12,12 +12,12 @@ from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.provoked import Provoked
 
-_ENTERS: Final = ("POST", "/v1/orders")
+_ENTERS: Final = (("POST", "/v1/orders"), ("POST", "/v1/links"))
 
 
 def with_faults(route: Route, provoked: Provoked) -> Route:
     """The route; if it enters orders, with the faults that tests ask for."""
-    if (route.method, route.path) != _ENTERS:
+    if (route.method, route.path) not in _ENTERS:
         return route
     provoked.reasons = CODES
 
