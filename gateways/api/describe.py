@@ -247,8 +247,8 @@ def account(found: AccountView, names: Names, event_seq: int) -> c.Account:
         is_killed=found.is_killed,
         seq=str(event_seq),
         limits=_limits_used(found, names),
-        day_limits=[] if found.day_limits is None else _day_limits_used(found.day_limits),
-        trip=None if found.day_limits is None else _trip(found.day_limits),
+        day_limits=_day_limits_used(found.day_limits),
+        trip=_trip(found.day_limits),
     )
 
 

@@ -63,9 +63,9 @@ async def cancel(venue: Venue, asker: Asker, link_id: int, within_ms: int) -> c.
     causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
     last = max(causes, key=lambda one: one.event_seq, default=None)
     if last is not None and last.status != OrdStatus.CANCELED:
-        order = describe.order(last, venue.names)
-        text = f"the link has already ended, because order {order.order_id} is {order.ord_status}"
-        raise Refusal("ORDER_NOT_CANCELABLE", text, order=order)
+        shown = describe.order(last, venue.names)
+        text = f"the link has already ended, because order {shown.order_id} is {shown.ord_status}"
+        raise Refusal("ORDER_NOT_CANCELABLE", text, order=shown)
     return link
 
 

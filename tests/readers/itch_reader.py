@@ -65,4 +65,5 @@ def _is_for_auction(view):
 
 
 def _is_displayed(view):
-    return stands_at(view) and not view.is_hidden and not _is_for_auction(view)
+    is_public = not (view.is_hidden or view.is_dormant or _is_for_auction(view))
+    return stands_at(view) and is_public

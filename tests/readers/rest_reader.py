@@ -20,7 +20,6 @@ from oms.messages import words
 from oms.messages.enums import DayLimit, OrdType, Phase, TimeInForce, Trigger
 from oms.messages.links import Membership
 from oms.messages.terms import TERMS, Unit
-from oms.messages.views import DayLimitsView
 from oms.process_log import Log
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
@@ -237,7 +236,7 @@ class RestReader:
         account, truth = self.carry_answer(answer), self._truth
         view = truth.accounts[account_id]
         agree(self.name, "cash", Fraction(account.balances[0].cash), Fraction(view.cash, MONEY))
-        day = view.day_limits or DayLimitsView()
+        day = view.day_limits
         usage = {
             "LOSS": (Fraction(day.day_loss, MONEY), Fraction(day.max_day_loss, MONEY)),
             "VALUE": (Fraction(day.day_value, MONEY), Fraction(day.max_day_value, MONEY)),
