@@ -8,17 +8,24 @@ from typing import Final
 from uuid import UUID
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import desk
+from oms.gateways.dialects import alpaca_classes, desk, linked
 from oms.gateways.dialects.alpaca_words import WORDS, asset_id, time_ms, uuid_of
 from oms.gateways.dialects.table import Ask, Does, number
 
 _OVER: Final = WORDS.events
 _ENTER: Final = "POST /v1/orders"
+_OTHER_SALE: Final[dict[object, str]] = {"SELL": "SELL_SHORT", "SELL_SHORT": "SELL"}
+_CHANGES: Final = {  # These are the parameters of a replace, by the fields of the REST API.
+    "order_qty": "qty", "price": "limit_price", "stop_price": "stop_price", "trail": "trail",
+    "client_order_id": "client_order_id",
+}  # fmt: skip
 
 
-def order_json(one: c.Order) -> dict[str, object]:
-    kind = WORDS.types_shown[one.ord_type]
+def order_json(one: c.Order, link: c.Link | None = None) -> JsonObject:
+    """An order without its legs. `link` is its link, if it has one."""
+    kind = WORDS.types_shown[linked.shown_type(one)]
     said = dict.fromkeys((*_OVER.values(), "replaced_at", "replaced_by", "replaces", "notional"))
     if one.ord_status in _OVER:
         said[_OVER[one.ord_status]] = one.updated_at
@@ -29,15 +36,41 @@ def order_json(one: c.Order) -> dict[str, object]:
         "qty": one.order_qty, "filled_qty": one.cum_qty, "filled_avg_price": one.avg_price,
         "order_type": kind, "type": kind, "side": "buy" if one.side == "BUY" else "sell",
         "time_in_force": WORDS.times_shown[one.time_in_force], "limit_price": one.price,
-        "stop_price": one.stop_price, "status": one.ord_status.lower(), "trail_percent": None,
-        "trail_price": one.trail, "hwm": None,
+        "stop_price": one.stop_price, "status": alpaca_classes.status_of(one, link),
+        "trail_percent": None, "trail_price": one.trail, "hwm": None,
+        "order_class": alpaca_classes.class_of(link),
     } | WORDS.same["order"]  # fmt: skip
+
+
+def _with_legs(one: c.Order, link: c.Link | None) -> JsonObject:
+    """The first order of a link is the parent, and has the others as its legs."""
+    parent, *legs = [one] if link is None else linked.orders_of(link)
+    if not legs or parent.order_id != one.order_id:
+        return order_json(one, link)
+    return order_json(parent, link) | {"legs": [order_json(leg, link) for leg in legs]}
+
+
+async def _look_up_link(ask: Ask, one: c.Order, *, is_nested: bool = True) -> JsonObject:
+    """Describe an order with what is known of its link. Raises: Refusal."""
+    link = (await linked.links_of(ask, [one])).get(one.link_id)
+    return _with_legs(one, link) if is_nested else order_json(one, link)
+
+
+def _is_nested(ask: Ask, *, default: bool) -> bool:
+    """Python's SDKs write a boolean with a capital letter. Raises: Refusal."""
+    text = ask.said.get("nested", str(default)).lower()
+    return ask._replace(said={"nested": text}).word("nested", {"true": True, "false": False})
+
+
+# ---- entry
 
 
 async def _enter_order(ask: Ask) -> object:
     said, symbol = ask.said, ask.said["symbol"]
-    if said.get("order_class", "simple") != "simple":
-        raise Refusal("NOT_OFFERED", "linked orders are not supported by this venue")
+    order_class = alpaca_classes.class_asked_for(ask)
+    if order_class == "oco":
+        link = await alpaca_classes.enter_oco(ask)
+        return _with_legs(link.legs[0], link)
     is_buy = ask.word("side", {"buy": True, "sell": False})
     if "trail_percent" in said:
         ask = ask._replace(said={**said, "trail_price": await _trail_of_percent(ask)})
@@ -53,7 +86,7 @@ async def _enter_order(ask: Ask) -> object:
         held = {one.symbol: Decimal(one.qty) for one in (await desk.held(ask)).positions}
         body["side"] = "SELL" if held.get(symbol, 0) > 0 else "SELL_SHORT"
     try:
-        return order_json(await ask.do(c.Order, _ENTER, body=body))
+        return await _submit(ask, body, order_class)
     except Refusal as refusal:
         if (refusal.code, body["ord_type"]) != ("INSUFFICIENT_CASH", "MARKET"):
             raise
@@ -62,7 +95,25 @@ async def _enter_order(ask: Ask) -> object:
         ):
             raise  # the refused order has used up its name
     body |= {"ord_type": "LIMIT", "price": price}  # what nobody sells yet waits
-    return order_json(await ask.do(c.Order, _ENTER, body=body))
+    return await _submit(ask, body, order_class)
+
+
+async def _submit(ask: Ask, body: JsonObject, order_class: str) -> JsonObject:
+    """Enter an order, with the legs that its class has. Raises: Refusal."""
+
+    async def enter(entry: JsonObject) -> JsonObject:
+        if order_class == alpaca_classes.SIMPLE:
+            return order_json(await ask.do(c.Order, _ENTER, body=entry))
+        link = await alpaca_classes.enter_with_legs(ask, entry)
+        return _with_legs(linked.orders_of(link)[0], link)
+
+    try:
+        return await enter(body)
+    except Refusal as refusal:
+        if refusal.code != "CLIENT_ORDER_ID_USED" or body["side"] not in _OTHER_SALE:
+            raise
+    # The position may have changed since the first request, and with it the kind of sale.
+    return await enter(body | {"side": _OTHER_SALE[body["side"]]})
 
 
 async def _affordable_price(ask: Ask, qty: object) -> str:
@@ -88,21 +139,31 @@ async def _trail_of_percent(ask: Ask) -> str:
     return desk.plain(max(ticks, Decimal(1)) * tick)
 
 
+# ---- existing orders
+
+
 async def _list_orders(ask: Ask) -> object:
     said = ask.said
     status = said.get("status", "open")
     symbols = set(filter(None, said.get("symbols", "").split(",")))
     first, last = time_ms(said.get("after")), time_ms(said.get("until")) or desk.now_ms(ask)
     only = {"open": status == "open"} if status in {"open", "closed"} else {}
-    rows = [
-        order_json(one)
+    orders = [
+        one
         async for page in desk.pages(ask, c.Orders, **only)
         for one in page.orders
         if (not symbols or one.symbol in symbols) and first <= desk.ms(one.created_at) <= last
     ]  # fmt: skip
+    is_nested = _is_nested(ask, default=False)
+    if is_nested:  # A leg whose parent does not match the request keeps its own row.
+        parents = {one.order_id for one in orders if one.order_id == one.link_id}
+        orders = [one for one in orders if one.order_id in parents or one.link_id not in parents]
     if said.get("direction", "desc") == "desc":
-        rows.reverse()
-    return rows[: number(said, "limit", 50)]
+        orders.reverse()
+    orders = orders[: number(said, "limit", 50)]
+    links = await linked.links_of(ask, orders)
+    describe = _with_legs if is_nested else order_json
+    return [describe(one, links.get(one.link_id)) for one in orders]
 
 
 def _order_number(ask: Ask) -> str:
@@ -114,13 +175,41 @@ def _order_number(ask: Ask) -> str:
 
 
 async def _order_by_id(ask: Ask) -> object:
-    return order_json(
-        await ask.do(c.Order, "GET /v1/orders/{order_id}", {"order_id": _order_number(ask)})
-    )
+    one = await ask.do(c.Order, "GET /v1/orders/{order_id}", {"order_id": _order_number(ask)})
+    return await _look_up_link(ask, one, is_nested=_is_nested(ask, default=True))
 
 
 async def _order_by_client_id(ask: Ask) -> object:
-    return order_json(await ask.do(c.Order, "GET /v1/orders/by-client-order-id", query=ask.said))
+    one = await ask.do(c.Order, "GET /v1/orders/by-client-order-id", query=ask.said)
+    return await _look_up_link(ask, one)
+
+
+async def _replace_order(ask: Ask) -> object:
+    """The order keeps its ID, so that it stays in its link."""
+    path, said = {"order_id": _order_number(ask)}, ask.said
+    body: JsonObject = {field: said[name] for field, name in _CHANGES.items() if name in said}
+    if "time_in_force" in said:
+        body["time_in_force"] = ask.word("time_in_force", WORDS.times)
+    if not body:
+        raise wrong_field("qty", "or another parameter to change is required", code="MISSING")
+    try:
+        _check_type(ask, await ask.do(c.Order, "GET /v1/orders/{order_id}", path))
+        one = await ask.do(c.Order, "PATCH /v1/orders/{order_id}", path, body=body)
+    except Refusal as refusal:
+        # An error about this field would otherwise call it `trail_price`, as in a new order.
+        if refusal.errors and refusal.errors[0].pointer == "/trail":
+            raise Refusal(refusal.code, refusal.detail) from None
+        raise
+    return await _look_up_link(ask, one)
+
+
+def _check_type(ask: Ask, one: c.Order) -> None:
+    """Reject the change of a price that the order's type does not have. Raises: Refusal."""
+    kind = WORDS.types_shown[one.ord_type]
+    has = {"limit_price": one.price, "stop_price": "stop" in kind, "trail": one.trail}
+    for name, is_there in has.items():
+        if name in ask.said and not is_there:
+            raise wrong_field(name, f"cannot be changed for a {kind} order")
 
 
 async def _cancel_order(ask: Ask) -> object:
@@ -140,11 +229,16 @@ async def cancel_all_orders(ask: Ask) -> object:
 _TERMS: Final = "qty limit_price stop_price trail_price trail_percent client_order_id notional"
 ORDERS: Final = {
     "POST /v2/orders": Does(
-        _enter_order, "symbol side type time_in_force", f"{_TERMS} order_class extended_hours"
+        _enter_order,
+        "symbol side type time_in_force",
+        f"{_TERMS} order_class take_profit stop_loss extended_hours",
     ),
     "GET /v2/orders": Does(_list_orders, takes="status limit after until direction nested symbols"),
     "DELETE /v2/orders": Does(cancel_all_orders),
     "GET /v2/orders:by_client_order_id": Does(_order_by_client_id, "client_order_id"),
     "GET /v2/orders/{order_id}": Does(_order_by_id, "order_id", "nested"),
+    "PATCH /v2/orders/{order_id}": Does(
+        _replace_order, "order_id", " ".join((*_CHANGES.values(), "time_in_force"))
+    ),
     "DELETE /v2/orders/{order_id}": Does(_cancel_order, "order_id"),
 }

@@ -3,12 +3,11 @@
 Messages of the API's stream are translated to Alpaca's, as JSON or as MessagePack.
 """
 
-import asyncio
 import json
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from datetime import datetime
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import msgspec
 
@@ -22,17 +21,20 @@ from oms.gateways.dialects.alpaca_orders import order_json
 from oms.gateways.dialects.alpaca_words import WORDS, execution_id
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import Ask
-from oms.gateways.dialects.talk import Talk, Told, encode, wait_for_answer
+from oms.gateways.dialects.talk import (
+    Talk,
+    Told,
+    ask_until_answered,
+    encode,
+    link_of,
+    wait_for_answer,
+)
 from oms.messages.words import NS_PER_MS
 
 _ACCOUNT: Final = "stream"
 _MARKETS: Final = ("v2/iex", "v2/sip")
-_AGAIN_S: Final = 0.2
 _MICROSECONDS: Final = len("2026-03-02T09:30:00.123456")  # as fine as MessagePack's times are here
 _REFUSED: Final = {"UNKNOWN_CREDENTIALS": (402, "auth failed"), "MALFORMED": (400, "")}
-
-
-_T = TypeVar("_T")
 
 
 class _Request(msgspec.Struct, forbid_unknown_fields=True):
@@ -155,11 +157,21 @@ class AlpacaTalk(Talk):
             return None
         await wait_for_answer(ask, desk.ms(told["time"]))
         order = msgspec.convert(told["order"], c.Order)
-        said = {"order": order_json(order), "timestamp": told["time"]}
+        shown = order_json(order, await link_of(ask, order))
+        said = {"order": shown, "timestamp": told["time"]}
+        is_waiting = shown["status"] in {"held", "accepted"}
+        if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and order.link_id):
+            if is_waiting:  # A released stop leg stays held.
+                return None
+            kind = "new"
+        elif kind == "new" and is_waiting:
+            kind = str(shown["status"])
+        elif kind == "canceled" and order.leaves_qty != "0":
+            kind = "replaced"
         if kind == "fill":
             held = {
                 one.symbol: one.qty
-                for one in (await _ask_until_answered(partial(desk.held, ask))).positions
+                for one in (await ask_until_answered(partial(desk.held, ask))).positions
             }
             said |= {
                 "execution_id": execution_id(told["exec_id"]), "price": told["last_price"],
@@ -198,7 +210,7 @@ class AlpacaTalk(Talk):
         rows = [
             {"T": "b", "S": symbol} | row
             for symbol in sorted(self._wanted["bars"])
-            for row in await _ask_until_answered(partial(alpaca.bars, ask, symbol))
+            for row in await ask_until_answered(partial(alpaca.bars, ask, symbol))
         ]
         self._told_ms = last_ms
         return rows
@@ -207,14 +219,3 @@ class AlpacaTalk(Talk):
 def _last_finished_minute_ms(ask: Ask) -> int:
     """When it began."""
     return desk.now_ms(ask) // desk.MINUTE_MS * desk.MINUTE_MS - desk.MINUTE_MS
-
-
-async def _ask_until_answered(look: Callable[[], Awaitable[_T]]) -> _T:
-    """Ask again until a node answers: later messages build on this answer."""
-    while True:
-        try:
-            return await look()
-        except Refusal as refusal:
-            if refusal.code != "UNAVAILABLE":
-                raise
-            await asyncio.sleep(_AGAIN_S)

@@ -1,6 +1,7 @@
 """Binance's dialect for spot trading, and who may ask.
 
-Served by the HTTP gateway. `binance_market.py` and `binance_orders.py` have its paths.
+Served by the HTTP gateway. `binance_market.py`, `binance_orders.py` and `binance_lists.py` have its
+paths.
 """
 
 import hmac
@@ -10,6 +11,7 @@ from typing import Final
 from oms.gateways.api.calls import Asked
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.binance_lists import LISTS
 from oms.gateways.dialects.binance_market import MARKET, WORDS
 from oms.gateways.dialects.binance_orders import ORDERS
 from oms.gateways.dialects.table import Dialect, number
@@ -43,7 +45,7 @@ def check(asked: Asked, said: Mapping[str, str], secret: str, now_ms: int) -> by
 
 
 BINANCE: Final = Dialect(
-    prefix="/binance", public=MARKET, private=ORDERS,
+    prefix="/binance", public=MARKET, private=ORDERS | LISTS,
     read=lambda asked: read_query(b"&".join(filter(None, (asked.query, asked.body)))),
     takes="timestamp recvWindow signature", key_header=b"x-mbx-apikey", check=check, words=WORDS,
 )  # fmt: skip

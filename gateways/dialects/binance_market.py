@@ -7,7 +7,7 @@ is what its dollars are called.
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from decimal import Decimal
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 
@@ -17,6 +17,7 @@ from oms.gateways.api.names import Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.desk import CURRENCY, MINUTE_MS, candles, ms, now_ms, plain
 from oms.gateways.dialects.table import Answers, Ask, Does, Picture, number, read_words
+from oms.messages.records import RULES_OF_LINKS
 
 WORDS: Final = read_words("binance.toml")
 ROWS: Final = 500
@@ -30,7 +31,8 @@ _FOREVER_MS: Final = 1 << 62
 _symbols = msgspec.json.Decoder(list[str])
 
 
-Row = tuple[int, int, object]  # of a list that is sent in parts: time, number, the row itself
+_R = TypeVar("_R")
+Row = tuple[int, int, _R]  # of a list that is sent in parts: time, number, the row itself
 
 
 def assets(names: Names, symbol: str) -> tuple[str, str]:
@@ -40,7 +42,7 @@ def assets(names: Names, symbol: str) -> tuple[str, str]:
     return symbol.removesuffix(quote) or symbol, quote
 
 
-def rows_asked_for(ask: Ask, rows: Iterable[Row], first: str = "fromId") -> list[object]:
+def rows_asked_for(ask: Ask, rows: Iterable[Row[_R]], first: str = "fromId") -> list[_R]:
     """As many rows as the request wants: from its time or number on, else the newest. Raises:
     Refusal.
     """
@@ -95,6 +97,7 @@ def _instrument_json(ask: Ask, one: c.Instrument) -> dict[str, object]:
     tick, lot = one.ticks[0].tick, one.lot_size
     highest = plain(Decimal(PRICE_MAX).scaleb(-one.price_digits))
     most = plain(Decimal(ORDER_QTY_MAX).scaleb(-one.qty_digits))
+    has_lists = ask.call.venue.names.directory.rule_version >= RULES_OF_LINKS
     return {
         "symbol": one.symbol, "status": "TRADING" if one.phase == "CONTINUOUS" else "BREAK",
         "baseAsset": base, "baseAssetPrecision": one.qty_digits,
@@ -104,6 +107,7 @@ def _instrument_json(ask: Ask, one: c.Instrument) -> dict[str, object]:
             {"filterType": "PRICE_FILTER", "minPrice": tick, "maxPrice": highest, "tickSize": tick},
             {"filterType": "LOT_SIZE", "minQty": lot, "maxQty": most, "stepSize": lot},
         ],
+        "ocoAllowed": has_lists, "otoAllowed": has_lists,
     } | WORDS.same["instrument"]  # fmt: skip
 
 

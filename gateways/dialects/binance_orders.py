@@ -10,7 +10,8 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import ticks, translate
 from oms.gateways.api.calls import JsonObject, convert
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import desk
+from oms.gateways.dialects import binance_names, desk, linked
+from oms.gateways.dialects import binance_reports as reports
 from oms.gateways.dialects.binance_market import WORDS, assets, rows_asked_for
 from oms.gateways.dialects.desk import ms, plain
 from oms.gateways.dialects.table import Ask, Does
@@ -19,30 +20,12 @@ from oms.messages.words import REFUSALS
 _BY_ID: Final = "/v1/orders/{order_id}"
 _BY_NAME: Final = "/v1/orders/by-client-order-id"
 _LIVE: Final = ("NEW", "PARTIALLY_FILLED")
-_STOPS: Final = ("STOP_LOSS", "STOP_LOSS_LIMIT")
-
-
-def order_json(one: c.Order) -> dict[str, object]:
-    kind = WORDS.types_shown[one.ord_type]
-    created_ms = ms(one.created_at)
-    return {
-        "symbol": one.symbol, "orderId": int(one.order_id), "orderListId": -1,
-        "clientOrderId": one.client_order_id or "",
-        "origClientOrderId": one.client_order_id or "", "price": one.price or "0",
-        "origQty": one.order_qty, "executedQty": one.cum_qty, "origQuoteOrderQty": "0",
-        "cummulativeQuoteQty": plain(Decimal(one.avg_price or 0) * Decimal(one.cum_qty)),
-        "status": one.ord_status, "timeInForce": WORDS.times_shown[one.time_in_force],
-        "type": "LIMIT_MAKER" if kind == "LIMIT" and one.post_only else kind,
-        "side": "BUY" if one.side == "BUY" else "SELL", "stopPrice": one.stop_price or "0",
-        "icebergQty": one.display_qty or "0", "time": created_ms, "updateTime": ms(one.updated_at),
-        "isWorking": kind not in _STOPS or one.is_triggered, "workingTime": created_ms,
-    }  # fmt: skip
 
 
 # ---- entry
 
 
-async def _read_order(ask: Ask) -> JsonObject:
+async def read_order(ask: Ask) -> JsonObject:
     """The order in the API's words. Raises: Refusal."""
     said, body = ask.said, WORDS.read_order(ask)
     body["side"] = ask.word("side", {word: word for word in ("BUY", "SELL")})
@@ -59,24 +42,20 @@ async def _read_order(ask: Ask) -> JsonObject:
 
 
 async def _enter_order(ask: Ask) -> object:
-    one = await ask.do(c.Order, "POST /v1/orders", body=await _read_order(ask))
-    if one.post_only and one.ord_status == "CANCELED" and one.cum_qty == "0":
+    one = await ask.do(c.Order, "POST /v1/orders", body=await read_order(ask))
+    check_rested(one)
+    return reports.report_json(one) | {"fills": await reports.fills_json(ask, one)}
+
+
+def check_rested(one: c.Order) -> None:
+    """Binance rejects a post-only order that the venue accepts and cancels. Raises: Refusal."""
+    if one.reason == "POST_ONLY":
         raise Refusal("WOULD_TRADE", f"order {one.order_id} was canceled: {one.reason}")
-    left = Decimal(one.cum_qty)
-    said: list[dict[str, object]] = []
-    if left:
-        async for row in desk.newest_fills(ask, one.symbol):  # its own are the first, as a rule
-            if row.order_id == one.order_id:
-                said.insert(0, fill_json(ask, row))
-                left -= Decimal(row.last_qty)
-                if not left:
-                    break
-    return order_json(one) | {"transactTime": ms(one.updated_at), "fills": said}
 
 
 async def _test_order(ask: Ask) -> object:
     """Only check it, as far as that needs no log."""
-    entry = convert(await _read_order(ask), c.OrderEntry)
+    entry = convert(await read_order(ask), c.OrderEntry)
     venue = ask.call.venue
     view, account_id = venue.names.symbols[entry.symbol], venue.names.own_account(ask.call.asker)
     request = translate.new_order(entry, account_id, view)
@@ -96,8 +75,7 @@ async def _order_asked_for(ask: Ask) -> c.Order:
     if "orderId" in said:
         found = await ask.do(c.Order, f"GET {_BY_ID}", {"order_id": said["orderId"]})
     elif "origClientOrderId" in said:
-        query = {"client_order_id": said["origClientOrderId"]}
-        found = await ask.do(c.Order, f"GET {_BY_NAME}", query=query)
+        found = await _named_order(ask, said["origClientOrderId"])
     else:
         raise wrong_field("orderId", "or origClientOrderId is required", code="MISSING")
     if found.symbol != said["symbol"]:
@@ -105,8 +83,24 @@ async def _order_asked_for(ask: Ask) -> c.Order:
     return found
 
 
+async def _named_order(ask: Ask, name: str) -> c.Order:
+    """An order of a list may have a longer ID at the venue (binance_names.py). Raises: Refusal."""
+    try:
+        return await ask.do(c.Order, f"GET {_BY_NAME}", query={"client_order_id": name})
+    except Refusal as refusal:
+        if refusal.code != "NOT_FOUND":
+            raise
+        for is_open in (True, False):
+            async for page in desk.pages(ask, c.Orders, open=is_open, newest_first=True):
+                for one in page.orders:
+                    if (one.client_order_id or "").startswith(name + binance_names.MARK):
+                        return one
+        raise
+
+
 async def _show_order(ask: Ask) -> object:
-    return order_json(await _order_asked_for(ask))
+    (row,) = await reports.orders_json(ask, [await _order_asked_for(ask)])
+    return row
 
 
 async def _cancel_order(ask: Ask) -> object:
@@ -118,55 +112,66 @@ async def _cancel_order(ask: Ask) -> object:
         raise
     if found.ord_status not in _LIVE:
         raise Refusal("ORDER_NOT_CANCELABLE", f"the order is already {found.ord_status}")
-    return order_json(await ask.do(c.Order, f"DELETE {_BY_ID}", {"order_id": found.order_id}))
+    one = await ask.do(c.Order, f"DELETE {_BY_ID}", {"order_id": found.order_id})
+    if one.link_id is None:
+        return reports.order_json(one)
+    link = await linked.find(ask, one.link_id)
+    return reports.order_json(one, link) | reports.canceled_list_json(link)
 
 
 async def _open_orders(ask: Ask) -> object:
-    return [order_json(one) for one in await desk.open_orders(ask)]
+    return await reports.orders_json(ask, await desk.open_orders(ask))
 
 
 async def _cancel_open_orders(ask: Ask) -> object:
-    """Answer with each order as it was canceled; those that were filled meanwhile are left out."""
+    """Answer with each canceled order and list. Those that were filled meanwhile are left out."""
     found = await desk.open_orders(ask)
     if not found:
         raise Refusal("ORDER_NOT_CANCELABLE", "there are no open orders")
     body = {"account": found[0].account, "symbol": found[0].symbol}
     await ask.do(c.Canceled, "POST /v1/orders/cancel", body=body)
     done = [await ask.do(c.Order, f"GET {_BY_ID}", {"order_id": one.order_id}) for one in found]
-    return [order_json(one) for one in done if one.ord_status == "CANCELED"]
+    canceled = [one for one in done if one.ord_status == "CANCELED"]
+    links = await linked.links_of(ask, canceled)
+    rows = [reports.order_json(one) for one in canceled if one.link_id not in links]
+    return rows + [reports.canceled_list_json(link) for link in links.values()]
 
 
 async def _all_orders(ask: Ask) -> object:
     rows = [
-        (ms(one.created_at), int(one.order_id), order_json(one))
+        (ms(one.created_at), int(one.order_id), one)
         async for page in desk.pages(ask, c.Orders)
         for one in page.orders
     ]
-    return rows_asked_for(ask, rows, "orderId")
+    return await reports.orders_json(ask, rows_asked_for(ask, rows, "orderId"))
 
 
 # ---- trades and money
 
 
-def fill_json(ask: Ask, one: c.Execution) -> dict[str, object]:
-    return {
-        "symbol": one.symbol, "id": int(one.match_id), "tradeId": int(one.match_id),
-        "orderId": int(one.order_id), "orderListId": -1, "price": one.last_price,
-        "qty": one.last_qty, "quoteQty": plain(Decimal(one.last_price) * Decimal(one.last_qty)),
-        "commission": one.fee, "commissionAsset": assets(ask.call.venue.names, one.symbol)[1],
-        "time": ms(one.time), "isBuyer": one.side == "BUY", "isMaker": one.liquidity == "ADDED",
-        "isBestMatch": True,
-    }  # fmt: skip
-
-
 async def _own_fills(ask: Ask) -> object:
     rows = [
-        (ms(one.time), int(one.match_id), fill_json(ask, one))
+        (ms(one.time), int(one.match_id), one)
         async for page in desk.pages(ask, c.Executions)
         for one in page.executions
         if ask.said.get("orderId") in {None, one.order_id} and not one.is_busted
     ]
-    return rows_asked_for(ask, rows)
+    fills = rows_asked_for(ask, rows)
+    link_ids = await _link_ids(ask, fills)
+    return [reports.fill_json(ask, one, link_ids.get(one.order_id)) for one in fills]
+
+
+async def _link_ids(ask: Ask, fills: list[c.Execution]) -> dict[str, str | None]:
+    """The link ID of each order that has one of these fills, by its order ID. Raises: Refusal."""
+    found: dict[str, str | None] = {}
+    for order_id in dict.fromkeys(one.order_id for one in fills):
+        try:
+            order = await ask.do(c.Order, f"GET {_BY_ID}", {"order_id": order_id})
+            found[order_id] = order.link_id
+        except Refusal as refusal:
+            if refusal.code != "NOT_FOUND":  # A replace over OUCH gives an order another ID.
+                raise
+    return found
 
 
 def balances(ask: Ask, held: c.Account) -> list[dict[str, str]]:

@@ -18,10 +18,11 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.dialects import binance_market as market
 from oms.gateways.dialects import binance_orders as orders
-from oms.gateways.dialects import desk
+from oms.gateways.dialects import binance_reports as reports
+from oms.gateways.dialects import desk, linked
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import Ask, Picture, Side
-from oms.gateways.dialects.talk import STREAMS_MAX, Talk, Told, encode, wait_for_answer
+from oms.gateways.dialects.talk import STREAMS_MAX, Talk, Told, encode, link_of, wait_for_answer
 
 LEVELS: Final = 20  # of a book that is watched
 _LOG_IN: Final = "userDataStream.subscribe.signature"
@@ -124,9 +125,7 @@ class BinanceTalk(Talk):
                 if "type" not in told:
                     yield text  # an answer
                 elif "order" in told or told["type"] == "account":
-                    if self.owner is not None and (
-                        said := await self._account_event(self.owner, told)
-                    ):
+                    for said in await self._account_events(told):
                         yield encode({"subscriptionId": 0, "event": said})
                 elif told["type"] == "error":
                     yield encode({"error": {"code": -1000, "msg": told["detail"]}})
@@ -137,29 +136,30 @@ class BinanceTalk(Talk):
             for watched in self.endpoint.pictures.values():
                 watched.pop(self, None)
 
-    async def _account_event(self, ask: Ask, told: Told) -> Told | None:
-        """What has happened to the account, or to one of its orders."""
+    async def _account_events(self, told: Told) -> list[Told]:
+        """What has happened to the account, or to one of its orders and that order's list."""
+        if (ask := self.owner) is None:
+            return []
         at_ms = desk.now_ms(ask)
         if told["type"] == "account":
             held = msgspec.convert(told["account"], c.Account)
             rows = [
                 dict(zip("afl", one.values(), strict=True)) for one in orders.balances(ask, held)
             ]
-            return {"e": "outboundAccountPosition", "E": at_ms, "u": at_ms, "B": rows}
-        if not (kind := market.WORDS.events[told["event"]]):
-            return None
-        happened_ms = desk.ms(told["time"])
-        await wait_for_answer(ask, happened_ms)
-        long = orders.order_json(msgspec.convert(told["order"], c.Order))
-        said = {"e": "executionReport", "E": happened_ms} | _by_letters("report", long)
-        said |= {"x": kind, "r": told["reason"] or "NONE", "N": None, "I": int(told["seq"])}
-        said |= market.WORDS.same["report"]
-        if kind == "TRADE":
-            async for one in desk.newest_fills(ask, told["order"]["symbol"]):
-                if one.exec_id == told["exec_id"]:
-                    said |= _by_letters("fill", orders.fill_json(ask, one))
-                    break
-        return said
+            return [{"e": "outboundAccountPosition", "E": at_ms, "u": at_ms, "B": rows}]
+        if not market.WORDS.events[told["event"]]:
+            return []
+        await wait_for_answer(ask, desk.ms(told["time"]))
+        order = msgspec.convert(told["order"], c.Order)
+        link = await link_of(ask, order)
+        report = await _execution_report(ask, told, reports.order_json(order, link))
+        if link is None:
+            return [report]
+        if told["event"] == "ACCEPTED" and order.order_id == link.link_id:
+            return [_list_status(link, told, is_open=True), report]
+        if _ends_list(order, link):
+            return [report, _list_status(link, told, is_open=False)]
+        return [report]
 
     async def _market_events(self, told: Told) -> list[tuple[str, Told]]:
         """What a message of the API comes to in each stream that the client wants."""
@@ -206,6 +206,42 @@ class BinanceTalk(Talk):
         before = self._said.get(name, rows[:-1])
         self._said[name] = rows
         return [{"k": row} for row in rows if row not in before]
+
+
+async def _execution_report(ask: Ask, told: Told, shown: Told) -> Told:
+    """An order's event. `shown` is the order after the event, in Binance's form."""
+    kind = market.WORDS.events[told["event"]]
+    if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and told["order"]["link_id"]):
+        kind = "NEW"
+    elif kind == "CANCELED" and told["order"]["leaves_qty"] != "0":
+        kind = "REPLACED"
+    elif kind == "CANCELED" and told["order"]["link_id"]:
+        kind = shown["status"]
+    said = {"e": "executionReport", "E": desk.ms(told["time"])} | _by_letters("report", shown)
+    said |= {"x": kind, "r": told["reason"] or "NONE", "N": None, "I": int(told["seq"])}
+    said |= market.WORDS.same["report"]
+    if kind == "TRADE":
+        async for one in desk.newest_fills(ask, told["order"]["symbol"]):
+            if one.exec_id == told["exec_id"]:
+                said |= _by_letters("fill", reports.fill_json(ask, one))
+                break
+    return said
+
+
+def _ends_list(order: c.Order, link: c.Link) -> bool:
+    """Whether the order's event was the list's last. `link` may be newer than that event."""
+    others = [one for one in linked.orders_of(link) if one.order_id != order.order_id]
+    has_ended = not link.is_open and order.leaves_qty == "0"
+    return has_ended and all(int(one.seq) < int(order.seq) for one in others)
+
+
+def _list_status(link: c.Link, told: Told, *, is_open: bool) -> Told:
+    """The event for the start or the end of a list."""
+    shown: Told = reports.list_json(msgspec.structs.replace(link, is_open=is_open))
+    at_ms = desk.ms(told["time"])
+    members = [_by_letters("member", one) for one in shown["orders"]]
+    head = {"e": "listStatus", "E": at_ms, "T": at_ms, "r": "NONE", "O": members}
+    return head | _by_letters("list", shown)
 
 
 def _by_letters(kind: str, said: Mapping[str, object]) -> Told:

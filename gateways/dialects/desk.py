@@ -7,13 +7,14 @@ from collections.abc import AsyncIterator
 from datetime import datetime, timedelta
 from decimal import ROUND_DOWN, Decimal
 from typing import Final, TypeVar
+from uuid import uuid4
 
 import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.faults import wrong
 from oms.gateways.api.fields import Decimal as Amount
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import Ask
 from oms.messages.words import NS_PER_MS
@@ -58,7 +59,7 @@ def amount(ask: Ask, name: str) -> Decimal:
     try:
         return Decimal(msgspec.convert(ask.said[name], Amount))
     except msgspec.ValidationError as error:
-        raise wrong(f"{error} - at `$.{name}`") from None
+        raise wrong_field(name, wrong(str(error)).errors[0].detail) from None
 
 
 async def lots_for(ask: Ask, name: str, *, is_buy: bool) -> str:
@@ -87,6 +88,19 @@ async def pages(ask: Ask, kind: type[_P], **query: object) -> AsyncIterator[_P]:
 
 async def open_orders(ask: Ask) -> list[c.Order]:
     return [one async for page in pages(ask, c.Orders, open=True) for one in page.orders]
+
+
+async def catch_up(ask: Ask) -> None:
+    """Return when the gateway knows the outcome of every request that the log already has.
+
+    A query by client order ID passes through the log, whatever the ID is. Raises: Refusal.
+    """
+    try:
+        query = {"client_order_id": f"made-{uuid4().hex}"}
+        await ask.do(c.Order, "GET /v1/orders/by-client-order-id", query=query)
+    except Refusal as refusal:
+        if refusal.code != "NOT_FOUND":
+            raise
 
 
 async def newest_fills(ask: Ask, symbol: str) -> AsyncIterator[c.Execution]:

@@ -19,7 +19,8 @@ from oms.messages.views import UserView
 
 # Requests without a key: no login has this number, and they share one limit.
 ANYBODY: Final = Login(Asker(UserView(0, 0, "", b"", b"", {}), 0, {}), b"")
-_LIMITS: Final = {"POST": "orders", "DELETE": "cancels"}  # which one a request takes from
+# The rate limit that a request counts against, by its method.
+_LIMITS: Final = {"POST": "orders", "PATCH": "orders", "DELETE": "cancels"}
 _MS: Final = 1_000_000
 _NAMED: Final = re.compile(r"\{\w+}")  # part of a path
 

@@ -6,21 +6,25 @@ write its messages.
 
 import abc
 import asyncio
-from collections.abc import AsyncIterator, Mapping
-from typing import Any, Final
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from functools import partial
+from typing import Any, Final, TypeVar
 
 import msgspec
 
+from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Asked
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
-from oms.gateways.dialects import desk
+from oms.gateways.dialects import desk, linked
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import Ask
 
 STREAMS_MAX: Final = 1_024  # of one connection; bots open no second one before that
 BEHIND_MS: Final = 20  # the answer to a request, which its program is to read first
+_AGAIN_S: Final = 0.2
+_T = TypeVar("_T")
 encode = msgspec.json.Encoder().encode
 Told = dict[str, Any]  # type: ignore[explicit-any]  # JSON
 
@@ -75,3 +79,20 @@ class Talk(abc.ABC):
 async def wait_for_answer(ask: Ask, happened_ms: int) -> None:
     """Return when the client has had time to read the answer to the request behind an event."""
     await asyncio.sleep(max(0, happened_ms + BEHIND_MS - desk.now_ms(ask)) / 1_000)
+
+
+async def ask_until_answered(look: Callable[[], Awaitable[_T]]) -> _T:
+    """Ask again until a node answers: later messages build on this answer."""
+    while True:
+        try:
+            return await look()
+        except Refusal as refusal:
+            if refusal.code != "UNAVAILABLE":
+                raise
+            await asyncio.sleep(_AGAIN_S)
+
+
+async def link_of(ask: Ask, order: c.Order) -> c.Link | None:
+    """The present state of the link of an order in an event, if the order has one."""
+    links = await ask_until_answered(partial(linked.links_of, ask, [order]))
+    return links.get(order.link_id)

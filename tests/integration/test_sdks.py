@@ -76,6 +76,46 @@ def enter(name, price):
     client.submit_order("OAK", 1, "buy", "limit", "day", price, client_order_id=name)
 """,
 }
+CCXT = "import ccxt\nexchange = ccxt.binance()\n"
+ALPACA = "from alpaca.trading import *\nclient = TradingClient('of a live account', 'x')\n"
+# Each SDK has the heading of its example, a program that enters an OCO order and counts the open
+# orders, and a program with its output after the take-profit has been filled.
+LINKED = {
+    "ccxt": (
+        "Binance order lists",
+        CCXT + """
+exchange.private_post_orderlist_oco(dict(
+    symbol="OAK", side="SELL", quantity=1, aboveType="LIMIT_MAKER", abovePrice="{above}",
+    belowType="STOP_LOSS", belowStopPrice="{below}", listClientOrderId="pair"))
+print(len(exchange.fetch_open_orders("OAK/USD")))
+""",
+        (
+            CCXT + """
+for one in exchange.private_get_orderlist({"origClientOrderId": "pair"})["orders"]:
+    by_name = {"origClientOrderId": one["clientOrderId"]}
+    print(exchange.fetch_order(None, "OAK/USD", by_name)["status"])
+""",
+            "expired\nclosed",
+        ),
+    ),
+    "alpaca-py": (
+        "Alpaca order classes",
+        ALPACA + """
+client.submit_order(LimitOrderRequest(
+    symbol="OAK", side="sell", qty=1, time_in_force="gtc", order_class="oco",
+    client_order_id="exits", take_profit=TakeProfitRequest(limit_price={above}),
+    stop_loss=StopLossRequest(stop_price={below})))
+print(len(client.get_orders()))
+""",
+        (
+            ALPACA + """
+parent = client.get_order_by_client_id("exits")
+print(parent.status.value, parent.legs[0].status.value)
+""",
+            "filled canceled",
+        ),
+    ),
+}  # fmt: skip
 
 
 def ask(venue, method: str, path: str, body: object = None, token: str = "") -> dict:
@@ -108,6 +148,37 @@ def test_the_first_bot_of_the_manual_prints_what_the_page_shows(venue, tmp_path)
         seller.enter("OAK", "SELL", 1, PRICES["OAK"]).outcome(timeout=60)  # in place of the robots
         printed = subprocess.check_output(bot, text=True)
     assert KEY_CREATED.sub("", printed).strip() == KEY_CREATED.sub("", shown[1]).strip()
+
+
+@pytest.mark.parametrize("package", LINKED)
+def test_linked_orders_are_entered_as_the_manual_shows_and_survive_the_leader(
+    venue, tmp_path, package
+) -> None:
+    heading, enter_oco, show_oco = LINKED[package]
+    section = PAGE.partition(f"### {heading}\n")[2]
+    example = re.search(r"```python\n(.*?)```\s+```text\n(.*?)```", section, re.DOTALL)
+    assert example is not None
+    python = python_with(package, tmp_path)
+
+    def run_bot(program: str) -> str:
+        run = [sys.executable, "-m", "oms.cli.main", "run-bot", "--data", str(venue.folder.path)]
+        bot = [*run, "--as", GUEST, "--", python, "-c", program]
+        return KEY_CREATED.sub("", subprocess.check_output(bot, text=True)).strip()
+
+    def trade(side: str, price: str) -> None:
+        with Client.connect(venue.gateway_addresses, "SVEN", PASSWORDS["SVEN"]) as other:
+            other.enter("OAK", side, 1, price).outcome(timeout=60)
+
+    trade("SELL", PRICES["OAK"])
+    with Client.connect(venue.gateway_addresses, GUEST, PASSWORD) as guest:
+        guest.enter("OAK", "BUY", 1, PRICES["OAK"]).wait(timeout=60)
+    assert run_bot(example[1]) == example[2].strip()
+    above, below = (f"{float(PRICES['OAK']) + step:.2f}" for step in (0.05, -0.05))
+    assert run_bot(enter_oco.format(above=above, below=below)) == "2"
+    venue.kill(leader_of(venue))
+    trade("BUY", above)
+    program, expected = show_oco
+    assert run_bot(program) == expected
 
 
 @pytest.mark.parametrize("package", SDKS)

@@ -64,6 +64,7 @@ CLAIMS = {
     ),
     "docs/bots.md": [
         *single("integration/test_sdks.py", "console", "Run a bot"),
+        Claim("integration/test_sdks.py", OUTPUT_OF_PYTHON),
         *single(OUTPUTS, "console", "API keys"),
     ],
     "docs/client.md": [

@@ -79,8 +79,8 @@ def test_what_is_not_offered_is_refused_whole_and_in_alpacas_form() -> None:
         await with_others(served)
         limit = ORDER | {"qty": "1", "limit_price": "99"}
         for wrong, code, name in (
-            ({"order_class": "bracket"}, 42210000, "linked orders"),
-            ({"stop_loss": {"stop_price": 90}}, 42210000, "stop_loss"),
+            ({"order_class": "bracket"}, 40010001, "take_profit"),
+            ({"position_intent": "buy_to_open"}, 42210000, "position_intent"),
             ({"limit_price": None}, 40010001, "limit_price"),
             ({"time_in_force": "gtx"}, 40010001, "time_in_force"),
             ({"qty": "a"}, 40010001, "qty"),

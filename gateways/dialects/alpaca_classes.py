@@ -1,0 +1,129 @@
+"""Translates Alpaca's order classes `bracket`, `oco` and `oto` into links.
+
+`alpaca_orders.py` calls this module. As at Alpaca, a fill of one leg reduces the other, and the
+legs start only when the entry is completely filled.
+"""
+
+import json
+from decimal import Decimal
+from typing import Final
+
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects import desk, linked
+from oms.gateways.dialects.alpaca_words import WORDS
+from oms.gateways.dialects.table import Ask
+
+SIMPLE: Final = "simple"
+_CLASSES: Final = (SIMPLE, "bracket", "oco", "oto")
+_LEG_FIELDS: Final = {"take_profit": ("limit_price",), "stop_loss": ("stop_price", "limit_price")}
+_ENTRY_TYPES: Final = ("market", "limit", "stop", "stop_limit")
+_NOT_WITH_LEGS: Final = ("notional", "trail_price", "trail_percent")
+
+
+def class_asked_for(ask: Ask) -> str:
+    """The request's order class, once its parameters are known to suit it. Raises: Refusal."""
+    said = ask.said
+    order_class = SIMPLE
+    if said.get("order_class"):
+        order_class = ask.word("order_class", {one: one for one in _CLASSES})
+    legs = [name for name in _LEG_FIELDS if name in said]
+    if order_class == SIMPLE:
+        if legs:
+            raise wrong_field(legs[0], "requires the order_class bracket, oco or oto")
+        return order_class
+    if order_class == "oto":
+        if len(legs) != 1:
+            raise wrong_field("order_class", "oto requires either take_profit or stop_loss")
+    elif missing := [name for name in _LEG_FIELDS if name not in legs]:
+        raise wrong_field(missing[0], f"is required for the order_class {order_class}", "MISSING")
+    allowed = {
+        "type": ("limit",) if order_class == "oco" else _ENTRY_TYPES,
+        "time_in_force": ("day", "gtc"),
+        "extended_hours": ("false",),
+    }
+    for name, words in allowed.items():
+        if said.get(name, words[0]) not in words:
+            detail = f"must be {' or '.join(words)} for the order_class {order_class}"
+            raise wrong_field(name, detail)
+    for name in (*_NOT_WITH_LEGS, *(("stop_price",) if order_class == "oco" else ())):
+        if name in said:
+            raise wrong_field(name, f"is not allowed for the order_class {order_class}")
+    return order_class
+
+
+async def enter_with_legs(ask: Ask, entry: JsonObject) -> c.Link:
+    """Enter a bracket or an OTO order whose entry has already been read. Raises: Refusal."""
+    side = "SELL" if entry["side"] == "BUY" else "BUY"
+    legs = [_read_leg(ask, name, side) for name in _LEG_FIELDS if name in ask.said]
+    part = linked.Part("the entry order", entry, WORDS.fields)
+    return await linked.enter(ask, part, legs, reduces=True)
+
+
+async def enter_oco(ask: Ask) -> c.Link:
+    """Enter two exits. The take-profit order is the parent, and comes first. Raises: Refusal."""
+    side = ask.word("side", {"buy": "BUY", "sell": "SELL"})
+    take_profit, stop_loss = (_read_leg(ask, name, side) for name in _LEG_FIELDS)
+    limit = Decimal(str(take_profit.body["price"]))
+    if "limit_price" in ask.said and desk.amount(ask, "limit_price") != limit:
+        raise wrong_field("limit_price", "must be omitted, or equal to take_profit.limit_price")
+    if "client_order_id" in ask.said:
+        take_profit.body["client_order_id"] = ask.said["client_order_id"]
+    return await linked.enter(ask, None, [take_profit, stop_loss], reduces=True)
+
+
+def _read_leg(ask: Ask, name: str, side: str) -> linked.Part:
+    """Read `take_profit` or `stop_loss`. Raises: Refusal."""
+    prices = _read_prices(ask, name)
+    ord_type = "LIMIT"
+    if "stop_price" in prices:
+        ord_type = "STOP_LIMIT" if "limit_price" in prices else "STOP"
+    if "qty" not in ask.said:
+        raise wrong_field("qty", "is required", code="MISSING")
+    body: JsonObject = {
+        "symbol": ask.said["symbol"], "side": side, "order_qty": ask.said["qty"],
+        "ord_type": ord_type, "time_in_force": ask.word("time_in_force", WORDS.times),
+        "price": prices.get("limit_price"), "stop_price": prices.get("stop_price"),
+    }  # fmt: skip
+    own = {"price": f"{name}.limit_price", "stop_price": f"{name}.stop_price"}
+    return linked.Part(name, body, WORDS.fields | own)
+
+
+def _read_prices(ask: Ask, name: str) -> dict[str, str]:
+    """The prices in a leg's object, of which the first is required. Raises: Refusal."""
+    fields = _LEG_FIELDS[name]
+    try:
+        found = json.loads(ask.said[name])
+    except (ValueError, RecursionError):
+        found = None
+    if not isinstance(found, dict):
+        raise wrong_field(name, f"must be an object with the field {fields[0]}")
+    prices = {field: str(value) for field, value in found.items() if value is not None}
+    if fields[0] not in prices:
+        raise wrong_field(f"{name}.{fields[0]}", "is required", code="MISSING")
+    for field, text in prices.items():
+        path = f"{name}.{field}"
+        if field not in fields:
+            hint = f"the fields are {', '.join(fields)}"
+            raise Refusal("NOT_OFFERED", f"{path} is not supported by this venue; {hint}")
+        desk.amount(ask._replace(said={path: text}), path)
+    return prices
+
+
+def class_of(link: c.Link | None) -> str:
+    if link is None:
+        return SIMPLE
+    if link.entry is None:
+        return "oco"
+    return "oto" if len(link.legs) == 1 else "bracket"
+
+
+def status_of(order: c.Order, link: c.Link | None) -> str:
+    """Of two legs, Alpaca sends only the limit order to the market, and holds the stop order."""
+    if order.is_dormant:
+        return "held" if order.link_role == "LEG" else "accepted"
+    is_waiting = order.ord_status == "NEW" and order.stop_price and not order.is_triggered
+    if is_waiting and order.link_role == "LEG" and link is not None and len(link.legs) > 1:
+        return "held"
+    return order.ord_status.lower()

@@ -1,0 +1,320 @@
+"""Alpaca's order classes, its replace request, and its orders for the open and the close."""
+
+import json
+
+import pytest
+
+from oms.messages import admin_commands as ac
+from oms.messages.enums import DayLimit, Phase
+from tests.unit.gateways.served_api import RATES, play
+from tests.unit.gateways.test_alpaca import ask
+from tests.unit.gateways.test_alpaca_stream import KEY, connect
+from tests.unit.gateways.test_binance import give_key
+from tests.unit.gateways.test_binance_lists import column, other_enters, use_rule_version
+from tests.unit.gateways.test_order_changes import OAK, administer
+
+SIMPLE = {
+    "symbol": "OAK", "side": "buy", "qty": 10, "type": "limit", "limit_price": 99,
+    "time_in_force": "gtc",
+}  # fmt: skip
+LEGS = {"take_profit": {"limit_price": 104.0}, "stop_loss": {"stop_price": 0.1 + 95.9}}
+BRACKET = SIMPLE | LEGS | {"order_class": "bracket"}
+OCO = BRACKET | {"order_class": "oco", "side": "sell", "limit_price": None}
+OTO = BRACKET | {"order_class": "oto", "take_profit": None}
+
+
+async def call(served, method, path, **said):
+    served.venue.run()
+    give_key(served)  # A change of the directory drops the key.
+    answer = await ask(served, method, path, **said)
+    assert answer.status == 200, answer
+    return answer.body
+
+
+async def refusal(served, method, path, **said):
+    give_key(served)
+    answer = await ask(served, method, path, **said)
+    return answer.status, answer.body["message"]
+
+
+async def enter(served, request, **changes):
+    return await call(served, "POST", "/orders", **request | changes)
+
+
+async def family(served, parent, name="status"):
+    """One field of the parent and of each leg, as it is now."""
+    now = await call(served, "GET", f"/orders/{parent['id']}?nested=True")
+    return column([now, *now["legs"]], name)
+
+
+def test_a_bracket_holds_its_legs_and_a_fill_of_one_reduces_the_other():
+    async def scenario(served):
+        parent = await enter(served, BRACKET)
+        assert [(one["type"], one["side"], one["status"]) for one in parent["legs"]] == [
+            ("limit", "sell", "held"),
+            ("stop", "sell", "held"),
+        ]
+        assert await family(served, parent, "order_class") == ["bracket"] * 3
+        assert await family(served, parent, "stop_price") == [None, None, "96"]
+        await other_enters(served, "SELL", 99, 4)
+        assert await family(served, parent) == ["partially_filled", "held", "held"]
+        await other_enters(served, "SELL", 99, 6)
+        assert await family(served, parent) == ["filled", "new", "held"]
+        await other_enters(served, "BUY", 104, 3)
+        assert await family(served, parent, "qty") == ["10", "10", "7"]
+        await other_enters(served, "BUY", 96, 8)
+        await enter(served, SIMPLE, side="sell", qty=1, limit_price=96)
+        assert await family(served, parent) == ["filled", "canceled", "filled"]
+        assert await family(served, parent, "filled_qty") == ["10", "3", "7"]
+        assert await family(served, parent, "type") == ["limit", "limit", "stop"]
+
+    play(scenario)
+
+
+def test_the_take_profit_order_is_the_parent_of_an_oco_order():
+    async def scenario(served):
+        stop_loss = {"stop_price": "96", "limit_price": "95"}
+        parent = await enter(served, OCO, stop_loss=stop_loss, client_order_id="mine")
+        assert (parent["client_order_id"], parent["order_class"]) == ("mine", "oco")
+        assert await family(served, parent, "type") == ["limit", "stop_limit"]
+        assert await family(served, parent, "limit_price") == ["104", "95"]
+        assert await family(served, parent) == ["new", "held"]
+        await call(served, "DELETE", f"/orders/{parent['legs'][0]['id']}")
+        assert await family(served, parent) == ["canceled", "canceled"]
+
+    play(scenario)
+
+
+def test_the_leg_of_an_oto_order_with_a_market_entry_starts_at_once():
+    async def scenario(served):
+        await other_enters(served, "SELL", 99, 10)
+        parent = await enter(served, OTO, type="market", limit_price=None)
+        assert await family(served, parent) == ["filled", "new"]
+        assert await family(served, parent, "order_class") == ["oto", "oto"]
+        assert parent["legs"][0]["time_in_force"] == "gtc"
+
+    play(scenario)
+
+
+def test_canceling_a_partly_filled_entry_cancels_the_legs():
+    async def scenario(served):
+        parent = await enter(served, BRACKET)
+        await other_enters(served, "SELL", 99, 4)
+        await call(served, "DELETE", f"/orders/{parent['id']}")
+        assert await family(served, parent) == ["canceled"] * 3
+
+    play(scenario)
+
+
+def test_nested_lists_hide_no_open_leg():
+    async def scenario(served):
+        parent = await enter(served, BRACKET, client_order_id="mine")
+        flat = await call(served, "GET", "/orders?direction=asc")
+        assert flat == [parent | {"legs": None}, *parent["legs"]]
+        assert await call(served, "GET", "/orders?nested=true&limit=1") == [parent]
+        assert await call(served, "GET", f"/orders/{parent['id']}?nested=false") == flat[0]
+        assert (
+            await call(served, "GET", "/orders:by_client_order_id?client_order_id=mine") == parent
+        )
+        await other_enters(served, "SELL", 99, 10)
+        rows = await call(served, "GET", "/orders?nested=true&direction=asc")
+        assert column(rows, "id") == column(parent["legs"], "id")
+        (row,) = await call(served, "GET", "/orders?nested=true&status=all")
+        assert column(row["legs"], "status") == ["new", "held"]
+        assert (await refusal(served, "GET", "/orders?nested=yes"))[0] == 422
+
+    play(scenario)
+
+
+def test_a_stop_leg_is_moved_and_stays_in_its_bracket():
+    async def scenario(served):
+        parent = await enter(served, BRACKET)
+        path = f"/orders/{parent['legs'][1]['id']}"
+        assert (await call(served, "PATCH", path, stop_price=97))["status"] == "held"
+        await other_enters(served, "SELL", 99, 10)
+        moved = await call(served, "PATCH", path, stop_price=98.0, client_order_id="moved")
+        assert (moved["id"], moved["client_order_id"]) == (parent["legs"][1]["id"], "moved")
+        for wrong, text in (
+            ({"qty": 11}, "the open quantity of a linked order cannot be increased"),
+            ({"stop_price": "x"}, "stop_price must be a decimal"),
+            ({"limit_price": 95}, "limit_price cannot be changed for a stop order"),
+            ({"trail": 1}, "trail cannot be changed for a stop order"),
+            ({"side": "buy"}, "side is not supported"),
+            ({}, "qty or another parameter to change is required"),
+        ):
+            status, message = await refusal(served, "PATCH", path, **wrong)
+            assert (status, message[: len(text)]) == (422, text)
+        assert await family(served, parent, "stop_price") == [None, None, "98"]
+        await other_enters(served, "BUY", 104, 10)
+        assert await family(served, parent) == ["filled", "filled", "canceled"]
+        assert (await refusal(served, "PATCH", path, stop_price=97))[0] == 422
+
+    play(scenario)
+
+
+def test_a_simple_order_is_replaced_and_a_replace_counts_as_an_order():
+    async def scenario(served):
+        trailing = {"type": "trailing_stop", "side": "sell", "limit_price": None, "trail_price": 2}
+        await other_enters(served, "SELL", 99, 1)
+        path = f"/orders/{(await enter(served, SIMPLE))['id']}"
+        one = await call(served, "PATCH", path, qty=20, limit_price=98, time_in_force="day")
+        assert (one["qty"], one["limit_price"], one["time_in_force"]) == ("20", "98", "day")
+        path = f"/orders/{(await enter(served, SIMPLE | trailing))['id']}"
+        assert (await call(served, "PATCH", path, trail=3))["trail_price"] == "3"
+
+    play(scenario, rates=RATES | {"reads": 1})
+
+
+@pytest.mark.parametrize("request_", [BRACKET, OCO, OTO], ids=lambda one: one["order_class"])
+def test_a_repeat_after_a_restart_or_on_a_new_day_enters_nothing(request_):
+    async def scenario(served):
+        parent = await enter(served, request_, client_order_id="mine")
+        await served.restart()
+        assert await enter(served, request_, client_order_id="mine") == parent
+        served.new_day()
+        assert (await enter(served, request_, client_order_id="mine"))["id"] == parent["id"]
+        assert len(await call(served, "GET", "/orders?status=all")) == 1 + len(parent["legs"])
+
+    play(scenario)
+
+
+def test_the_repeat_of_a_sale_that_has_closed_the_position_returns_that_sale():
+    async def scenario(served):
+        administer(served.venue, ac.DepositShares, 2, OAK, -999_990)
+        await other_enters(served, "BUY", 99, 10)
+        sale = await enter(served, SIMPLE, side="sell", client_order_id="mine")
+        assert sale["status"] == "filled"
+        assert await enter(served, SIMPLE, side="sell", client_order_id="mine") == sale
+        other = SIMPLE | {"side": "sell", "client_order_id": "mine", "qty": 9}
+        assert (await refusal(served, "POST", "/orders", **other))[0] == 422
+
+    play(scenario)
+
+
+def test_a_bust_of_the_entrys_fill_reduces_the_legs():
+    async def scenario(served):
+        parent = await enter(served, BRACKET)
+        for qty in (4, 6):
+            await other_enters(served, "SELL", 99, qty)
+        administer(served.venue, ac.BustTrade, 1)
+        served.venue.run()
+        assert (await family(served, parent, "qty"))[1:] == ["6", "6"]
+
+    play(scenario)
+
+
+def test_an_invalid_order_class_is_rejected_as_a_whole_with_the_parameter_or_the_leg():
+    async def scenario(served):
+        for request, text in (
+            (SIMPLE | LEGS, "take_profit requires the order_class"),
+            (BRACKET | {"order_class": "mleg"}, "order_class must be one of"),
+            (BRACKET | {"stop_loss": None}, "stop_loss is required"),
+            (BRACKET | {"order_class": "oto"}, "order_class oto requires either"),
+            (BRACKET | {"time_in_force": "ioc"}, "time_in_force must be day or gtc"),
+            (BRACKET | {"extended_hours": True}, "extended_hours must be false"),
+            (BRACKET | {"type": "trailing_stop"}, "type must be market or"),
+            (BRACKET | {"qty": None, "notional": 500}, "notional is not allowed"),
+            (BRACKET | {"qty": None}, "qty is required"),
+            (BRACKET | {"limit_price": "x"}, "limit_price must be a decimal"),
+            (BRACKET | {"stop_loss": 96}, "stop_loss must be an object"),
+            (BRACKET | {"stop_loss": {}}, "stop_loss.stop_price is required"),
+            (BRACKET | {"stop_loss": {"stop_price": "x"}}, "stop_loss.stop_price must be a"),
+            (BRACKET | {"stop_loss": {"stop_price": 96.001}}, "stop_loss: the stop price is not"),
+            (BRACKET | {"stop_loss": {"stop_price": 96, "trail": 1}}, "stop_loss.trail is not"),
+            (BRACKET | {"stop_loss": {"stop_price": 100}}, "stop_loss: "),
+            (BRACKET | {"take_profit": {"limit_price": 95}}, "stop_loss: the limit leg's price"),
+            (OCO | {"type": "market"}, "type must be limit"),
+            (OCO | {"limit_price": 103}, "limit_price must be omitted"),
+            (OCO | {"stop_price": 96}, "stop_price is not allowed"),
+        ):
+            status, message = await refusal(served, "POST", "/orders", **request)
+            assert (status, message[: len(text)]) == (422, text), message
+        use_rule_version(served, 8)
+        assert "rule version 9" in (await refusal(served, "POST", "/orders", **BRACKET))[1]
+        assert await call(served, "GET", "/orders?status=all") == []
+
+    play(scenario)
+
+
+def test_a_bracket_can_begin_with_a_short_sale():
+    async def scenario(served):
+        administer(served.venue, ac.DepositShares, 2, OAK, -1_000_000)
+        administer(served.venue, ac.SetLimits, 2, 1_000, 10**12, 1_000, 1_000)
+        legs = {"take_profit": {"limit_price": 96}, "stop_loss": {"stop_price": 104}}
+        parent = await enter(served, BRACKET | legs, side="sell")
+        assert await family(served, parent, "side") == ["sell", "buy", "buy"]
+        await other_enters(served, "BUY", 99, 10)
+        await other_enters(served, "SELL", 96, 10)
+        assert await family(served, parent) == ["filled", "filled", "canceled"]
+        assert (await refusal(served, "GET", "/positions/OAK"))[0] == 404
+
+    play(scenario)
+
+
+def test_an_account_that_has_reached_a_daily_limit_cannot_buy():
+    async def scenario(served):
+        administer(served.venue, ac.SetDayLimits, 2, DayLimit.FILLS, 0, 0, 0, 1)
+        await other_enters(served, "SELL", 99, 10)
+        parent = await enter(served, BRACKET)
+        status, message = await refusal(served, "POST", "/orders", **SIMPLE)
+        assert (status, "daily limit" in message) == (422, True)
+        assert await family(served, parent) == ["filled", "new", "held"]
+
+    play(scenario)
+
+
+async def listen(served, stream):
+    give_key(served)
+    for request in ({"action": "auth"} | KEY, {"action": "listen"}):
+        await stream.send(json.dumps(request))
+        await stream.recv()
+
+
+async def updates(stream, count):
+    rows = [json.loads(await stream.recv())["data"] for _ in range(count)]
+    return [(one["order"]["type"], one["event"], one["order"]["status"]) for one in rows]
+
+
+@pytest.mark.parametrize(
+    ("time_in_force", "phase"), [("cls", Phase.CLOSING_AUCTION), ("opg", Phase.OPENING_AUCTION)]
+)
+def test_an_order_for_an_auction_is_accepted_during_continuous_trading(time_in_force, phase):
+    async def scenario(served):
+        async with connect(served, "stream") as stream:
+            await listen(served, stream)
+            await other_enters(served, "SELL", 99, 10)
+            one = await enter(served, SIMPLE, time_in_force=time_in_force)
+            assert (one["status"], one["time_in_force"]) == ("accepted", time_in_force)
+            administer(served.venue, ac.SetPhase, OAK, phase)
+            after = Phase.CLOSED if phase == Phase.CLOSING_AUCTION else Phase.CONTINUOUS
+            assert await updates(stream, 2) == [
+                ("limit", "accepted", "accepted"),
+                ("limit", "new", "new"),
+            ]
+            administer(served.venue, ac.SetPhase, OAK, after)
+            assert await updates(stream, 1) == [("limit", "fill", "filled")]
+
+    play(scenario)
+
+
+def test_the_stream_reports_a_reduced_leg_as_replaced_and_not_as_canceled():
+    async def scenario(served):
+        async with connect(served, "stream") as stream:
+            await listen(served, stream)
+            await enter(served, BRACKET)
+            await other_enters(served, "SELL", 99, 10)
+            await other_enters(served, "BUY", 104, 3)
+            await other_enters(served, "BUY", 104, 7)
+            assert await updates(stream, 9) == [
+                ("limit", "new", "new"),
+                ("limit", "held", "held"),
+                ("stop", "held", "held"),
+                ("limit", "fill", "filled"),
+                ("limit", "new", "new"),
+                ("limit", "partial_fill", "partially_filled"),
+                ("stop", "replaced", "held"),
+                ("limit", "fill", "filled"),
+                ("stop", "canceled", "canceled"),
+            ]
+
+    play(scenario)
