@@ -167,6 +167,14 @@ def test_a_program_asks_http_what_became_of_its_order(
     assert same["order_id"] == order.get("order_id", same["order_id"])
 
 
+def test_a_link_with_an_unknown_outcome_is_repeated(venue, program):
+    order = {"symbol": "ALDER", "order_qty": "10"}
+    entry = order | {"side": "BUY", "price": "90", "client_order_id": next(NAMES)}
+    link = {"entry": entry, "legs": [order | {"side": "SELL", "price": "120"}]}
+    venue.provoke(GUEST, "unknown", at="h1")
+    assert [program.ask("POST", "/v1/links", link)[0] for _ in range(2)] == [504, 200]
+
+
 @pytest.mark.before_merge
 def test_a_stream_stalls_and_another_one_goes_on_where_it_was(venue, program):
     """Its heartbeats are missed; `after` names the last event that came."""
