@@ -5,7 +5,7 @@
     python perf/worst_entry.py --fill 1000000 [--instruments 5000] [--depth 20] [--rounds 9]
     python perf/worst_entry.py --call 200000 [--depth 50000] [--rounds 9]
 
-`--links`: one sale fills the entries of so many brackets, which releases their legs. Then either one
+`--links`: one sale fills the entries of so many brackets, which releases their legs. Then one
 purchase fills all limit legs, or one trade triggers all stop legs. Both cancel the other legs.
 
 A print elects stop orders, each of which trades. A new best price moves pegs at a hundred prices;

@@ -5,7 +5,9 @@ shares or room. Nothing changes here but used order rates and recent orders. Unl
 single order, these compute the figures of a rejection at once (oms/reference/link_checks.py).
 """
 
-from oms._core.books.link_table cimport Holds, Link, entry_slot, first_leg, is_leg, leg_slots, link_of
+from oms._core.books.link_table cimport (
+    Holds, Link, entry_slot, first_leg, is_leg, leg_slots, link_of,
+)
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MARKET, ORDER_STOP, Order, is_lasting
 from oms._core.checks.hidden cimport is_hiding
