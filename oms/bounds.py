@@ -39,6 +39,8 @@ HISTORY_MAX: Final = 99
 RESTORED_ID_MAX: Final = 1 << 62  # A restore cannot advance order IDs and match IDs further.
 SPLIT_SHARES_MAX: Final = 10_000  # on either side of a split; beyond: reject BAD_VALUE
 ALL_SPLITS_MAX: Final = 1_000_000_000  # of all splits of an instrument together, likewise
+ACT_COMMANDS_MAX: Final = 32  # The administrative commands of one request through a gateway.
+ACT_KEYS_MAX: Final = 4096  # The idempotency keys of such requests. The oldest is forgotten first.
 POSTING_KEYS_MAX: Final = 4096  # keys of deposits and transfers; beyond, the oldest is forgotten
 
 # --- identities (defaults of the genesis entry; ids are dense and start at 1)

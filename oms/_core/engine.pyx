@@ -40,7 +40,8 @@ from oms._core.trading.pegs cimport are_pegs_due
 from oms._core.trading.stops cimport next_waiting
 
 from oms.messages.views import (
-    AccountView, BookView, CurrencyTotals, CurrencyView, Directory, FeeView, Totals,
+    AccountView, BookView, CurrencyTotals, CurrencyView, Directory, FeeView, ParticipantView,
+    Totals,
 )
 
 include "views.pxi"
@@ -235,6 +236,11 @@ cdef class Engine:
             history=state.history.number,
             restored_ns=state.history.restored_ns,
             first_restored_ns=state.history.first_restored_ns,
+            version=state.directory_changes + 1,
+            participants=[
+                ParticipantView(participant_id=i, name=_text_of(state.participants[i].name, 16))
+                for i in range(1, state.numbers.participant_count + 1)
+            ],
             **_default_views(state),
             fees=[
                 FeeView(

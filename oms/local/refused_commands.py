@@ -13,7 +13,8 @@ from oms.messages import views
 from oms.messages.reasons import RejectReason
 
 _GENERAL: Final = {
-    RejectReason.NOT_ADMIN: "the session's user lacks the ADMIN permission",
+    RejectReason.NOT_ADMIN: "the user's role does not allow this command",
+    RejectReason.NOT_TIGHTER: "a risk officer can only tighten a control, and cannot loosen it",
     RejectReason.UNKNOWN_ID: "the command refers to an ID or name that does not exist",
     RejectReason.DUPLICATE_ID: "another command took the same ID or name at the same time;"
     " repeat the command",

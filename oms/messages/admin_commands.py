@@ -364,6 +364,12 @@ class AdminMassCancel(Signed, frozen=True, tag=46):
     side: U8 = 0  # SELL: short sales, too
 
 
+class AdminCancelOrder(Signed, frozen=True, tag=69):
+    """Cancel the one open order that has this order ID in its events."""
+
+    order_id: U64
+
+
 AdminCommand = (
     AddInstrument
     | AddParticipant
@@ -396,6 +402,7 @@ AdminCommand = (
     | ForgetNames
     | SplitShares
     | SetDayLimits
+    | AdminCancelOrder
     | Transfer
     | BustTrade
     | SetRisk

@@ -128,6 +128,13 @@ class TickTableView(msgspec.Struct, frozen=True, array_like=True):
         return self.ticks[bisect_right(self.prices, price) - 1]
 
 
+class ParticipantView(msgspec.Struct, frozen=True, array_like=True):
+    """A participant, which is the firm that owns accounts and users."""
+
+    participant_id: int
+    name: str
+
+
 class FirmView(msgspec.Struct, frozen=True, array_like=True):
     """The public data of an account."""
 
@@ -224,6 +231,8 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     first_restored_ns: int = 0
     rules_9_since_ns: int = 0  # The time of the entry that began rule version 9, or 0 before it.
     day_limit_defaults: DayLimitsView = DayLimitsView()
+    participants: list[ParticipantView] = []
+    version: int = 1  # From rule version 9 on, each command that changes the directory adds 1.
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):

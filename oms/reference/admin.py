@@ -36,7 +36,7 @@ from oms.reference.draft import Draft
 from oms.reference.instrument import Instrument, Pegs, Stops
 from oms.reference.order_book import Book
 from oms.reference.order_events import Events
-from oms.reference.records import Head
+from oms.reference.records import Head, read
 from oms.reference.state import Answer, Session, Venue
 
 _ADDED = records.pick(
@@ -66,11 +66,18 @@ def administrate(
     record: bytes,
 ) -> None:  # fmt: skip
     """Apply and answer one administrative command; no session: genesis mode."""
-    asker = session or _NOBODY
     if session is not None and not venue.entitlements(session.user_id, 0) & ADMINISTERS:
         kind, why = EventKind.ADMIN_REJECTED, RejectReason.NOT_ADMIN
-        events.answer(kind, asker, reason=why, qty=head.kind)
-        return
+        events.answer(kind, session, reason=why, qty=head.kind)
+    else:
+        apply(venue, events, budget, session, record)
+
+
+def apply(
+    venue: Venue, events: Events, budget: Budget, session: Session | None, record: bytes
+) -> int:
+    """Apply and answer a command that is allowed. Returns why it is rejected, or NONE."""
+    asker, head = session or _NOBODY, read(record)
     if head.kind in _HANDLERS:
         reason, concerned = _HANDLERS[head.kind](venue, record)
     elif head.kind in _WITH_SESSION:
@@ -87,12 +94,14 @@ def administrate(
         events.answer(
             EventKind.ADMIN_REJECTED, asker, reason=reason, qty=head.kind, bad_field=place
         )
-        return
+        return reason
     if head.kind in _CHANGES_DIRECTORY:
+        venue.numbers.directory_changes += venue.has_rules_9
         kind = EventKind.DIRECTORY_CHANGED
         events.emit(Draft(kind=kind, qty=head.kind, order_id=concerned))
     if session is not None:
         events.answer(EventKind.ADMIN_APPLIED, asker, qty=head.kind, order_id=concerned)
+    return RejectReason.NONE
 
 
 class _Collar(NamedTuple):
@@ -257,6 +266,7 @@ _WITH_SESSION: dict[int, Callable[[Venue, Session | None, bytes], Answer]] = {
     _K.SET_RESTRICTION: risk_admin.set_restriction,
 }
 _WITH_EVENTS: dict[int, Callable[[Venue, Events, bytes], Answer]] = {
+    LaterKind.ADMIN_CANCEL_ORDER: mass_cancel.admin_cancel_order,
     _K.BUST_TRADE: bust.bust_trade,
     LaterKind.SET_LAST_PRICE: last_price.set_last_price,
     LaterKind.SPLIT_SHARES: split.split,
@@ -273,6 +283,7 @@ _SINCE: dict[int, int] = {
     LaterKind.FORGET_NAMES: 6,
     LaterKind.SPLIT_SHARES: 8,
     LaterKind.SET_DAY_LIMITS: records.RULES_OF_LINKS,
+    LaterKind.ADMIN_CANCEL_ORDER: records.RULES_OF_ACTS,
 }
 
 

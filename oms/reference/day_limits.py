@@ -40,17 +40,18 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
     _copy(day, fields, DayLimits(loss, value, fills))
     if account_id:
         day.own = (day.own | fields) & ~defaults
-        follow_defaults(venue, account_id)
+        _follow_defaults(venue, account_id, defaults)
     else:
         for account in venue.accounts:
-            follow_defaults(venue, account.account_id)
+            own = venue.account_limits[account.account_id].day.own
+            _follow_defaults(venue, account.account_id, fields & ~own)
     return RejectReason.NONE, account_id
 
 
-def follow_defaults(venue: Venue, account_id: int) -> None:
-    """Take the limits that are not the account's own from the defaults, and check the account."""
+def _follow_defaults(venue: Venue, account_id: int, fields: int) -> None:
+    """Take these limits from the defaults, and check the account."""
     day = venue.account_limits[account_id].day
-    _copy(day, _ALL & ~day.own, venue.account_limits[0].day)
+    _copy(day, fields, venue.account_limits[0].day)
     if day.has_any():
         venue.numbers.day_limits_due.add(account_id)
     else:

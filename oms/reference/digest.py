@@ -60,6 +60,14 @@ def _state_words(venue: Venue) -> Iterator[int]:
         yield from id_counter_words(ids)
         yield from reversed(ids.free)
         yield from id_words(ids, range(1, ids.highest + 1))
+    yield from act_words(venue)
+
+
+def act_words(venue: Venue) -> Iterator[int]:
+    if venue.numbers.directory_changes or venue.numbers.acts_taken:
+        yield from (venue.numbers.directory_changes, venue.numbers.acts_taken)
+    for act in venue.acts:
+        yield from msgspec.structs.astuple(act)
 
 
 def counter_words(venue: Venue) -> Iterator[int]:

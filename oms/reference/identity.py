@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from oms.messages import records
 from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
-from oms.messages.enums import CommandKind, CredentialKind, LaterKind, Protocol
+from oms.messages.enums import CommandKind, CredentialKind, Entitlement, LaterKind, Protocol
 from oms.messages.reasons import RejectReason
 from oms.reference import risk_admin
 from oms.reference.money import Balance
@@ -48,7 +48,7 @@ _GRANT = records.pick(CommandKind.GRANT, "user_id", "account_id", "entitlements"
 _PROTOCOLS = frozenset(int(protocol) for protocol in Protocol)
 _RULES_KNOW_API_KEYS = 8
 _PLACES = 8  # credentials of each user
-_ENTITLEMENTS_MAX = 31  # every bit of Entitlement
+_ENTITLEMENTS_MAX = 63  # every bit of Entitlement
 _OPTIONS_MAX = 15  # every bit of SessionOption
 
 
@@ -215,7 +215,8 @@ def grant(venue: Venue, record: bytes) -> Answer:
     is_account_known = account_id == 0 or venue.account(account_id) is not None
     if not 1 <= user_id <= len(venue.users) or not is_account_known:
         return RejectReason.UNKNOWN_ID, user_id
-    if venue.refuses(entitlements=bits > _ENTITLEMENTS_MAX):
+    is_misplaced = bits & Entitlement.RISK and (account_id or not venue.has_rules_9)
+    if venue.refuses(entitlements=bits > _ENTITLEMENTS_MAX or is_misplaced):
         return RejectReason.BAD_VALUE, user_id
     keeps = venue.grants.get((user_id, account_id), 0) & DISABLED if bits else 0
     venue.grants[user_id, account_id] = bits | keeps

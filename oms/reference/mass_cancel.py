@@ -20,6 +20,7 @@ from oms.messages.enums import (
     Entitlement,
     EventFlag,
     EventKind,
+    LaterKind,
     Policy,
     SessionOption,
     Side,
@@ -34,6 +35,7 @@ from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
 from oms.reference.state import Answer, CancelTask, Session, Venue
 
+_ONE_ORDER = records.pick(LaterKind.ADMIN_CANCEL_ORDER, "order_id")
 _FIELDS = records.pick(
     CommandKind.ADMIN_MASS_CANCEL, "side", "of_session_id", "of_account_id", "of_instrument_id"
 )
@@ -88,6 +90,19 @@ def admin_mass_cancel(venue: Venue, session: Session | None, record: bytes) -> A
     task = _add_task(venue, session, CancelTask(of_session, of_account, of_instrument, side))
     task.is_admin = True
     return RejectReason.NONE, of_session
+
+
+def order_known_as(venue: Venue, order_id: int) -> Order | None:
+    return next((order for order in venue.live.values() if order.known_id == order_id), None)
+
+
+def admin_cancel_order(venue: Venue, events: Events, record: bytes) -> Answer:
+    (order_id,) = _ONE_ORDER.unpack(record)
+    order = order_known_as(venue, order_id)
+    if order is None:
+        return RejectReason.ORDER_NOT_CANCELABLE, order_id
+    matcher.take_away(venue, events, order, CancelReason.SUPERVISORY, EventFlag(0))
+    return RejectReason.NONE, order_id
 
 
 def cancel_breaches(venue: Venue, session: Session | None, kind: int, task: CancelTask) -> None:

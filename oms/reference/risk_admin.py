@@ -24,7 +24,7 @@ _OPTIONS_MAX = 1  # every bit of LimitOption
 _FIELDS_MAX = 511  # every bit of RiskField
 _SESSION_FIELDS = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
 BASIC = 15  # the RiskField bits of SET_LIMITS
-_BASICS = ("max_order_qty", "max_order_value", "long_limit", "short_limit")
+BASICS = ("max_order_qty", "max_order_value", "long_limit", "short_limit")
 
 
 def set_restriction(venue: Venue, session: Session | None, record: bytes) -> Answer:
@@ -50,7 +50,7 @@ def set_restriction(venue: Venue, session: Session | None, record: bytes) -> Ans
     return RejectReason.NONE, instrument_id
 
 
-class _Risk(NamedTuple):
+class Risk(NamedTuple):
     """The fields of SET_RISK. Shape: scalars, in record order."""
 
     scope_id: int
@@ -71,11 +71,15 @@ class _Risk(NamedTuple):
     short_limit: int
 
 
-_RISK = records.pick(CommandKind.SET_RISK, *_Risk._fields)
+_RISK = records.pick(CommandKind.SET_RISK, *Risk._fields)
+
+
+def read_risk(record: bytes) -> Risk:
+    return Risk._make(_RISK.unpack(record))
 
 
 def set_risk(venue: Venue, session: Session | None, record: bytes) -> Answer:
-    risk = _Risk._make(_RISK.unpack(record))
+    risk = read_risk(record)
     scope_id = risk.scope_id
     if venue.refuses(scope=risk.scope not in (RiskScope.ACCOUNT, RiskScope.SESSION)):
         return RejectReason.BAD_VALUE, scope_id
@@ -88,7 +92,7 @@ def set_risk(venue: Venue, session: Session | None, record: bytes) -> Answer:
     if risk.options and mass_cancel.is_full(venue):
         return RejectReason.CAPACITY, scope_id
     _copy_limits(tables[scope_id], risk.fields, risk)
-    basics = [getattr(risk, name) for name in _BASICS]
+    basics = [getattr(risk, name) for name in BASICS]
     if is_account:
         _copy_basics(venue, scope_id, risk.fields, basics)
     if scope_id:
@@ -120,7 +124,7 @@ def open_session(venue: Venue) -> None:
     _follow_defaults(venue, number, int(_SESSION_FIELDS), is_account=False)
 
 
-def _bad_fields(risk: _Risk, *, is_account: bool) -> dict[str, object]:
+def _bad_fields(risk: Risk, *, is_account: bool) -> dict[str, object]:
     allowed = _FIELDS_MAX if is_account else int(_SESSION_FIELDS)
     has_rate = risk.order_rate > 0
     windows = range(1, LIMIT_WINDOW_MAX_NS + 1) if has_rate else (0,)
@@ -129,7 +133,7 @@ def _bad_fields(risk: _Risk, *, is_account: bool) -> dict[str, object]:
         "defaults": risk.defaults & (~allowed | risk.fields)
         or (risk.defaults and not risk.scope_id),
         "options": risk.options > _OPTIONS_MAX,
-        **{name: getattr(risk, name) < 0 for name in _BASICS},
+        **{name: getattr(risk, name) < 0 for name in BASICS},
         "order_rate": risk.order_rate > ORDER_RATE_MAX,
         "cancel_reserve": risk.cancel_reserve >= (risk.order_rate or 1),
         "rate_window_ns": risk.rate_window_ns not in windows,
@@ -139,7 +143,7 @@ def _bad_fields(risk: _Risk, *, is_account: bool) -> dict[str, object]:
     }
 
 
-def _copy_limits(target: Limits, fields: int, source: Limits | _Risk) -> None:
+def _copy_limits(target: Limits, fields: int, source: Limits | Risk) -> None:
     """Copy the limits in `fields`; used rates and recent orders start from zero."""
     if fields & RiskField.ORDER_RATE:
         target.order_rate = source.order_rate
@@ -159,7 +163,7 @@ def _copy_limits(target: Limits, fields: int, source: Limits | _Risk) -> None:
 
 def _copy_basics(venue: Venue, account_id: int, fields: int, values: list[int]) -> None:
     """Set the limits of SET_LIMITS that are in `fields`; of account 0: the defaults."""
-    for bit, (name, value) in enumerate(zip(_BASICS, values, strict=True)):
+    for bit, (name, value) in enumerate(zip(BASICS, values, strict=True)):
         if fields >> bit & 1 and account_id:
             setattr(venue.accounts[account_id - 1], name, value)
         elif fields >> bit & 1:

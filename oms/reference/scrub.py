@@ -76,6 +76,7 @@ def _words_of_step(venue: Venue, step: int) -> Iterator[int]:
     if ids.highest:
         yield from digest.id_counter_words(ids)
         yield from digest.id_words(ids, window_at(step, ids.highest, ENTITIES))
+    yield from digest.act_words(venue)
 
 
 def _in_slice(table: list[_T], step: int, width: int) -> list[_T]:

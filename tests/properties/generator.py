@@ -18,6 +18,7 @@ from oms.messages.records import RULES_KNOWN
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties import operations, orders, venues, wrong
+from tests.properties.acting import Acting
 from tests.properties.dice import I64_MIN, Dice
 from tests.properties.linking import Linking
 from tests.properties.naming import Naming
@@ -55,6 +56,7 @@ class Generator:
         self._dice = Dice(rng, is_deep=is_deep)
         self._naming = Naming(Random(str(rng.getstate())), parts) if parts else None
         self._linking = Linking(Random(f"links {rng.getstate()}"), self._dice)
+        self._acting = Acting(Random(f"acts {rng.getstate()}"))
         if self._naming:
             self._opening = self._naming.opened(self._opening)
         mass_weight = 4 if self._is_crowded else 0 if is_deep else 1
@@ -119,6 +121,7 @@ class Generator:
         command = self._linking.perhaps(venue, command)
         if self._naming:
             command = self._naming.perhaps(venue, command)
+        command = self._acting.perhaps(venue, command)
         if rng.random() < self._lost_share:
             return Planned(c.GatewayLost(rng.choice((7, 8, 9))))
         if rng.random() < self._lost_share:

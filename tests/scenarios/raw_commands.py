@@ -20,7 +20,7 @@ RAW_TYPES: dict[str, type[c.Command]] = {
         c.EnableEntry, ac.Transfer, ac.SetFees, ac.SetTicks, ac.BustTrade,
         ac.AddCurrency, ac.SetScales, ac.SetRules, c.Named, c.SessionMessage,
         ac.SetUser, ac.SetCredential, ac.SetSession, ac.SetCapacity, ac.SetLastPrice,
-        ac.ForgetNames, ac.SplitShares, ac.SetDayLimits, c.NewLink,
+        ac.ForgetNames, ac.SplitShares, ac.SetDayLimits, c.NewLink, c.Act, ac.AdminCancelOrder,
     )
 }  # fmt: skip
 WITHIN_NAMED: dict[str, type[msgspec.Struct]] = {
@@ -28,6 +28,7 @@ WITHIN_NAMED: dict[str, type[msgspec.Struct]] = {
 }  # fmt: skip
 _BYTES_PREFIX = "x:"
 _COUNT_PREFIX = "count:"
+_LISTS = {"orders", "names", "commands"}
 _NOTHING = "none"
 
 
@@ -73,11 +74,10 @@ def print_raw(command: c.Command) -> str:
 def _raw_words(struct: msgspec.Struct, prefix: str) -> list[str]:
     words: list[str] = []
     fields = msgspec.structs.asdict(struct)
-    if isinstance(struct, c.NewLink):
-        for key in ("orders", "names"):
-            members = fields.pop(key)
-            words.append(f"{key}={_COUNT_PREFIX}{len(members)}")
-            fields |= {f"{key}.{place}": member for place, member in enumerate(members)}
+    for key in sorted(fields.keys() & _LISTS):
+        members = fields.pop(key)
+        words.append(f"{key}={_COUNT_PREFIX}{len(members)}")
+        fields |= {f"{key}.{place}": member for place, member in enumerate(members)}
     for key, value in fields.items():
         if isinstance(value, msgspec.Struct):
             words.append(f"{prefix}{key}={type(value).__name__}")

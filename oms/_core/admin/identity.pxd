@@ -256,7 +256,10 @@ cdef inline uint8_t apply_grant(State* state, const GrantRecord* record) noexcep
         return REJECT_UNKNOWN_ID
     if record.account_id and not has_account(state, record.account_id):
         return REJECT_UNKNOWN_ID
-    if record.entitlements > ENTITLED_ALL:
+    if record.entitlements > ENTITLED_ALL or (
+        record.entitlements & ENTITLED_RISK
+        and (record.account_id or state.numbers.rule_version < RULES_ACTS)
+    ):
         return bad(state, &record.entitlements)
     grant = grant_of(state, record.user_id, record.account_id)
     keeps = grant[0] & GRANT_DISABLED if record.entitlements else 0

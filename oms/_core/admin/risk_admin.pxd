@@ -232,5 +232,5 @@ cdef inline void open_limits(State* state, uint8_t scope, uint32_t id) noexcept 
     if scope == RISK_SCOPE_ACCOUNT:
         state.account_limits[id].own = LIMITS_OF_SET_LIMITS
         fields = LIMITS_OF_ACCOUNTS & ~LIMITS_OF_SET_LIMITS
-        follow_day_defaults(state, id)
+        follow_day_defaults(state, id, DAY_LIMIT_ALL)
     follow_default(state, scope, id, fields)

@@ -27,8 +27,8 @@ from oms._core.image.digest_parties cimport (
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
-from oms._core.state.state cimport State, keyed_count
-from oms._core.state.state_parts cimport CancelTask
+from oms._core.state.state cimport State, acts_count, keyed_count
+from oms._core.state.state_parts cimport ActOutcome, CancelTask
 from oms._core.state.trades cimport first_trade
 
 
@@ -63,6 +63,7 @@ cdef inline uint64_t state_digest(const State* state) noexcept nogil:
         for i in range(state.numbers.session_count + 1):
             hash_limits(&hash_, state, &state.session_limits[i], 0)
     hash_all_names(&hash_, state)
+    hash_acts(&hash_, state)
     return hash_end(&hash_)
 
 
@@ -91,6 +92,20 @@ cdef inline void hash_counters(Hash* hash_, const State* state) noexcept nogil:
         each(
             take, hash_, state.history.number, state.history.restored_ns,
             state.history.first_restored_ns,
+        )
+
+
+cdef inline void hash_acts(Hash* hash_, const State* state) noexcept nogil:
+    """Hash the directory's version and the outcomes of acts; nothing before rule version 9."""
+    cdef const ActOutcome* act
+    cdef uint32_t i
+    if state.directory_changes or state.acts_taken:
+        each(take, hash_, state.directory_changes, state.acts_taken)
+    for i in range(acts_count(state)):
+        act = &state.acts[i]
+        each(
+            take, hash_, act.key, act.fingerprint, act.first_event, act.user_id, act.reason,
+            act.applied,
         )
 
 

@@ -31,8 +31,10 @@ from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, OLDER, Session, WINDOW_WORDS, session_oldest,
 )
 from oms._core.state.order_names cimport ABOVE_DATES
-from oms._core.state.state cimport Capacities, Numbers, State, grant_of, state_open
-from oms._core.state.state_parts cimport CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7, TickTable
+from oms._core.state.state cimport Capacities, Numbers, State, acts_count, grant_of, state_open
+from oms._core.state.state_parts cimport (
+    ActOutcome, CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7, TickTable,
+)
 from oms._core.trading.mass_cancel cimport is_scope
 from oms._core.trading.restate cimport restart_restating
 
@@ -127,6 +129,8 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
     if reader.is_sound and state.numbers.rule_version >= RULES_LINKS:
         read_links(state, &reader)
         read_day_limits(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_ACTS:
+        read_acts(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)
@@ -144,6 +148,18 @@ cdef inline void read_history(State* state, Reader* reader) noexcept nogil:
     )
     if state.history.number < HISTORY_MIN:
         expect(reader, state.history.number == 0 and state.history.restored_ns == 0)
+
+
+cdef inline void read_acts(State* state, Reader* reader) noexcept nogil:
+    cdef const ActOutcome* act
+    cdef uint32_t i
+    state.directory_changes = get_up_to(reader, state.numbers.event_seq)
+    state.acts_taken = get_up_to(reader, state.numbers.event_seq)
+    get_block(reader, state.acts, acts_count(state) * sizeof(ActOutcome))
+    for i in range(acts_count(state)):
+        act = &state.acts[i]
+        expect(reader, act.key != 0 and is_within(act.user_id, state.numbers.user_count))
+        expect(reader, act.applied <= ACT_COMMANDS_MAX and act.reason <= 0xFF)
 
 
 cdef inline bint are_numbers_good(

@@ -6,7 +6,7 @@ every part of the state, in as many steps as the largest table needs.
 """
 
 from oms._core.image.digest cimport (
-    hash_counters, hash_instrument, hash_moving, hash_order, hash_tasks,
+    hash_acts, hash_counters, hash_instrument, hash_moving, hash_order, hash_tasks,
 )
 from oms._core.image.digest_money cimport (
     hash_currencies, hash_fees, hash_keyed, hash_tick_tables, hash_trades,
@@ -84,6 +84,7 @@ cdef inline uint64_t scrub_digest(const State* state, uint64_t step) noexcept no
         hash_name_counters(&hash_, state)
         window = window_at(step, state.order_names.highest, SCRUB_ENTITIES)
         hash_names(&hash_, state, window.first, window.last)
+    hash_acts(&hash_, state)
     return hash_end(&hash_)
 
 

@@ -30,15 +30,18 @@ from oms._core.state.limits cimport Limits, Recent, recent_at
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, numbers_of, session_oldest, session_outcome,
 )
-from oms._core.state.state cimport Capacities, Numbers, State, grant_of, keyed_count, ring_of
+from oms._core.state.state cimport (
+    Capacities, Numbers, State, acts_count, grant_of, keyed_count, ring_of,
+)
 from oms._core.state.state_parts cimport (
-    CancelTask, Currency, FeeSchedule, History, KeyedPosting, MOVING_BYTES, TickTable, TradeRecord,
+    ActOutcome, CancelTask, Currency, FeeSchedule, History, KeyedPosting, MOVING_BYTES, TickTable,
+    TradeRecord,
 )
 from oms._core.state.trades cimport first_trade, trade_find
 
 cdef enum:
     # New in 7: client order ids, messages numbered in both directions, long names, credentials.
-    # From rule version 9 on, the history, links and daily limits follow at the end.
+    # From rule version 9 on, the history, links, daily limits and acts follow at the end.
     SNAPSHOT_VERSION = 7
     SNAPSHOT_VERSION_OLDEST = 6
     SNAPSHOT_HEADER_WORDS = 4  # magic, version, size in words, checksum
@@ -100,6 +103,9 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
         if state.numbers.rule_version >= RULES_LINKS:
             write_links(writer, state)
             write_day_limits(writer, state)
+        if state.numbers.rule_version >= RULES_ACTS:
+            each(put, writer, state.directory_changes, state.acts_taken)
+            put_block(writer, state.acts, acts_count(state) * sizeof(ActOutcome))
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

@@ -29,8 +29,8 @@ from oms._core.state.names cimport Names, names_close, names_open
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
-    Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving, Naming, Restating,
-    Tasks, TickTable, TradeRecord,
+    ActOutcome, Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving, Naming,
+    Restating, Tasks, TickTable, TradeRecord,
 )
 
 cdef struct Capacities:
@@ -135,6 +135,9 @@ cdef struct State:
     Dormant* dormant  # by instrument id
     EntryFill* entry_fills  # by side of a trade
     DayUsage day_usage
+    ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
+    uint64_t acts_taken
+    uint64_t directory_changes  # from rule version 9 on
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:
@@ -219,6 +222,7 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     state.grants = <uint8_t*>take_pages(grants_size(state))
     state.windows = <uint64_t*>take_pages(windows_size(state))
     state.keyed = <KeyedPosting*>take_pages(POSTING_KEYS_MAX * sizeof(KeyedPosting))
+    state.acts = <ActOutcome*>take_pages(ACT_KEYS_MAX * sizeof(ActOutcome))
 
 
 cdef inline size_t accounts_size(const State* state) noexcept nogil:
@@ -302,6 +306,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.grants, grants_size(state))
         release_pages(state.windows, windows_size(state))
         release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
+        release_pages(state.acts, ACT_KEYS_MAX * sizeof(ActOutcome))
         release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
         release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
@@ -363,6 +368,11 @@ cdef inline uint32_t date_of_names(const State* state) noexcept nogil:
 cdef inline uint32_t keyed_count(const State* state) noexcept nogil:
     """The number of postings in the ring: places 0 .. count - 1."""
     return <uint32_t>min(state.keys_taken, <uint64_t>POSTING_KEYS_MAX)
+
+
+cdef inline uint32_t acts_count(const State* state) noexcept nogil:
+    """The number of outcomes in the ring of acts."""
+    return <uint32_t>min(state.acts_taken, <uint64_t>ACT_KEYS_MAX)
 
 
 cdef inline void touch(State* state, uint32_t instrument_id) noexcept nogil:

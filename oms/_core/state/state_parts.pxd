@@ -50,6 +50,15 @@ cdef struct KeyedPosting:
     uint16_t kind
     uint16_t currency_id  # of money, never 0
 
+# The outcome of an ACT with a key. 32 bytes.
+cdef struct ActOutcome:
+    uint64_t key
+    uint64_t fingerprint
+    uint64_t first_event
+    uint32_t user_id
+    uint16_t reason
+    uint16_t applied  # The number of its commands that were applied.
+
 # A fee schedule: rates in 10^-7 of a fill's value; below zero: a rebate.
 cdef struct FeeSchedule:
     int32_t maker_rate

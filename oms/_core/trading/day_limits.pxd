@@ -43,12 +43,12 @@ cdef inline uint8_t apply_set_day_limits(
         copy_day_limits(limits, record.fields, values)
         state.day_usage.limited += has_day_limit(limits)
         limits.own = (limits.own | record.fields) & ~<uint64_t>record.defaults
-        follow_day_defaults(state, id)
+        follow_day_defaults(state, id, record.defaults)
         count_account_from_now(state, id)
     else:
         copy_day_limits(limits, record.fields, values)
         for i in range(1, state.numbers.account_count + 1):
-            follow_day_defaults(state, i)
+            follow_day_defaults(state, i, record.fields & ~state.day_usage.limits[i].own)
         count_from_now(state)
     return REJECT_NONE
 
@@ -62,12 +62,14 @@ cdef inline void copy_day_limits(
             target.most[i] = values[i]
 
 
-cdef inline void follow_day_defaults(State* state, uint32_t account_id) noexcept nogil:
-    """Take the limits that are not the account's own from the defaults, and check the account."""
+cdef inline void follow_day_defaults(
+    State* state, uint32_t account_id, uint64_t fields
+) noexcept nogil:
+    """Take these limits from the defaults, and check the account."""
     cdef DayUsage* usage = &state.day_usage
     cdef DayLimits* limits = &usage.limits[account_id]
     usage.limited -= has_day_limit(limits)
-    copy_day_limits(limits, ~limits.own, usage.limits[0].most)
+    copy_day_limits(limits, fields, usage.limits[0].most)
     usage.limited += has_day_limit(limits)
     usage.events_seen = state.buffer.count  # Earlier fills have been counted, if they had to be.
     if has_day_limit(limits):

@@ -13,6 +13,7 @@ from oms._core.books.order_pool cimport ORDER_NAMED, Order
 from oms._core.checks.breach cimport BREACH_OF_TRIP, is_against_trip, is_breach_meant
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.known_names cimport standing_at
+from oms._core.events.name_events cimport root_of
 from oms._core.events.order_events cimport (
     Top, command_ignored, number_in_session, order_canceled, order_rejected, top_changed, top_of,
 )
@@ -263,6 +264,29 @@ cdef inline void take_away_for(
     event.reject_reason = reject_reason
     top_changed(state, instrument, order.instrument_id, &before)
     settle_links(state)
+
+
+cdef inline uint32_t order_known_as(const State* state, uint64_t order_id) noexcept nogil:
+    """The slot of the live order whose events have that order_id, or 0. It searches all slots."""
+    cdef const Order* order
+    cdef uint32_t slot
+    for slot in range(1, state.pool.highest + 1):
+        order = &state.pool.orders[slot]
+        if order.leaves and order.order_id >= order_id and order_id == (
+            root_of(state, order).order_id if order.flags & ORDER_NAMED else order.order_id
+        ):
+            return slot
+    return 0
+
+
+cdef inline uint8_t apply_admin_cancel_order(
+    State* state, const CancelOneRecord* record
+) noexcept nogil:
+    cdef uint32_t slot = order_known_as(state, record.order_id)
+    if slot == 0:
+        return REJECT_ORDER_NOT_CANCELABLE
+    take_away(state, slot, CANCELED_SUPERVISORY, 0)
+    return REJECT_NONE
 
 
 cdef inline void cancel_for(State* state, const CancelTask* task, uint32_t slot) noexcept nogil:

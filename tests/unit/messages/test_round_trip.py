@@ -12,7 +12,7 @@ from oms.messages import records
 from oms.messages.packing import pack_batch
 from tests.support.seeds import seed_of_this_run
 
-KINDS = [kind for kind in typing.get_args(c.Command) if kind not in (c.Named, c.NewLink)]
+KINDS = [kind for kind in typing.get_args(c.Command) if kind not in (c.Named, c.NewLink, c.Act)]
 TRIALS = 20
 
 

@@ -1,0 +1,146 @@
+"""Decides an ACT: administrative commands that a gateway sends for a user who has a role.
+
+The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
+"""
+
+from libc.string cimport memset
+
+from oms._core.admin.commands cimport answer_admin, apply_admin, is_admin_kind
+from oms._core.admin.roles cimport account_concerned, check_role
+from oms._core.events.order_events cimport command_outcome
+from oms._core.layout.types cimport *
+from oms._core.state.sessions cimport Session
+from oms._core.state.state cimport State, acts_count, grant_of
+from oms._core.state.state_parts cimport ActOutcome
+from oms._core.trading.follow_up cimport go_on, has_followers
+from oms._core.trading.named_request cimport find_asker
+from oms._core.trading.stops cimport follow
+
+
+cdef inline void perform_act(State* state, Session* session, const ActRecord* act) noexcept nogil:
+    cdef const OrderRecord* record = <const OrderRecord*>act
+    cdef const Session* asker = NULL
+    cdef const ActOutcome* known
+    cdef ActOutcome outcome
+    cdef EventRecord* event
+    cdef uint8_t flags = 0
+    rare()
+    memset(&outcome, 0, sizeof(ActOutcome))
+    if session.options & OPTION_ASKS_FOR_OTHERS and is_act_whole(state, act):
+        asker = find_asker(state, session, record, act.asker_session_id)
+    if asker == NULL or asker.protocol != PROTOCOL_HTTP:
+        outcome.reason = REJECT_NOT_ENTITLED
+    else:
+        known = find_act(state, asker.user_id, act.key)
+        if known == NULL:
+            decide_act(state, act, asker.user_id, &outcome)
+        elif known.fingerprint == act.fingerprint:
+            outcome = known[0]
+            flags = STATUS_REPEATED
+        else:
+            outcome.reason = REJECT_WRONG_KEY
+    event = command_outcome(state, EVENT_ANSWERED, record)
+    event.reason = <uint8_t>outcome.reason
+    event.flags = flags
+    event.order_id = outcome.applied
+    event.price = <int64_t>outcome.first_event
+    event.qty = act.asker_session_id
+
+
+cdef inline bint is_act_whole(const State* state, const ActRecord* act) noexcept nogil:
+    """Whether so many administrative commands without a session precede the ACT."""
+    cdef const OrderRecord* record = <const OrderRecord*>act
+    cdef uint32_t i
+    if act.command_count > ACT_COMMANDS_MAX or act.command_count > record - state.first_command:
+        return False
+    for i in range(1, act.command_count + 1):
+        if (record - i).session_id or not is_admin_kind(state, (record - i).kind):
+            return False
+    return True
+
+
+cdef inline const ActOutcome* find_act(
+    const State* state, uint32_t user_id, uint64_t key
+) noexcept nogil:
+    cdef uint32_t i
+    for i in range(acts_count(state)):
+        if state.acts[i].key == key and state.acts[i].user_id == user_id:
+            return &state.acts[i]
+    return NULL
+
+
+cdef inline void decide_act(
+    State* state, const ActRecord* act, uint32_t user_id, ActOutcome* outcome
+) noexcept nogil:
+    """Decide an act whose key is new."""
+    if act.command_count == 0:
+        outcome.reason = REJECT_UNKNOWN_ID
+    elif act.enter_before_ns < state.numbers.last_timestamp:
+        outcome.reason = NAME_REJECT_TOO_LATE
+    elif act.directory_version and act.directory_version != state.directory_changes + 1:
+        outcome.reason = REJECT_DIRECTORY_CHANGED
+    if outcome.reason:
+        return
+    outcome.key = act.key
+    outcome.fingerprint = act.fingerprint
+    outcome.first_event = state.numbers.event_seq + state.buffer.count + 1
+    outcome.user_id = user_id
+    carry_out_act(state, act, outcome)
+    # A user without a role must not be able to push the keys of others out.
+    if act.key and grant_of(state, user_id, 0)[0] & (ENTITLED_ADMIN | ENTITLED_RISK):
+        state.acts[state.acts_taken % ACT_KEYS_MAX] = outcome[0]
+        state.acts_taken += 1
+
+
+cdef inline CommandRecord signed_command(
+    const State* state, const ActRecord* act, uint32_t place
+) noexcept nogil:
+    """The act's command at that place, as a command of the user's own session."""
+    cdef const CommandRecord* sent = <const CommandRecord*>act - act.command_count + place
+    cdef CommandRecord command = sent[0]
+    command.session_id = act.asker_session_id
+    command.conn_epoch = 0
+    command.client_seq = <uint64_t>(sent - <const CommandRecord*>state.first_command) + 1
+    return command
+
+
+cdef inline void carry_out_act(
+    State* state, const ActRecord* act, ActOutcome* outcome
+) noexcept nogil:
+    cdef CommandRecord command
+    cdef uint32_t place
+    for place in range(act.command_count):
+        command = signed_command(state, act, place)
+        outcome.reason = check_role(state, outcome.user_id, &command)
+        if outcome.reason:
+            answer_admin(state, &command, <uint8_t>outcome.reason)
+            return
+    for place in range(act.command_count):
+        command = signed_command(state, act, place)
+        outcome.reason = apply_for_user(state, outcome.user_id, &command)
+        answer_admin(state, &command, <uint8_t>outcome.reason)
+        go_on(state)
+        if has_followers(state):
+            follow(state)
+        if outcome.reason:
+            return
+        outcome.applied += 1
+
+
+cdef inline uint8_t apply_for_user(
+    State* state, uint32_t user_id, const CommandRecord* command
+) noexcept nogil:
+    """Apply one command. A risk officer's limit still follows later changes of the default."""
+    cdef uint32_t account_id
+    cdef uint64_t own_day_limits
+    cdef uint16_t own_limits
+    cdef uint8_t reason
+    if grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN:
+        return apply_admin(state, command, False)
+    account_id = account_concerned(state, command)
+    own_limits = state.account_limits[account_id].own
+    own_day_limits = state.day_usage.limits[account_id].own
+    reason = apply_admin(state, command, False)
+    state.account_limits[account_id].own = own_limits
+    state.day_usage.limits[account_id].own = own_day_limits
+    return reason

@@ -1,0 +1,142 @@
+"""Decides an ACT: administrative commands that a gateway sends for a user who has a role.
+
+The commands are the records before the ACT. They have no session, so they have no effect by
+themselves. The first of these cases that applies decides, and ANSWERED has its reason:
+
+1. NOT_ENTITLED: the sender is no gateway, the user's session is not HTTP, or a record is missing.
+2. The user's key is known. A repeat gets the first outcome, and another request gets WRONG_KEY.
+3. UNKNOWN_ID: the act has no commands, and so has only asked whether its key is known.
+4. TOO_LATE: its deadline has passed.
+5. DIRECTORY_CHANGED: it was planned with another version of the directory.
+6. The role does not allow one of the commands (roles.py). That one is rejected, and none applied.
+7. The commands are applied in order, up to the first that is rejected.
+
+In the last two cases, the commands are answered in the user's own stream, which records who sent
+them, and the key is remembered. Such an answer has the command's place in the entry, counted from
+1, as its `client_seq`, and 0 as its `conn_epoch`.
+"""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import NamedTuple
+
+from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
+from oms.messages import records
+from oms.messages.enums import Entitlement, EventKind, LaterKind, Protocol, StatusFlag
+from oms.messages.reasons import NameReject, RejectReason
+from oms.reference import admin, named_commands, roles
+from oms.reference.budget import Budget
+from oms.reference.codes import ASKS_FOR_OTHERS
+from oms.reference.draft import Draft
+from oms.reference.order_events import Events
+from oms.reference.records import read
+from oms.reference.state import ActOutcome, Session, Venue
+
+
+class _Act(NamedTuple):
+    key: int
+    fingerprint: int
+    enter_before_ns: int
+    directory_version: int
+    asker_session_id: int
+    command_count: int
+
+
+_FIELDS = records.pick(LaterKind.ACT, *_Act._fields)
+
+
+class Acting(NamedTuple):
+    """An admitted ACT. `entry` ends with it, and `go_on` does what follows from a command."""
+
+    venue: Venue
+    events: Events
+    budget: Budget
+    entry: list[bytes]
+    go_on: Callable[[], None]
+
+
+def perform(acting: Acting, session: Session) -> None:
+    venue, act = acting.venue, _Act._make(_FIELDS.unpack(acting.entry[-1]))
+    asker = None
+    if session.options & ASKS_FOR_OTHERS and _is_whole(acting, act.command_count):
+        asker = named_commands.asker_for(venue, session, act.asker_session_id)
+    outcome, flags = ActOutcome(reason=RejectReason.NOT_ENTITLED), 0
+    if asker is not None and asker.protocol == Protocol.HTTP:
+        whose = asker.user_id, act.key
+        known = next((one for one in venue.acts if (one.user_id, one.key) == whose), None)
+        if known is None:
+            outcome = _decide(acting, act, asker)
+        elif known.fingerprint == act.fingerprint:
+            outcome, flags = known, StatusFlag.REPEATED
+        else:
+            outcome = ActOutcome(reason=RejectReason.WRONG_KEY)
+    acting.events.emit(
+        Draft(
+            kind=EventKind.ANSWERED, reason=outcome.reason, flags=flags,
+            session_id=session.session_id, client_seq=session.client_seq,
+            conn_epoch=session.conn_epoch, order_id=outcome.applied, price=outcome.first_event,
+            qty=act.asker_session_id,
+        )
+    )  # fmt: skip
+
+
+def _is_whole(acting: Acting, count: int) -> bool:
+    """Whether so many administrative commands without a session precede the ACT."""
+    return count <= min(ACT_COMMANDS_MAX, len(acting.entry) - 1) and all(
+        admin.is_command(acting.venue, record[0]) and not read(record).session_id
+        for record in acting.entry[-1 - count : -1]
+    )
+
+
+def _decide(acting: Acting, act: _Act, asker: Session) -> ActOutcome:
+    """Decide an act whose key is new."""
+    venue, numbers = acting.venue, acting.venue.numbers
+    if act.command_count == 0:
+        return ActOutcome(reason=RejectReason.UNKNOWN_ID)
+    if act.enter_before_ns < numbers.last_timestamp:
+        return ActOutcome(reason=NameReject.TOO_LATE)
+    if act.directory_version not in (0, numbers.directory_changes + 1):
+        return ActOutcome(reason=RejectReason.DIRECTORY_CHANGED)
+    outcome = ActOutcome(act.key, act.fingerprint, numbers.event_seq + 1, asker.user_id)
+    last = len(acting.entry) - 1
+    _carry_out(acting, asker, range(last - act.command_count, last), outcome)
+    # A user without a role must not be able to push the keys of others out.
+    if act.key and venue.entitlements(asker.user_id, 0) & roles.ROLES:
+        place = numbers.acts_taken % ACT_KEYS_MAX
+        venue.acts[place : place + 1] = [outcome]
+        numbers.acts_taken += 1
+    return outcome
+
+
+def _carry_out(acting: Acting, asker: Session, places: range, outcome: ActOutcome) -> None:
+    venue, entry = acting.venue, acting.entry
+    for place in places:
+        outcome.reason = roles.check_role(venue, asker.user_id, entry[place])
+        if outcome.reason:
+            acting.events.answer(
+                EventKind.ADMIN_REJECTED, _signed(asker, place), reason=outcome.reason,
+                qty=entry[place][0],
+            )  # fmt: skip
+            return
+    for place in places:
+        outcome.reason = _apply(acting, _signed(asker, place), entry[place])
+        acting.go_on()
+        if outcome.reason:
+            return
+        outcome.applied += 1
+
+
+def _signed(asker: Session, place: int) -> Session:
+    return replace(asker, conn_epoch=0, client_seq=place + 1)
+
+
+def _apply(acting: Acting, asker: Session, record: bytes) -> int:
+    """Apply one command. A risk officer's limit still follows later changes of the default."""
+    venue = acting.venue
+    if venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN:
+        return admin.apply(venue, acting.events, acting.budget, asker, record)
+    limits = venue.account_limits[roles.account_concerned(venue, record)]
+    own = limits.own, limits.day.own
+    reason = admin.apply(venue, acting.events, acting.budget, asker, record)
+    limits.own, limits.day.own = own
+    return reason
