@@ -11,7 +11,8 @@ from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.link_table cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
-    ORDER_DORMANT, ORDER_HAS_FEES, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
+    ORDER_DORMANT, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_LINKED, ORDER_NAMED, ORDER_PEG,
+    ORDER_STOP, Order,
     public_id_of,
 )
 from oms._core.books.peg_list cimport Peg
@@ -304,6 +305,13 @@ cdef object _order_view(const State* state, uint32_t slot):
     cdef bint is_peg = order.flags & ORDER_PEG != 0
     cdef bint is_named = order.flags & ORDER_NAMED != 0
     cdef bint is_linked = order.flags & ORDER_LINKED != 0
+    cdef uint32_t display_qty = peak_of(state, slot)
+    cdef bint is_hidden = hides(state, slot)
+    if order.flags & ORDER_DORMANT and order.flags & ORDER_HAS_TERMS:
+        # These take effect when the order is released.
+        is_hidden = state.pool.terms[slot].hides
+        if state.pool.terms[slot].display_qty < order.leaves:
+            display_qty = state.pool.terms[slot].display_qty
     return OrderView(
         order_id=root_of(state, order).order_id if is_named else order.order_id,
         session_id=order.session_id,
@@ -316,8 +324,8 @@ cdef object _order_view(const State* state, uint32_t slot):
         price=order.price,
         leaves_qty=order.leaves,
         cum_qty=order.cum,
-        display_qty=peak_of(state, slot),
-        is_hidden=hides(state, slot),
+        display_qty=display_qty,
+        is_hidden=is_hidden,
         public_id=(said_public_id(state, order) if is_named else public_id_of(&state.pool, order)),
         stop_price=stop.price if is_waiting and not waits_for_slice(state, slot) else 0,
         trail=stop.trail if is_waiting else 0,

@@ -55,7 +55,7 @@ def _release_limit(venue: Venue, events: Events, instrument: Instrument, leg: Or
     removal.remove(venue, leg)
     if cancel_if_stopped(venue, events, leg):
         return
-    record = _as_accepted(leg)
+    record = as_accepted(leg)
     best = venue.book(leg.instrument_id).first_opposite(leg.side, leg.price)
     if best is not None and record.post_only:
         next_price = ticks.price_down if leg.side == BUY else ticks.price_up
@@ -81,7 +81,7 @@ def release_for_call(venue: Venue, events: Events, instrument: Instrument) -> No
         return
     if order.ord_type == MARKET and instrument.reference():
         order.price = _market_price(venue, instrument, order)
-    record = _as_accepted(order)
+    record = as_accepted(order)
     order.is_dormant, order.released_as = False, venue.numbers.take_order_id()
     order.public_id = 0 if risk.is_hiding(record) else order.released_as
     events.restated(order, RestatedReason.RELEASED, shown=0)
@@ -98,7 +98,7 @@ def _market_price(venue: Venue, instrument: Instrument, order: Order) -> int:
     return order.price if cannot_pay else price
 
 
-def _as_accepted(order: Order) -> OrderRecord:
+def as_accepted(order: Order) -> OrderRecord:
     """A record with the attributes that apply when the order enters the book."""
     _, _, shown, _, self_trade, post_only, _, hides, *_ = ASKED.unpack(
         order.asked or bytes(ASKED.size)

@@ -24,7 +24,10 @@ from tests.properties.operations import COLLECTING
 
 _ENTER = int(Entitlement.ENTER)  # found once: orders ask for it many times
 
-POLICIES = (OUCH_POLICY, OUCH_POLICY, Policy.KEEPS_PRIORITY_ON_REDUCE, Policy(0), Policy(7))
+POLICIES = (
+    OUCH_POLICY, OUCH_POLICY | Policy.LEAVES_AUCTION, Policy.KEEPS_PRIORITY_ON_REDUCE, Policy(0),
+    Policy(7),
+)  # fmt: skip
 PRICES = (0, -1, 1, I64_MIN, I64_MAX, PRICE_MAX, PRICE_MAX + 1, 12_345)
 AT_ONCE = (TimeInForce.IOC, TimeInForce.FOK)
 LASTING_AND_AT_ONCE = tuple(TimeInForce)[:6]

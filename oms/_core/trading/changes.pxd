@@ -178,9 +178,14 @@ cdef inline void replace_found(
     cdef Top before
     cdef uint32_t best
     cdef bint had_fees, is_dormant
+    cdef OrderRecord for_auction
     if UNLIKELY(state.work.count != 0) and is_doomed(state, order) or waits_for_slice(state, slot):
         superfluous(state, record)
         return
+    if UNLIKELY(order.time_in_force >= TIF_AT_THE_OPEN) and keeps_auction(state, record):
+        for_auction = record[0]
+        for_auction.time_in_force = order.time_in_force
+        record = &for_auction
     instrument = &state.instruments[order.instrument_id]
     top_of(&before, state, instrument)
     if UNLIKELY(not is_replace_accepted(state, session, slot, &terms, record)):
@@ -253,6 +258,15 @@ cdef inline void replace_found(
             cancel_remainder(state, instrument, order, False, record)
         order_freed(state, slot)
     top_changed(state, instrument, order.instrument_id, &before)
+
+
+cdef inline bint keeps_auction(const State* state, const OrderRecord* record) noexcept nogil:
+    """Whether the replacement stays in the order's auction, which OUCH has no field to ask for."""
+    return (
+        state.numbers.rule_version >= RULES_LINKS and record.time_in_force == TIF_DAY
+        and record.policy & (POLICY_INVALID_REPLACE_CANCELS | POLICY_LEAVES_AUCTION)
+        == POLICY_INVALID_REPLACE_CANCELS
+    )
 
 
 cdef inline bint is_replace_accepted(
