@@ -73,8 +73,8 @@ def skip_trades(self, events):
     Days.take(self, b"" if EventKind.TRADE in events[::EVENT_BYTES] else events)
 
 
-def overlook_fills(_end, why, event, _before):
-    if event.kind == EventKind.ORDER_EXECUTED:
+def overlook_fills(_end, why, _engine, events, offset):
+    if events[offset] == EventKind.ORDER_EXECUTED:
         why.lines[-1] = "", ""
 
 

@@ -72,8 +72,8 @@ def _limits(directory: views.Directory, accounts: dict[str, views.AccountView]) 
         for one in directory.sessions
         for row in _set_rows(_rows_of(one.limits))
     ]
-    for cells in dict.fromkeys(of_users):  # Most sessions of a user have the same limits.
-        made.add_row(*cells)
+    for of_user in dict.fromkeys(of_users):  # Most sessions of a user have the same limits.
+        made.add_row(*of_user)
     return made
 
 
