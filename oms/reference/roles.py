@@ -1,8 +1,8 @@
 """Decides which administrative commands a user's role allows in an ACT.
 
 A role is a grant on account 0. An administrator may send everything except what is reserved for the
-owner, who holds the venue's key. A risk officer may only tighten the controls of the accounts of
-the officer's own participant. This module changes nothing.
+holder of the venue's key (the owner). A risk officer may only tighten the controls of the accounts
+of the officer's own participant. This module changes nothing.
 """
 
 from collections.abc import Callable

@@ -43,13 +43,6 @@ class OrderReader:
     def firms(self) -> dict[bytes, bytes]:
         """Appendages with a firm and nothing else, and the firm; the caller adds them."""
 
-    @property
-    def auction_times(self) -> dict[int, int]:
-        """The time in force of orders for an auction, by UserRefNum; the caller adds them.
-
-        An order or a replace with one of these numbers is not plain.
-        """
-
     def use_names(self, accounts: dict[bytes, int], instruments: dict[bytes, int]) -> None:
         """Use the names of a changed directory."""
 

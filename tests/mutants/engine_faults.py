@@ -14,6 +14,7 @@ from tests.mutants.engine_faults_pegs import PEGS
 from tests.mutants.engine_faults_plain import PLAIN
 from tests.mutants.engine_faults_rest import CHANGES_REST
 from tests.mutants.engine_faults_risk import RISK
+from tests.mutants.engine_faults_roles import ROLES
 from tests.mutants.engine_faults_stops import STOPS
 from tests.mutants.planting import Change
 
@@ -197,4 +198,5 @@ QUEUES: Final = [
 CHANGES: Final = [
     *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS,
     *LINKS,
+    *ROLES,
 ]

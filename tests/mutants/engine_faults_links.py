@@ -7,6 +7,10 @@ from tests.mutants.planting import Change
 # fmt: off
 LINKS: Final = [
     Change(
+        "replace leaves the auction", "an OUCH replace makes a day order of an order for a call",
+        "changes.pxd", "for_auction.time_in_force = order.time_in_force", "pass",
+    ),
+    Change(
         "both legs held", "a link holds for both of its legs", "link_holds.pxd",
         "correction_of(state, link)", "Holds(0, 0, 0, 0, 0)",
         "cdef Holds correction = correction_of(state, link)",

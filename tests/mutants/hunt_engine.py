@@ -14,11 +14,13 @@ from typing import Final
 
 from tests.properties.compare import compare_one_venue, engine_factory
 from tests.properties.comparison import EngineDisagreement
+from tests.properties.generator import Generator, LinkGenerator
 from tests.scenarios.core_lacks import CORE_LACKS
 from tests.scenarios.play import SCENARIOS, difference
 
 ROOT: Final = Path(__file__).parents[2]
 VENUES: Final = 16
+LINK_VENUES: Final = 8
 COMMANDS: Final = 1_000
 Step = tuple[str, Callable[[], bool]]  # what it is, and whether it passes
 
@@ -32,7 +34,10 @@ def steps() -> Iterator[Step]:
 
     def compare(number: int) -> bool:
         try:
-            compare_one_venue(f"fault.{number}", COMMANDS, make_engine, is_shortened=False)
+            compare_one_venue(
+                f"fault.{number}", COMMANDS, make_engine, is_shortened=False,
+                make_generator=Generator if number < VENUES else LinkGenerator,
+            )  # fmt: skip
         except EngineDisagreement:
             return False
         return True
@@ -40,7 +45,7 @@ def steps() -> Iterator[Step]:
     for path in SCENARIOS:
         if not CORE_LACKS & {path.stem, path.stem.partition("_")[0]}:
             yield f"scenario {path.stem}", partial(play, path)
-    for number in range(VENUES):
+    for number in range(VENUES + LINK_VENUES):
         yield f"random venue {number + 1}", partial(compare, number)
 
 

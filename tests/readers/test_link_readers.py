@@ -118,8 +118,8 @@ def test_why_explains_dormancy_and_the_release(stage):
     play(stage, BRACKET, "bob buy 1 AAPL @ 10.00 #4 at_the_close")
     assert why(stage, 2) == [
         (
-            "SELL 100 AAPL at 11.00 (a leg of link 1): not filled, still open and dormant at the end"
-            " of the log"
+            "SELL 100 AAPL at 11.00 (a leg of link 1): not filled, still open and dormant at the"
+            " end of the log"
         ),
         "best bid none, best ask none",
         "dormant until the link's entry has ended and trading is continuous",

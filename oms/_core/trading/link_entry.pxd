@@ -19,7 +19,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport position_find
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State
-from oms._core.trading.orders cimport accept_order, new_dormant, new_stop
+from oms._core.trading.orders cimport enter_order, new_dormant, new_stop
 from oms._core.trading.phase_change cimport pause_trading
 
 
@@ -50,7 +50,7 @@ cdef inline void accept_member(
     terms.position = position_find(&state.positions, link.account_id, link.instrument_id)
     if not link.has_entry or place == 0:
         limit_new_reach(state, record, terms)
-        accept_order(state, session, record, terms)
+        enter_order(state, session, record, terms)
     elif record.ord_type == TYPE_LIMIT:
         new_dormant(state, session, record, terms)
     else:

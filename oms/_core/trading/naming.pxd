@@ -221,7 +221,7 @@ cdef inline void enter_named(State* state, Request* request, uint32_t place) noe
     ask(state, request)
     name_next(state, place, state.numbers.order_id + 1)
     request.asker.last_user_ref_num = request.plain.user_ref_num
-    enter_order(state, request.asker, &request.plain)
+    enter_order(state, request.asker, &request.plain, NULL)
     state.naming.flags = 0
     if state.stopped_id:
         pause_trading(state)

@@ -46,7 +46,7 @@ from oms._core.trading.stops cimport wait_for, write_stop
 
 
 # The full path, called through a pointer so that the fast one (plain.pxd) stays small.
-ctypedef void (*EnterWay)(State*, Session*, const OrderRecord*) noexcept nogil
+ctypedef void (*EnterWay)(State*, Session*, const OrderRecord*, const Terms*) noexcept nogil
 
 
 cdef inline bint new_order(
@@ -59,18 +59,25 @@ cdef inline bint new_order(
     session.last_user_ref_num = record.user_ref_num
     if enter_plainly(state, session, record):
         return True
-    (<EnterWay>apart(<void*>enter_order))(state, session, record)
+    (<EnterWay>apart(<void*>enter_order))(state, session, record, NULL)
     return False
 
 
 cdef inline void enter_order(
-    State* state, Session* session, const OrderRecord* record
+    State* state, Session* session, const OrderRecord* record, const Terms* checked
 ) noexcept nogil:
-    """Enter a new order of any kind on the full path."""
+    """Enter a new order of any kind on the full path.
+
+    `checked` has the terms of an order that its link has already checked, and is otherwise NULL.
+    Links come through here because the compiler only inlines `accept_order` if it has one caller.
+    """
     cdef Terms terms
-    cdef uint8_t reason
-    free_number(state, session, record.session_id, record.user_ref_num)
-    reason = check_new(state, session, record, &terms)
+    cdef uint8_t reason = REJECT_NONE
+    if UNLIKELY(checked != NULL):
+        terms = checked[0]
+    else:
+        free_number(state, session, record.session_id, record.user_ref_num)
+        reason = check_new(state, session, record, &terms)
     if UNLIKELY(reason != 0):
         refuse_order(state, session, reason, &terms, record)
     else:

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from oms.gateways.binary.links import NEXT_PART_BEFORE_NS
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import AccountQuery, NewLink
-from oms.messages.enums import OUCH_POLICY, TimeInForce
+from oms.messages.enums import OUCH_POLICY, Policy, TimeInForce
 from oms.messages.links import link_policy
 from oms.messages.reasons import RejectReason
 from oms.messages.signed import Signed
@@ -128,19 +128,13 @@ def replacing(old, new, cross_type=None):
     return packet(m.ReplaceRequest(old, new, 10, 990_000, appendage=build_appendage(options)))
 
 
-def test_a_replace_keeps_the_auction_unless_it_names_another_cross_type():
-    found = commands(
-        session_with(), order(1, cross_type=m.CROSS_CLOSING), replacing(1, 2), replacing(2, 3),
-        replacing(3, 4, "N"), replacing(4, 5), replacing(5, 6, "O"), replacing(6, 7, "X"),
+def test_the_cross_type_of_a_replace_reaches_the_engine():
+    plain, continuous, opening, unknown = commands(
+        session_with(), replacing(1, 2), replacing(2, 3, "N"), replacing(3, 4, "O"),
+        replacing(4, 5, "X"),
     )  # fmt: skip
-    assert [TimeInForce(one.time_in_force).name for one in found[:-1]] == [
-        "AT_THE_CLOSE", "AT_THE_CLOSE", "AT_THE_CLOSE", "DAY", "DAY", "AT_THE_OPEN",
-    ]  # fmt: skip
-    assert found[-1].refuse_reason == RejectReason.NOT_OFFERED
-
-
-@pytest.mark.parametrize("reuse", [order(2), replacing(9, 2)])
-def test_the_number_of_a_rejected_replace_can_become_that_of_a_day_order(reuse):
-    closing = order(1, cross_type=m.CROSS_CLOSING)
-    *_, last = commands(session_with(), closing, replacing(1, 2), reuse, replacing(2, 3))
-    assert last.time_in_force == TimeInForce.DAY
+    assert (plain.time_in_force, plain.policy) == (TimeInForce.DAY, OUCH_POLICY)
+    assert continuous.time_in_force == TimeInForce.DAY
+    assert continuous.policy == OUCH_POLICY | Policy.LEAVES_AUCTION
+    assert opening.time_in_force == TimeInForce.AT_THE_OPEN
+    assert unknown.refuse_reason == RejectReason.NOT_OFFERED
