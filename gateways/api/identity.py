@@ -9,6 +9,7 @@ import hmac
 import struct
 from base64 import b64decode, urlsafe_b64decode, urlsafe_b64encode
 from binascii import Error as Base64Error
+from collections.abc import Callable, Sequence
 from hashlib import blake2b
 from typing import Final
 
@@ -17,6 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.token_seals import SEPARATOR, is_sealed, sealed
 from oms.gateways.revocation import valid_verifiers
 from oms.messages.enums import CredentialKind
 
@@ -51,15 +53,20 @@ def is_valid(user_id: int, mark: bytes, names: Names) -> bool:
 
 
 class Identity:
-    """See the module's header. `secret` is shared by the venue's gateways."""
+    """See the module's header. `secret` is shared by the venue's gateways.
 
-    def __init__(self, secret: bytes) -> None:
+    `seal_keys` returns the keys of `token_seals.py`, or none unless this gateway may administer.
+    """
+
+    def __init__(self, secret: bytes, seal_keys: Callable[[], Sequence[bytes]] = tuple) -> None:
+        self.seal_keys = seal_keys
         self._key = blake2b(secret, person=b"quorate tokens", digest_size=32).digest()
         self._checked: dict[str, tuple[int, int]] = {}  # user_id and expiry, until names change
         self._names: Names | None = None
 
     def make_token(self, user_id: int, verifier: bytes, expiry_ms: int) -> str:
-        return self._seal(_BODY.pack(user_id, expiry_ms, fingerprint(verifier)))
+        token = self._encode(_BODY.pack(user_id, expiry_ms, fingerprint(verifier)))
+        return sealed(token, self.seal_keys())
 
     def renew(self, token: str, now_ms: int) -> tuple[str, int]:
         """A new token and its expiry, for one that `of_token` has accepted. Raises: Refusal."""
@@ -71,9 +78,11 @@ class Identity:
         expiry_ms = min(now_ms + TOKEN_MS, since_ms + RENEWED_MS)
         if expiry_ms <= now_ms:
             raise _unknown("a token cannot be renewed for more than 12 hours; log in again")
-        return self._seal(_BODY.pack(user_id, expiry_ms, mark) + _SINCE.pack(since_ms)), expiry_ms
+        renewed = self._encode(_BODY.pack(user_id, expiry_ms, mark) + _SINCE.pack(since_ms))
+        keys = self.seal_keys()
+        return sealed(renewed, keys if is_sealed(token, keys) else ()), expiry_ms
 
-    def _seal(self, body: bytes) -> str:
+    def _encode(self, body: bytes) -> str:
         return urlsafe_b64encode(body + self._sign(body)).decode().rstrip("=")
 
     def _sign(self, body: bytes) -> bytes:
@@ -132,6 +141,7 @@ class Identity:
 
 
 def _split_token(token: str) -> tuple[bytes, bytes]:
+    token = token.partition(SEPARATOR)[0]
     try:
         data = urlsafe_b64decode(token + "=" * (-len(token) % 4))
     except (Base64Error, ValueError):

@@ -28,6 +28,7 @@ CODES: Final[dict[str, Code]] = {
     "UNKNOWN_CREDENTIALS": Code(401, "Authentication failed"),
     "CLOCK_SKEW": Code(401, "The request's timestamp is too far from the venue's time"),
     "FORBIDDEN": Code(403, "The user does not have the required permission"),
+    "ADMINISTRATION_OFF": Code(403, "Administration is not enabled at this gateway"),
     "FOREIGN_HOST": Code(403, "The request's Host or Origin is not allowed"),
     "NOT_FOUND": Code(404, "The resource was not found"),
     "METHOD_NOT_ALLOWED": Code(405, "The method is not allowed for this path"),

@@ -75,7 +75,7 @@ class Venue:
         self.requests = Requests(link, self.reader, clock, log)
         self.logged_in = GatewayLogins(self.reader)
         self.names = Names(directory.views, gateway)
-        self._gateway = gateway
+        self.gateway = gateway
         self._link = link
         self._questions = Questions(link, self.reader)
         self._live_orders = LiveOrders(self._questions, self.reader, self.past_days)
@@ -95,7 +95,7 @@ class Venue:
         self._books.hear(data)
 
     def directory_changed(self, directory: DirectoryIndex) -> None:
-        self.names = Names(directory.views, self._gateway)
+        self.names = Names(directory.views, self.gateway)
         self.logged_in.learn(directory.views.sessions)
         self.reader.last_prices.clear()
         self.reader.phases.clear()

@@ -4,11 +4,15 @@ Run as `python -m oms.gateways.http.main --settings <gateway.toml>`.
 """
 
 import sys
+from pathlib import Path
 
+from oms.config import GatewaySettings
 from oms.gateways import process
 from oms.gateways.api.process import ApiProcess
+from oms.gateways.http.own_key import OwnKey
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
+from oms.process_log import Log
 
 
 class Gateway(ApiProcess):
@@ -16,9 +20,19 @@ class Gateway(ApiProcess):
 
     provokes = "http"
 
+    def __init__(self, settings: GatewaySettings, log: Log) -> None:
+        super().__init__(settings, log)
+        self._own_key = OwnKey(Path(settings.keys), settings.name, self._wires.push_with, log)
+
+    def _tick(self) -> None:
+        self._own_key.tick(self.clock.monotonic_ns())
+        super()._tick()
+
     def make_server(self, directory: DirectoryIndex) -> HttpServer:
+        service = self.make_service(directory)
+        service.shared.logins.identity.seal_keys = self._own_key.seal_keys
         return HttpServer(
-            self.make_service(directory), self.log, hosts=self.settings.hosts,
+            service, self.log, hosts=self.settings.hosts,
             demo=self.data / "run" / "demo.sock", tls=self.certificate, provoked=self.provoked,
             secret_of=self.secret_of,
         )  # fmt: skip

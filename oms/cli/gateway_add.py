@@ -6,7 +6,7 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
-from oms.cli import one_machine, up_metrics, up_service
+from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.admin.administrator import administrator
 from oms.cli.cluster.copies import FOLDER, copies_for_gateway
 from oms.cli.host_work import gateways
@@ -14,6 +14,7 @@ from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
 from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
+from oms.local import administering
 from oms.local.admin import AdminSession
 from oms.local.cluster_file import place, read_cluster
 from oms.local.folder import DataFolder, open_folder, to_toml, write_whole
@@ -29,8 +30,9 @@ from oms.transport.published_keys import CLUSTER_FILE, READ
 
 _BLANKS: Final = " \0"
 
-app = typer.Typer(help="Add, initialize or run a gateway.", no_args_is_help=True)
+app = typer.Typer(help="Add, configure, initialize or run a gateway.", no_args_is_help=True)
 app.add_typer(gateways)
+app.add_typer(gateway_administration.app)
 
 
 @app.command("add")
@@ -45,6 +47,15 @@ def add(
             metavar="HOST", help="On several hosts: the gateway's host, as HOST or HOST:PORT."
         ),
     ] = None,
+    *,
+    administers: Annotated[
+        bool,
+        typer.Option(
+            "--administers",
+            help="Let users who have a role administer the venue through this gateway. It requires"
+            " --protocol http.",
+        ),
+    ] = False,
 ) -> None:
     """Add a gateway to the venue.
 
@@ -59,15 +70,21 @@ def add(
             do="specify one of these protocols with --protocol",
             read="docs/operating.md, Start a venue",
         )
+    if administers and protocol != "http":
+        raise InvalidArgument(
+            what="no gateway was added",
+            why="only an HTTP gateway can administer",
+            do="add --protocol http, or omit --administers",
+            read=administering.READ,
+        )
     one_machine.check_gateway_add(data, at)
     folder = open_folder(data)
-    if at is None:
-        _add_here(folder, protocol)
-    else:
-        _add_elsewhere(folder, protocol, at)
+    name = _add_here(folder, protocol) if at is None else _add_elsewhere(folder, protocol, at)
+    if administers:
+        gateway_administration.turn(open_folder(data), name, is_on=True)
 
 
-def _add_here(folder: DataFolder, protocol: str) -> None:
+def _add_here(folder: DataFolder, protocol: str) -> str:
     gateway = next_gateway(folder, protocol)
     _open_sessions(folder, Gateway(protocol, gateway.name))
     with contextlib.closing(LocalVenue(folder)) as venue:
@@ -76,9 +93,10 @@ def _add_here(folder: DataFolder, protocol: str) -> None:
         print(address_line(gateway))
         up_service.start(venue)
     print(log_on_line(venue, gateway))
+    return gateway.name
 
 
-def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> None:
+def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> str:
     cluster = read_cluster(folder.path)
     others = [one.host for one in cluster.gateways]
     if not others:
@@ -99,6 +117,7 @@ def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> None:
         print(f"  {command}")
     print(f"then run on that host, as root:\n  oms gateway format {gateway.name} --data {FOLDER}")
     print(f"  oms install-systemd --data {FOLDER}")
+    return gateway.name
 
 
 def _open_sessions(folder: DataFolder, gateway: Gateway) -> None:

@@ -125,7 +125,7 @@ add_later(
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
         ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
-        ("gateway", "gateway_add", "Add, initialize or run a gateway."),
+        ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
         ("lab", "lab", "Test a trading program in a simulated market."),
         ("log", "log.verbs", "Inspect, verify and export a node's log."),
         ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),

@@ -12,12 +12,12 @@ from typing import Annotated, Final
 
 import typer
 
-from oms.cli import one_machine, up_metrics, up_service
+from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
-from oms.local import history_on_demand, listening, releases
+from oms.local import administering, history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, load_gateway
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.limits_and_fees import lowest_limit
@@ -100,6 +100,14 @@ def up(
             " report`. Give --no-history at every start to keep it off.",
         ),
     ] = True,
+    administers: Annotated[
+        bool,
+        typer.Option(
+            "--administers",
+            help="Let users who have a role administer the venue through its first HTTP gateway."
+            " The setting is saved; `oms gateway administration` changes it.",
+        ),
+    ] = False,
     robots: Annotated[
         bool,
         typer.Option(
@@ -135,7 +143,10 @@ def up(
         print(f"--nodes is ignored, because the venue in {data} already exists")
     wanted = {"binary": listen, "fix": fix_listen}
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
-    _up(data, config, nodes, places, past_hours=past, keeps_history=projector)
+    _up(
+        data, config, nodes, places, past_hours=past, keeps_history=projector,
+        administers=administers,
+    )  # fmt: skip
     if robots:
         from oms.cli import up_robots
 
@@ -144,7 +155,7 @@ def up(
 
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
-    past_hours: int, keeps_history: bool,
+    past_hours: int, keeps_history: bool, administers: bool,
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
@@ -158,6 +169,8 @@ def _up(
             )
         if past_hours:
             print(f"--past is ignored, because the venue in {data} already exists")
+        if administers:
+            _allow_administration(venue)
         moved = listening.move(venue.folder, listen)
         if moved:
             up_service.stop(venue, moved)  # they start again at the new address
@@ -186,12 +199,19 @@ def _up(
         _keep_history(venue, is_wanted=keeps_history)
         if config_file is None:
             _keep_logins(venue, config)
+        if administers:
+            _allow_administration(venue)
     with contextlib.closing(venue):
         up_metrics.keep(venue)
         up_service.start(venue)
         if past_hours and keeps_history:
             _wait_for_tables(data)
         _show(venue)
+
+
+def _allow_administration(venue: LocalVenue) -> None:
+    first = next(iter(administering.http_gateways(venue.folder)), "h1")
+    gateway_administration.turn(venue.folder, first, is_on=True)
 
 
 def _wait_for_tables(data: Path) -> None:

@@ -67,6 +67,8 @@ class Options(TypedDict, total=False):
         others: The protocols of further gateways, out of "fix", "http", "grpc" and "itch".
         listen: The "host:port" of each protocol's first gateway, by protocol. The default is a free
             port on 127.0.0.1.
+        administers: Whether users with a role may administer the venue through its HTTP gateways.
+            `others` must then include "http". The default is False.
         is_test: Whether to allow `reset` and `provoke`, regardless of the configuration.
         now_ns: The time at which the log begins, in nanoseconds since 1970. The default is now.
         past: A function that receives the genesis entry and returns the initial log.
@@ -76,6 +78,7 @@ class Options(TypedDict, total=False):
     gateway_count: int
     others: Sequence[str]
     listen: Mapping[str, str]
+    administers: bool
     is_test: bool
     now_ns: int
     past: Callable[[bytes], Sequence[bytes]]

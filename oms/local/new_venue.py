@@ -15,7 +15,8 @@ from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
 from oms.config import RobotsConfig, VenueConfig, plain_path
-from oms.local import reset
+from oms.errors import InvalidArgument
+from oms.local import administering, reset
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
 from oms.local.folder import (
     HOST,
@@ -39,6 +40,7 @@ from oms.local.processes import ROBOTS
 from oms.local.samples import with_logins
 from oms.local.trial import try_genesis
 from oms.transport import keys
+from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, PublicKey
 
 GENESIS: Final = "genesis.bin"
@@ -107,6 +109,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     refuse_content(path)
     binary = ["binary"] * wanted.get("gateway_count", 1)
     kinds = named([*binary, *wanted.get("others", ())])
+    allowed = _administering(kinds) if wanted.get("administers") else []
     moved = dict(wanted.get("listen", {}))  # the address goes to the protocol's first gateway
     taken = [int(place.rpartition(":")[2]) for place in moved.values()]
     ports = free_ports(node_count + len(kinds), besides=taken, in_a_row=PORTS_OF_NODE)
@@ -115,7 +118,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
         config,
         nodes,
         kinds,
-        roles=keys.VENUE_ROLES,
+        roles=[*keys.VENUE_ROLES, *map(key_name, allowed)],
         is_test=wanted.get("is_test", False),
         now_ns=wanted.get("now_ns", 0),
     )
@@ -140,6 +143,18 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     if "past" in wanted:
         finish = partial(write_past, entries=wanted["past"](beginning[GENESIS]))
     return lay_out(path, venue, NewVenue(cluster, beginning | files, secret), finish)
+
+
+def _administering(gateways: Sequence[Gateway]) -> list[str]:
+    names = [one.name for one in gateways if one.kind == "http"]
+    if not names:
+        raise InvalidArgument(
+            what="no venue was created",
+            why="`administers` requires an HTTP gateway",
+            do='add "http" to `others`',
+            read=administering.READ,
+        )
+    return names
 
 
 def lay_out(

@@ -35,11 +35,12 @@ from oms.local.cluster_file import (
     HostedNode,
     place,
 )
-from oms.local.folder import sync_folder
+from oms.local.folder import sync_folder, to_toml, write_whole
 from oms.local.gateway_kinds import KINDS, Gateway
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.transport import keys
-from oms.transport.published_keys import READ
+from oms.transport.administering_keys import key_name
+from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey
 
 OPERATOR: Final = "operator"
 # Default ports of gateways: for OUCH 9000, for FIX 9001.
@@ -141,9 +142,30 @@ def secrets_by_folder(cluster: ClusterFile) -> dict[str, list[str]]:
         node.node_id: [keys.secret_file(keys.node_name(node.node_id)), keys.CLUSTER_KEY]
         for node in cluster.nodes
     }
-    for name in gateways_by_folder(cluster):
-        found.setdefault(name, []).append(keys.secret_file(keys.Role.GATEWAY))
+    for name, gateways in gateways_by_folder(cluster).items():
+        owners = [keys.Role.GATEWAY, *administering_keys(cluster, gateways)]
+        found.setdefault(name, []).extend(map(keys.secret_file, owners))
     return found | {OPERATOR: [keys.secret_file(keys.Role.ADMIN)]}
+
+
+def administering_keys(cluster: ClusterFile, gateways: Sequence[str]) -> list[str]:
+    """Return the key names of those gateways that may administer."""
+    published = {one.name for one in cluster.keys}
+    return [name for name in map(key_name, gateways) if name in published]
+
+
+def allow_administration(site: Path, cluster: ClusterFile, gateways: Sequence[str]) -> None:
+    """Give these gateways keys of their own, in directories that have not been copied yet."""
+    if not gateways:
+        return
+    pairs = keys.generate_apart([key_name(name) for name in gateways])
+    added = [PublicKey(name, pair.public.decode()) for name, pair in pairs.items()]
+    cluster = msgspec.structs.replace(cluster, keys=[*cluster.keys, *added])
+    for home, own in gateways_by_folder(cluster).items():
+        for name in administering_keys(cluster, own):
+            write_whole(site / home / "keys" / keys.secret_file(name), pairs[name].secret)
+    for home in secrets_by_folder(cluster):
+        write_whole(site / home / CLUSTER_FILE, to_toml(cluster))
 
 
 def gateways_by_folder(cluster: ClusterFile) -> dict[str, list[str]]:

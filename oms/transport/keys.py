@@ -21,6 +21,8 @@ of its own a process' folder has no other's secret. While keys are changed (oms/
 `NAME-former` has the public key that NAME had: servers let both in, and clients reach a server by
 either.
 
+A gateway that may administer also has `gateway-admin-<name>` (`administering_keys.py`).
+
 A login's key (`login`, in a folder of its own) is in no node's folder: its public half is in the
 log, where `ZapHandler.login_of` looks it up.
 """
@@ -61,7 +63,7 @@ API_KEYS: Final = "api-keys."  # and a number, which each API key's credential h
 _RAW_KEY_BYTES: Final = 32
 _READ: Final = "docs/protocols/nodes.md, Sockets of a node"
 _CONNECTION: Final = "X-Connection"  # RFC 27: names of one's own begin so
-_KEY: Final = "X-Key"
+KEY_PROPERTY: Final = "X-Key"
 
 
 @unique
@@ -183,7 +185,7 @@ class KeyFolder:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._seen = self._times_and_sizes()
+        self._seen = times_and_sizes(path)
         self._published = published(path)
 
     def pair(self, name: str) -> KeyPair:
@@ -241,19 +243,11 @@ class KeyFolder:
 
     def newcomers(self) -> dict[bytes, str]:
         """`allowed` again, once after each change of the files; empty while one is half written."""
-        seen, self._seen = self._seen, self._times_and_sizes()
+        seen, self._seen = self._seen, times_and_sizes(self._path)
         if seen != self._seen:
             with contextlib.suppress(SettingsError):
                 return KeyFolder(self._path).allowed()
         return {}
-
-    def _times_and_sizes(self) -> list[tuple[int, int]]:
-        stamp: list[tuple[int, int]] = []
-        for path in (self._path, self._path.parent / CLUSTER_FILE):
-            with contextlib.suppress(OSError):  # older venues have no such file
-                found = path.stat()
-                stamp.append((found.st_ctime_ns, found.st_size))
-        return stamp
 
     def cluster_key(self) -> bytes:
         """Key of the Raft links; while changed, the former one behind it. Raises: SettingsError."""
@@ -267,6 +261,16 @@ class KeyFolder:
         if self._published and _key_or_credential(path) == path:
             check_secret(path, owner)
         return path
+
+
+def times_and_sizes(folder: Path) -> list[tuple[int, int]]:
+    """Return a value that changes when a key is published or withdrawn."""
+    stamp: list[tuple[int, int]] = []
+    for path in (folder, folder.parent / CLUSTER_FILE):
+        with contextlib.suppress(OSError):  # older venues have no such file
+            found = path.stat()
+            stamp.append((found.st_ctime_ns, found.st_size))
+    return stamp
 
 
 def load(folder: Path, name: str) -> KeyPair:
@@ -321,7 +325,7 @@ def _zmtp_pair(name: str, value: str) -> bytes:
 
 
 def key_of(message: zmq.Frame) -> bytes:
-    return bytes.fromhex(str(message.get(_KEY)))
+    return bytes.fromhex(str(message.get(KEY_PROPERTY)))
 
 
 def connection_of(message: zmq.Frame) -> str | None:
@@ -378,7 +382,8 @@ class ZapHandler:
         if places is not None and role_of(name) in READERS and not places.has_room():
             # "Temporary": no error is reported, and the other end tries again after `HANDSHAKE_MS`.
             return [version, request_id, b"300", b"no place for another reader", b"", b""]
-        properties = _zmtp_pair(_CONNECTION, str(next(self._numbers))) + _zmtp_pair(_KEY, key.hex())
+        properties = _zmtp_pair(_CONNECTION, str(next(self._numbers)))
+        properties += _zmtp_pair(KEY_PROPERTY, key.hex())
         return [version, request_id, b"200", b"OK", name.encode(), properties]
 
     def close(self) -> None:

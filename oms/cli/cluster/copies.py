@@ -9,6 +9,7 @@ from oms.local.cluster_file import ClusterFile, HostedGateway
 from oms.local.replacement import NewFolder
 from oms.local.site import gateways_by_folder
 from oms.transport import keys
+from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE
 
 FOLDER: Final = "/var/lib/quorate"  # of each machine, as the page has it
@@ -65,6 +66,29 @@ def copies_for_gateway(operators: Path, gateway: HostedGateway, others: Sequence
         lines.insert(0, f"ssh root@{host} mkdir -p -m 700 {FOLDER}/keys")
         lines.append(f"scp -3 {_there(others[0], secret)} {_there(host, secret)}")
     return lines
+
+
+def copies_for_administration(
+    operators: Path, cluster: ClusterFile, gateway: str, *, is_on: bool
+) -> list[str]:
+    """The commands that deliver or remove a gateway's own key.
+
+    The nodes must know a key before the gateway uses it, and the gateway must stop using it first.
+    """
+    (host,) = (one.host for one in cluster.gateways if one.name == gateway)
+    name, there = keys.secret_file(key_name(gateway)), f"{FOLDER}/keys"
+    file, secret = (shlex.quote(str(operators / one)) for one in (CLUSTER_FILE, f"keys/{name}"))
+    others = dict.fromkeys(other for _, other in _hosts(cluster) if other != host)
+    hosts = [*others, host] if is_on else [host, *others]
+    lines = [f"scp {file} {_there(one, f'/{CLUSTER_FILE}')}" for one in hosts]
+    if not is_on:
+        return [*lines, f"ssh root@{host} rm -f {there}/{name}"]
+    return [
+        f"scp {secret} {_there(host, '/keys/')}",
+        f"ssh root@{host} chown --reference={there} {there}/{name}",
+        *lines,
+        f"rm {secret}",
+    ]
 
 
 def _hosts(cluster: ClusterFile) -> list[tuple[str, str]]:

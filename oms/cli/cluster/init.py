@@ -8,8 +8,16 @@ import typer
 
 from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
+from oms.local import administering
 from oms.local.limits_and_fees import lowest_limit
-from oms.local.site import OPERATOR, gateways_by_folder, make_site, parse
+from oms.local.site import (
+    OPERATOR,
+    allow_administration,
+    gateway_at,
+    gateways_by_folder,
+    make_site,
+    parse,
+)
 
 app = typer.Typer()
 
@@ -59,6 +67,14 @@ def init(
             " (default: the end of the backup).",
         ),
     ] = None,
+    administers: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="NAME",
+            help="An HTTP gateway through which users who have a role may administer the venue."
+            " Repeat the option for each such gateway.",
+        ),
+    ] = None,
 ) -> None:
     """Create the directories for a venue on several hosts.
 
@@ -70,6 +86,10 @@ def init(
     g1=host4 --out site
     """
     placed = [parse(text) for text in node], [parse(text) for text in gateway or []]
+    allowed = list(dict.fromkeys(administers or []))
+    for name in allowed:
+        http = [one.name for one in map(gateway_at, placed[1]) if one.protocol == "http"]
+        administering.check_gateway(name, http)
     if backup is not None:
         from oms.cli.restore import restore_on_hosts
 
@@ -86,6 +106,7 @@ def init(
     else:
         wanted = load(config, VenueConfig)
         cluster, units = make_site(out, wanted, *placed), lowest_limit(wanted)
+    allow_administration(out, cluster, allowed)
     print(f"created the directories of cluster {cluster.cluster_id} in {out}")
     warn_if_even(len(cluster.nodes))
     if units:

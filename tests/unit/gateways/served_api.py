@@ -36,6 +36,11 @@ RATES = {"orders": 1_000, "cancels": 1_000, "reads": 1_000}
 class ApiVenue(LinkVenue):
     """Its nodes answer what gateways of the API ask besides."""
 
+    seal_keys = ()  # The gateway may administer while it has one.
+
+    def allow_administration(self) -> None:
+        self.seal_keys = (b"k" * 32,)
+
     def forget_past(self) -> None:
         """As nodes do after two days: they tell no gateway of what has happened."""
         past = np.frombuffer(self.events, EVENT_DTYPE).copy()
@@ -182,8 +187,10 @@ async def serve(
     tls: Certificate | None = None, demo: Path = NO_DEMO,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
+    service = make_service(venue, log, rates)
+    service.shared.logins.identity.seal_keys = lambda: getattr(venue, "seal_keys", ())
     server = HttpServer(
-        make_service(venue, log, rates),
+        service,
         Log("h1", log),
         tls=tls,
         demo=demo,

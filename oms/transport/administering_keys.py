@@ -1,0 +1,63 @@
+"""The keys of the gateways that the owner has allowed to administer the venue.
+
+Such a gateway has a key of its own, `gateway-admin-NAME`, besides the key that all gateways share.
+It may administer for as long as its public key is published (`keys.py`). Nodes and gateways read
+the files again when they change, so neither needs a restart. If the files cannot be read, no
+gateway may administer.
+"""
+
+from pathlib import Path
+from typing import Final
+
+from zmq.utils import z85
+
+from oms.config import SettingsError
+from oms.transport.keys import KeyFolder, Role, times_and_sizes
+from oms.transport.sockets import KeyPair
+
+# The name begins with the role, so that a release without administration accepts the key too.
+_PREFIX: Final = f"{Role.GATEWAY}-admin-"
+
+
+def key_name(gateway: str) -> str:
+    return _PREFIX + gateway
+
+
+class AdministeringKeys:
+    """The published keys of administering gateways, as they are in a directory of keys now."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._seen: list[tuple[int, int]] | None = None
+        self._names: dict[bytes, str] = {}
+        self._own: KeyPair | None = None
+
+    def names(self) -> dict[bytes, str]:
+        """Return the names by raw public key. During a rotation, former keys are included."""
+        seen = times_and_sizes(self._path)
+        if seen != self._seen:
+            try:
+                allowed = KeyFolder(self._path).allowed()
+            except SettingsError:  # A copy may be in progress, and the next call reads again.
+                return {}
+            self._names = {key: name for key, name in allowed.items() if name.startswith(_PREFIX)}
+            self._seen = seen
+        return self._names
+
+    def allows(self, key: bytes) -> bool:
+        return key in self.names()
+
+    def own(self, gateway: str) -> KeyPair | None:
+        """Return this gateway's key pair, or None if the gateway may not administer.
+
+        A running gateway keeps its pair for as long as the pair is valid, as it does the shared one.
+
+        Raises:
+            SettingsError: The public key is published, but the secret key cannot be used.
+        """
+        names = self.names()
+        if self._own is not None and z85.decode(self._own.public) not in names:
+            self._own = None
+        if self._own is None and key_name(gateway) in names.values():
+            self._own = KeyFolder(self._path).pair(key_name(gateway))
+        return self._own
