@@ -1,28 +1,20 @@
 """Trading dates as people write them: 2026-12-22 or 20261222."""
 
-from datetime import UTC, datetime
-
 from oms.errors import InvalidArgument
-
-_FORMS = ("%Y-%m-%d", "%Y%m%d")
-_DIGITS = 8
+from oms.local.trading_day import parse_date
 
 
 def trading_date(text: str) -> int:
     """Read a date as the number yyyymmdd. Raises: SettingsError."""
-    for form in _FORMS:
-        try:
-            day = datetime.strptime(text, form).replace(tzinfo=UTC)
-        except ValueError:
-            continue
-        if len(text.replace("-", "")) == _DIGITS:  # strptime takes 2026-1-2 and 202612 1, too
-            return int(f"{day:%Y%m%d}")
-    raise InvalidArgument(
-        what=f"{text!r} is not a valid date",
-        why="a date must be a calendar day in the form 2026-12-22 or 20261222",
-        do="correct the date; nothing was changed",
-        read="docs/administration.md, Start the next trading day",
-    )
+    try:
+        return parse_date(text)
+    except ValueError as error:
+        raise InvalidArgument(
+            what=f"{text!r} is not a valid date",
+            why=str(error),
+            do="correct the date; nothing was changed",
+            read="docs/administration.md, Start the next trading day",
+        ) from error
 
 
 def date_text(date: int) -> str:

@@ -1,14 +1,11 @@
 """Makes names, times and texts of users safe for a terminal or a spreadsheet."""
 
 import sys
-from collections.abc import Iterable
 from datetime import UTC, datetime
-from difflib import get_close_matches
 from functools import lru_cache
 from typing import Final
 
 _FORMULA: Final = ("=", "+", "-", "@", "\t", "\r", "'")  # the last: an added one can be removed
-_NAMES_SHOWN: Final = 20
 
 
 def say(text: str) -> None:
@@ -35,15 +32,3 @@ def utc_text(timestamp_ns: int) -> str:
 @lru_cache(maxsize=64)
 def _second_text(seconds: int) -> str:
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}"
-
-
-def there_are(names: Iterable[str], wanted: str) -> str:
-    """List existing names for a wrong one: the most similar, and of the others only some."""
-    known = list(names)
-    more = len(known) - _NAMES_SHOWN
-    listed = ", ".join(known[:_NAMES_SHOWN]) + (f" and {more:,} others" if more > 0 else "")
-    by_capitals = {name.upper(): name for name in known}
-    alike = get_close_matches(wanted.upper(), by_capitals, n=1)
-    return f"available: {listed or 'none'}" + "".join(
-        f"; did you mean {by_capitals[x]}?" for x in alike
-    )

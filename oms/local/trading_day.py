@@ -5,6 +5,8 @@ time zones. Times on the wire are counted from that midnight as from an instant:
 changed during the day, the count continues evenly, and later times differ from the wall clock's.
 """
 
+import contextlib
+import re
 from bisect import bisect_left
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from typing import Final
@@ -35,6 +37,16 @@ def next_trading_day(
     if today <= last:
         today = int((date_of(last) + timedelta(days=1)).strftime("%Y%m%d"))
     return today, begins_ns
+
+
+def parse_date(text: str) -> int:
+    """Convert 2026-12-22 or 20261222 to the number yyyymmdd. Raises: ValueError."""
+    if re.fullmatch(r"[0-9]{4}(-?)[0-9]{2}\1[0-9]{2}", text):
+        number = int(text.replace("-", ""))
+        with contextlib.suppress(ValueError):
+            date_of(number)
+            return number
+    raise ValueError("a date must be a calendar day in the form 2026-12-22 or 20261222")
 
 
 def date_of(number: int) -> date:

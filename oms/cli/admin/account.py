@@ -5,6 +5,7 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.suggestions import there_are
 from oms.cli.admin.administrator import (
     UNSIGNED,
     administrator,
@@ -18,7 +19,6 @@ from oms.cli.admin.administrator import (
 from oms.cli.admin.arguments import LONG_HELP, ORDER_QTY_HELP, ORDER_VALUE_HELP, SHORT_HELP
 from oms.cli.admin.limits import say_units
 from oms.cli.options import Data
-from oms.cli.texts import there_are
 from oms.config import AccountConfig
 from oms.local.decimals import to_text
 from oms.local.genesis import add_account

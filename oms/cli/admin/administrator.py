@@ -9,8 +9,8 @@ from typing import Final, Protocol
 
 from typer.main import get_command
 
+from oms.admin.suggestions import there_are
 from oms.cli.one_machine import check_majority
-from oms.cli.texts import there_are
 from oms.config import SettingsError
 from oms.errors import CommandRejected, InvalidArgument
 from oms.local.admin import AdminSession

@@ -7,9 +7,9 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.suggestions import there_are
 from oms.cli.cluster import rolling
 from oms.cli.options import Data
-from oms.cli.texts import there_are
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.local import releases

@@ -5,9 +5,9 @@ from typing import Annotated, Final, NamedTuple
 
 import typer
 
+from oms.admin.suggestions import there_are
 from oms.cli.dates import date_text
 from oms.cli.options import VENUE
-from oms.cli.texts import there_are
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.store import FILE, tables_of

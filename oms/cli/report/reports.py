@@ -11,10 +11,11 @@ from typing import Annotated, Final, NamedTuple
 
 import typer
 
+from oms.admin.suggestions import there_are
 from oms.cli.dates import date_text, trading_date
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
-from oms.cli.texts import say, there_are
+from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.reports import REPORTS, Selection, rows

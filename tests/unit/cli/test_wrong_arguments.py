@@ -3,8 +3,8 @@
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.suggestions import there_are
 from oms.cli.main import app
-from oms.cli.texts import there_are
 from tests.unit.cli.typed import refused
 from tests.unit.local.test_admin import FakeVenue
 

@@ -1,0 +1,184 @@
+"""The operations that decide which orders are rejected: kill switches and restrictions."""
+
+from typing import Annotated, Final
+
+from oms.admin.common_fields import Account, Cancel, Symbol
+from oms.admin.fields import U32_MAX, described
+from oms.admin.invalid import wrong
+from oms.admin.names import Names
+from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
+from oms.local.instruments import UNSIGNED
+from oms.local.limits_and_fees import SELF_TRADE_MODES
+from oms.messages import admin_commands as ac
+from oms.messages.enums import KillScope, LimitOption, Restriction
+
+_SCOPES: Final = ("venue", "user", "account", "instrument")
+Scope = Annotated[str, described("The scope: venue, user, account or instrument.", choices=_SCOPES)]
+Name = Annotated[
+    str, described("The name of the user, account or instrument. Omit it for the venue.")
+]
+
+
+class Kill(Operation[Result], frozen=True, kw_only=True):
+    """Turn on a kill switch, which rejects new orders.
+
+    Replace requests are also rejected. Open orders stay in the book and can be canceled.
+
+    Example: oms admin kill account GST
+    """
+
+    about = About(
+        name="kill",
+        words="kill",
+        group="Risk controls",
+        arguments=("scope", "name"),
+        role=Role.RISK,
+        is_destructive=True,
+    )
+
+    scope: Scope
+    name: Name = ""
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        return _set_kill(facts.names, self.scope, self.name, is_killed=True)
+
+
+class Unkill(Operation[Result], frozen=True, kw_only=True):
+    """Turn off a kill switch.
+
+    For an account, this also clears a trip by a daily limit. Raise that limit first, or the next
+    fill trips the account again.
+
+    Example: oms admin unkill account GST
+    """
+
+    about = About(name="unkill", words="unkill", group="Risk controls", arguments=("scope", "name"))
+
+    scope: Scope
+    name: Name = ""
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        return _set_kill(facts.names, self.scope, self.name, is_killed=False)
+
+
+def _set_kill(names: Names, where: str, name: str, *, is_killed: bool) -> Plan[Result]:
+    if where not in _SCOPES:
+        why = "the scopes are venue, user, account and instrument"
+        raise wrong(f"{where!r} is not a valid scope", why, "scope")
+    if (where == "venue") != (not name):
+        why = "the scopes user, account and instrument require a name, and venue takes none"
+        raise wrong("the name does not match the scope", why, "name")
+    scope, ids = KillScope.VENUE, [0]
+    if where == "user":
+        scope, ids = KillScope.SESSION, [one.session_id for one in names.sessions(name, "name")]
+    elif where == "account":
+        scope, ids = KillScope.ACCOUNT, [names.account(name, "name").account_id]
+    elif where == "instrument":
+        scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
+    return one_step(
+        f"new orders are {'rejected' if is_killed else 'accepted again'}: {where} {name}".rstrip(),
+        *(ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids),
+    )
+
+
+class Restrict(Operation[Result], frozen=True, kw_only=True):
+    """Restrict the orders that an instrument accepts.
+
+    The new restriction replaces the existing restriction of the instrument, or of the account
+    in that instrument.
+
+    Example: oms admin restrict ALDER --no-short
+    """
+
+    about = About(
+        name="restrict",
+        words="restrict",
+        group="Risk controls",
+        arguments=("symbol",),
+        role=Role.RISK,
+        is_destructive=True,
+    )
+
+    symbol: Symbol
+    account: (
+        Annotated[str, described("Restrict only this account (default: all accounts).")] | None
+    ) = None
+    no_buy: Annotated[bool, described("Reject buy orders.")] = False
+    no_sell: Annotated[bool, described("Reject sell orders, including short sales.")] = False
+    no_short: Annotated[bool, described("Reject short sales.")] = False
+    close_only: Annotated[bool, described("Accept only orders that reduce a position.")] = False
+    lift: Annotated[bool, described("Remove the restriction.")] = False
+    cancel: Cancel = False
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        named = (
+            (self.no_buy, Restriction.NO_BUY),
+            (self.no_sell, Restriction.NO_SELL),
+            (self.no_short, Restriction.NO_SHORT),
+            (self.close_only, Restriction.CLOSE_ONLY),
+        )
+        bits = sum(bit for is_named, bit in named if is_named)
+        if self.lift == bool(bits):
+            raise wrong(
+                "either a restriction or --lift is required, but not both",
+                "the restrictions are --no-buy, --no-sell, --no-short and --close-only",
+                "lift",
+            )
+        command = ac.SetRestriction(
+            *UNSIGNED,
+            facts.names.instrument(self.symbol).instrument_id,
+            0 if self.account is None else facts.names.account(self.account).account_id,
+            bits,
+            LimitOption.CANCEL_BREACHES if self.cancel else 0,
+        )
+        for_account = "" if self.account is None else f" for account {self.account}"
+        shown = ", ".join(restriction_names(bits)) or "not restricted"
+        return one_step(f"{self.symbol}{for_account}: {shown}", command)
+
+
+def restriction_names(bits: int) -> list[str]:
+    return [str(bit.name).lower().replace("_", "-") for bit in Restriction if bits & bit]
+
+
+class SetSelfTrade(Operation[Result], frozen=True, kw_only=True):
+    """Set an account's self-trade prevention mode.
+
+    Example: oms admin self-trade GST newest
+    """
+
+    about = About(
+        name="set-self-trade",
+        words="self-trade",
+        group="Risk controls",
+        arguments=("account", "mode"),
+        role=Role.RISK,
+    )
+
+    account: Account
+    mode: Annotated[
+        str,
+        described(
+            "The order to cancel: newest, oldest or both. decrement reduces both orders, and none"
+            " lets them trade.",
+            choices=tuple(SELF_TRADE_MODES),
+        ),
+    ]
+    group: Annotated[
+        int,
+        described(
+            "Prevent trades between all accounts with this group number (0: no group).",
+            ge=0,
+            le=U32_MAX,
+        ),
+    ] = 0
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        if self.mode not in SELF_TRADE_MODES:
+            why = f"the modes are {', '.join(SELF_TRADE_MODES)}"
+            raise wrong(f"{self.mode!r} is not a valid self-trade prevention mode", why, "mode")
+        account_id = facts.names.account(self.account).account_id
+        return one_step(
+            f"account {self.account}: self-trade prevention {self.mode}, group"
+            f" {self.group or 'none'}",
+            ac.SetSelfTrade(*UNSIGNED, account_id, self.group, int(SELF_TRADE_MODES[self.mode])),
+        )

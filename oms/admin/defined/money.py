@@ -1,0 +1,172 @@
+"""The operations that move cash and shares."""
+
+from typing import Annotated
+
+from msgspec import Meta
+
+from oms.admin.common_fields import Account, Currency, Symbol
+from oms.admin.fields import described
+from oms.admin.invalid import wrong
+from oms.admin.names import money_text, quantity_of, units
+from oms.admin.operation import About, Facts, Operation, Plan, Result, Step, one_step
+from oms.local.decimals import quantity_text
+from oms.local.instruments import UNSIGNED
+from oms.messages import admin_commands as ac
+
+Posting = ac.DepositCash | ac.DepositShares | ac.Transfer
+
+# msgspec has no upper bounds above 2^63 - 1, so such numbers are checked with the command.
+Key = Annotated[
+    int,
+    described(
+        "An idempotency key. Repeating the command with the same key has no effect (0: no key).",
+        ge=0,
+    ),
+]
+
+
+class Posted(Result, frozen=True, kw_only=True):
+    """The result of a deposit, withdrawal or transfer.
+
+    Attributes:
+        is_repeat: Whether it had no effect, because it had already been applied with its key.
+    """
+
+    is_repeat: Annotated[bool, Meta(description="Whether it had already been applied.")] = False
+
+
+class Deposit(Operation[Posted], frozen=True, kw_only=True):
+    """Deposit cash into an account, or withdraw cash.
+
+    Example: oms admin deposit GST 5000.00
+    """
+
+    about = About(name="deposit", words="deposit", group="Money", arguments=("account", "amount"))
+
+    account: Account
+    amount: Annotated[
+        str,
+        described(
+            "The amount, in currency units. A negative amount is a withdrawal.", is_decimal=True
+        ),
+    ]
+    key: Key = 0
+    currency: Currency | None = None
+
+    def plan(self, facts: Facts) -> Plan[Posted]:
+        cash = units(self.amount, "amount")
+        account_id = facts.names.account(self.account).account_id
+        money = facts.names.currency(self.currency)
+        command = ac.DepositCash(*UNSIGNED, account_id, cash, self.key, money.currency_id)
+        return _posting(command, deposit_text(cash, money_text(abs(cash), money), self.account))
+
+
+class DepositShares(Operation[Posted], frozen=True, kw_only=True):
+    """Deposit shares into an account, or withdraw shares.
+
+    Example: oms admin shares GST ALDER 100 --cost 2500
+    """
+
+    about = About(
+        name="deposit-shares",
+        words="shares",
+        group="Money",
+        arguments=("account", "symbol", "quantity"),
+    )
+
+    account: Account
+    symbol: Symbol
+    quantity: Annotated[
+        str, described("The number of shares. A negative number is a withdrawal.", is_decimal=True)
+    ]
+    key: Key = 0
+    cost: Annotated[
+        str,
+        described(
+            "The total cost basis of the deposited shares, in currency units.", is_decimal=True
+        ),
+    ] = "0"
+
+    def plan(self, facts: Facts) -> Plan[Posted]:
+        paid = units(self.cost, "cost")
+        account_id = facts.names.account(self.account).account_id
+        one = facts.names.instrument(self.symbol)
+        number = quantity_of(self.quantity, one, "quantity")
+        command = ac.DepositShares(*UNSIGNED, account_id, one.instrument_id, number, self.key, paid)
+        what = f"{quantity_text(abs(number), one.quantity_scale)} {self.symbol}"
+        return _posting(command, deposit_text(number, what, self.account))
+
+
+class Transfer(Operation[Posted], frozen=True, kw_only=True):
+    """Transfer cash or shares from one account to another.
+
+    Example: oms admin transfer M1 GST 5000.00
+    """
+
+    about = About(
+        name="transfer", words="transfer", group="Money", arguments=("source", "target", "amount")
+    )
+
+    source: Annotated[str, described("The account to debit.")]
+    target: Annotated[str, described("The account to credit.")]
+    amount: Annotated[
+        str,
+        described(
+            "The amount in currency units, or the number of shares with --symbol.", is_decimal=True
+        ),
+    ]
+    symbol: (
+        Annotated[str, described("Transfer shares of this instrument instead of cash.")] | None
+    ) = None
+    currency: Currency | None = None
+    key: Key = 0
+
+    def plan(self, facts: Facts) -> Plan[Posted]:
+        if self.symbol is not None and self.currency is not None:
+            what = "--symbol and --currency cannot be used together"
+            raise wrong(what, "a transfer moves either shares or cash", "currency")
+        names = facts.names
+        from_id = names.account(self.source, "source").account_id
+        to_id = names.account(self.target, "target").account_id
+        if self.symbol is None:
+            money = names.currency(self.currency)
+            cash = units(self.amount, "amount")
+            command = ac.Transfer(*UNSIGNED, from_id, to_id, 0, cash, self.key, money.currency_id)
+            what = money_text(cash, money)
+        else:
+            one = names.instrument(self.symbol)
+            quantity = quantity_of(self.amount, one, "amount")
+            command = ac.Transfer(*UNSIGNED, from_id, to_id, one.instrument_id, quantity, self.key)
+            what = f"{quantity_text(quantity, one.quantity_scale)} {self.symbol}"
+        return _posting(command, f"transferred {what} from account {self.source} to {self.target}")
+
+
+class Bust(Operation[Result], frozen=True, kw_only=True):
+    """Bust a trade of the current trading day.
+
+    The trade's cash, shares and fees are returned. Its orders are not reopened.
+
+    Example: oms admin bust 17
+    """
+
+    about = About(
+        name="bust", words="bust", group="Money", arguments=("match_id",), is_destructive=True
+    )
+
+    match_id: Annotated[
+        int, described("The trade's match ID, as printed by `oms log events --fills`.", ge=1)
+    ]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        del facts
+        return one_step(f"busted match {self.match_id}", ac.BustTrade(*UNSIGNED, self.match_id))
+
+
+def _posting(command: Posting, sentence: str) -> Plan[Posted]:
+    return Plan([Step([command], sentence)], Posted())
+
+
+def deposit_text(amount: int, what: str, account: str) -> str:
+    if amount < 0:
+        return f"withdrew {what} from account {account}"
+    return f"deposited {what} into account {account}"

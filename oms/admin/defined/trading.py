@@ -1,0 +1,287 @@
+"""The operations that control trading: phases, days, splits, bands and cancels."""
+
+import re
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from oms.admin.common_fields import Symbol
+from oms.admin.fields import U32_MAX, described
+from oms.admin.invalid import usable, wrong
+from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Step, one_step
+from oms.local.instruments import UNSIGNED
+from oms.local.trading_day import next_trading_day, parse_date
+from oms.messages import admin_commands as ac
+from oms.messages.enums import Phase, Side
+from oms.messages.records import RULES_OF_ACTS
+
+_NS_PER_S: Final = 1_000_000_000
+_SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
+_RATIO: Final = re.compile(r"\s*([0-9]{1,9})\s*:\s*([0-9]{1,9})\s*")
+PHASES: Final = tuple(Phase.__members__)
+
+
+class SetPhase(Operation[Result], frozen=True, kw_only=True):
+    """Set the trading phase of one instrument or of all.
+
+    Example: oms admin phase ALDER HALTED
+    """
+
+    about = About(
+        name="set-phase",
+        words="phase",
+        group="Trading",
+        arguments=("symbol", "phase"),
+        is_destructive=True,
+    )
+
+    symbol: Annotated[str, described("The instrument's symbol, or `all`.")]
+    phase: Annotated[
+        str,
+        described(
+            "The new phase: PRE_OPEN, OPENING_AUCTION, CONTINUOUS, VOLATILITY_AUCTION,"
+            " CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED.",
+            choices=PHASES,
+        ),
+    ]
+    seconds: Annotated[
+        float,
+        described(
+            "End the auction automatically after this many seconds (0: at the next phase change).",
+            ge=0,
+            le=_SECONDS_MAX,
+            flags=("--for",),
+        ),
+    ] = 0.0
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        phase = phase_named(self.phase)
+        is_all = self.symbol == "all"
+        one = 0 if is_all else facts.names.instrument(self.symbol).instrument_id
+        notes = []
+        if phase is not Phase.CLOSED and not facts.directory.is_day_open:
+            notes = [
+                "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
+            ]
+        return one_step(
+            f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}",
+            ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
+            notes=notes,
+        )
+
+
+def phase_named(name: str) -> Phase:
+    if name.upper() not in PHASES:
+        why = f"the phases are {', '.join(PHASES)}"
+        raise wrong(f"{name!r} is not a valid phase", why, "phase")
+    return Phase[name.upper()]
+
+
+class DayStarted(Result, frozen=True, kw_only=True):
+    """The result of starting a trading day.
+
+    Attributes:
+        trading_date: The date, as the number yyyymmdd.
+    """
+
+    trading_date: Annotated[int, Meta(description="The date, as the number yyyymmdd.")]
+
+
+class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
+    """Start a trading day.
+
+    Every session's outgoing sequence numbers restart at 1. Orders are collected but not matched
+    until you open the market with `oms admin phase all CONTINUOUS`.
+    """
+
+    about = About(name="start-day", words="day start", group="Trading")
+
+    date: (
+        Annotated[
+            str,
+            described(
+                "The trading date, such as 2026-12-22 (default: today, or the day after the last"
+                " trading day if that is later)."
+            ),
+        ]
+        | None
+    ) = None
+
+    def plan(self, facts: Facts) -> Plan[DayStarted]:
+        with usable(f"{self.date!r} is not a valid date", "date"):
+            wanted = None if self.date is None else parse_date(self.date)
+        day, midnight_ns = next_trading_day(
+            facts.now_ns, facts.time_zone, last=facts.directory.trading_date, wanted=wanted
+        )
+        instruments = facts.directory.instruments
+        note = "no instrument is trading yet; open the market with `oms admin phase all CONTINUOUS`"
+        if trading := sum(one.phase == Phase.CONTINUOUS for one in instruments):
+            note = (
+                f"{trading} of {len(instruments)} instruments are trading, because they were set to"
+                " CONTINUOUS before the day started"
+            )
+        step = Step([ac.StartDay(*UNSIGNED, day, midnight_ns)], f"started the trading day {day}")
+        return Plan([step], DayStarted(trading_date=day, notes=(note,)))
+
+
+class EndDay(Operation[Result], frozen=True, kw_only=True):
+    """End the trading day, which expires all DAY orders."""
+
+    about = About(name="end-day", words="day end", group="Trading", is_destructive=True)
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        del facts
+        return one_step("ended the trading day; DAY orders expire", ac.EndDay(*UNSIGNED))
+
+
+class Split(Operation[Result], frozen=True, kw_only=True):
+    """Apply a stock split or reverse split to an instrument.
+
+    The instrument must be halted or closed. Positions, open orders and prices are adjusted.
+    Partly filled orders are canceled. Fractional shares are paid in cash at the last price.
+
+    Example: oms admin split ALDER 3:1
+    """
+
+    about = About(
+        name="split",
+        words="split",
+        group="Instruments",
+        arguments=("symbol", "ratio"),
+        is_destructive=True,
+    )
+
+    symbol: Symbol
+    ratio: Annotated[
+        str,
+        described("The ratio NEW:OLD. 3:1 turns one share into three, and 1:3 is a reverse split."),
+    ]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        match = _RATIO.fullmatch(self.ratio)
+        if match is None:
+            why = "the ratio must have the form NEW:OLD, such as 3:1 or 1:3"
+            raise wrong(f"{self.ratio!r} is not a valid split ratio", why, "ratio")
+        new, old = map(int, match.groups())
+        facts.names.require_rules(ac.RULES_OF_SPLIT)
+        one = facts.names.instrument(self.symbol).instrument_id
+        return one_step(
+            f"split {self.symbol} {new}:{old}", ac.SplitShares(*UNSIGNED, one, new, old)
+        )
+
+
+class SetBands(Operation[Result], frozen=True, kw_only=True):
+    """Set the price bands that trigger a volatility auction.
+
+    Example: oms admin bands ALDER --static 1000 --dynamic 300 --for 120
+    """
+
+    about = About(name="set-bands", words="bands", group="Instruments", arguments=("symbol",))
+
+    symbol: Symbol
+    static: Annotated[
+        int,
+        described(
+            "The band around the last auction price, in basis points (0: no static band).",
+            ge=0,
+            le=U32_MAX,
+        ),
+    ] = 0
+    dynamic: Annotated[
+        int,
+        described(
+            "The band around the last trade price, in basis points (0: no dynamic band).",
+            ge=0,
+            le=U32_MAX,
+        ),
+    ] = 0
+    seconds: Annotated[
+        float,
+        described(
+            "The duration of a volatility auction, in seconds (0: until the next phase change).",
+            ge=0,
+            le=_SECONDS_MAX,
+            flags=("--for",),
+        ),
+    ] = 0.0
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        one = facts.names.instrument(self.symbol).instrument_id
+        return one_step(
+            f"price bands of {self.symbol}: static {self.static}, dynamic {self.dynamic} basis"
+            " points",
+            ac.SetBands(*UNSIGNED, one, self.static, self.dynamic, round(self.seconds * _NS_PER_S)),
+        )
+
+
+class Cancel(Operation[Result], frozen=True, kw_only=True):
+    """Cancel all open orders that match the given options.
+
+    Example: oms admin cancel --user GUEST --symbol ALDER
+    """
+
+    about = About(
+        name="cancel", words="cancel", group="Orders", role=Role.RISK, is_destructive=True
+    )
+
+    user: Annotated[str, described("Cancel only this user's orders.")] | None = None
+    account: Annotated[str, described("Cancel only this account's orders.")] | None = None
+    symbol: Annotated[str, described("Cancel only orders in this instrument.")] | None = None
+    side: (
+        Annotated[
+            str, described("Cancel only orders on this side: BUY or SELL.", choices=("BUY", "SELL"))
+        ]
+        | None
+    ) = None
+    everything: Annotated[
+        bool,
+        described(
+            "Cancel every order in the venue, if no other option is given.", flags=("--all",)
+        ),
+    ] = False
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        user, account, symbol, side = self.user, self.account, self.symbol, self.side
+        scope = {"user": user, "account": account, "symbol": symbol, "side": side}
+        named = [f"{name} {value}" for name, value in scope.items() if value is not None]
+        if not named and not self.everything:
+            why = "either --all or one of --user, --account, --symbol and --side is required"
+            raise wrong("this command would cancel every order", why, "everything")
+        if side is not None and side.upper() not in {"BUY", "SELL"}:
+            raise wrong(f"{side!r} is not a valid side", "the side must be BUY or SELL", "side")
+        names = facts.names
+        others = (
+            0 if account is None else names.account(account).account_id,
+            0 if symbol is None else names.instrument(symbol).instrument_id,
+            0 if side is None else int(Side[side.upper()]),
+        )
+        session_ids = [0] if user is None else [one.session_id for one in names.sessions(user)]
+        return one_step(
+            f"canceled open orders: {', '.join(named) or 'all'}",
+            *(ac.AdminMassCancel(*UNSIGNED, number, *others) for number in session_ids),
+        )
+
+
+class CancelOrder(Operation[Result], frozen=True, kw_only=True):
+    """Cancel one open order.
+
+    Example: oms admin cancel-order 1042
+    """
+
+    about = About(
+        name="cancel-order",
+        words="cancel-order",
+        group="Orders",
+        arguments=("order_id",),
+        role=Role.RISK,
+        is_destructive=True,
+    )
+
+    order_id: Annotated[
+        int, described("The order's ID, as listed by `oms admin show orders`.", ge=1)
+    ]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        facts.names.require_rules(RULES_OF_ACTS)
+        command = ac.AdminCancelOrder(*UNSIGNED, self.order_id)
+        return one_step(f"canceled order {self.order_id}", command)

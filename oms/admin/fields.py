@@ -1,0 +1,199 @@
+"""Declares and inspects the fields of operations, and validates input against them.
+
+A field is annotated with `described`. Messages name a field as the command line does, for example
+`--order-rate`, and `with_field_names` rewords them for the callers that have no command line.
+"""
+
+import functools
+import hashlib
+import inspect
+import re
+import shlex
+import typing
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final, TypeVar
+
+import msgspec
+from msgspec import Meta
+
+from oms.admin.invalid import InvalidField, wrong
+from oms.admin.operation import Definition, Operation, Query
+
+U32_MAX: Final = (1 << 32) - 1
+I64_MAX: Final = (1 << 63) - 1
+TEXT_LENGTH_MAX: Final = 1_024  # This applies to every string, and exceeds every valid value.
+_EXAMPLE: Final = "Example: "
+_OPTION: Final = re.compile(r"`[^`]*`|'[^']*'|--[a-z][a-z-]*")
+_FIELD_IN_MESSAGE: Final = re.compile(r"at `\$\.(\w+)|field `([^`]*)`")
+
+_D = TypeVar("_D", bound=Definition)
+
+
+def described(
+    text: str,
+    *,
+    ge: float | None = None,
+    le: float | None = None,
+    flags: tuple[str, ...] = (),
+    choices: tuple[str, ...] = (),
+    is_decimal: bool = False,
+    is_secret: bool = False,
+) -> Meta:
+    """Return the annotation of a field. It applies to the field's type without `| None`.
+
+    Args:
+        text: The help text.
+        ge: The lowest value of a number.
+        le: The highest value of a number.
+        flags: The command-line spellings, if they do not follow from the field's name.
+        choices: The usual values, which a form can offer. `plan` validates the value.
+        is_decimal: Whether the string is a decimal number, for which Python accepts numbers too.
+        is_secret: Whether the value must stay out of logs, fingerprints and command lines.
+    """
+    schema: dict[str, object] = {"format": "password", "writeOnly": True} if is_secret else {}
+    return Meta(
+        description=text,
+        ge=ge,
+        le=le,
+        examples=list(choices) or None,
+        extra_json_schema=schema or None,
+        extra={"flags": flags, "is_decimal": is_decimal, "is_secret": is_secret},
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Field:
+    """One field of an operation or query."""
+
+    name: str
+    kind: object  # This is str, int, float, bool, list[str] or dict[str, str].
+    meta: Meta
+    is_optional: bool  # Whether None is allowed.
+    default: object  # It is `inspect.Parameter.empty` if the field is required.
+    is_argument: bool
+    flags: tuple[str, ...]
+    is_decimal: bool
+    is_secret: bool
+
+    @property
+    def is_required(self) -> bool:
+        return self.default is inspect.Parameter.empty
+
+
+@functools.cache
+def fields_of(kind: type[Definition]) -> tuple[Field, ...]:
+    """Return the fields, beginning with the positional ones."""
+    found = {info.name: _field(kind, info) for info in msgspec.structs.fields(kind)}
+    arguments = [found.pop(name) for name in kind.about.arguments]
+    return (*arguments, *found.values())
+
+
+def _field(kind: type[Definition], info: msgspec.structs.FieldInfo) -> Field:
+    is_optional = typing.get_origin(info.type) is typing.Union
+    base, meta = typing.get_args(typing.get_args(info.type)[0] if is_optional else info.type)
+    default = inspect.Parameter.empty if info.required else info.default
+    if info.default_factory is not msgspec.NODEFAULT:
+        default = info.default_factory()
+    flags = meta.extra["flags"] or ("--" + info.name.replace("_", "-"),)
+    return Field(
+        info.name, base, meta, is_optional, default, info.name in kind.about.arguments, flags,
+        meta.extra["is_decimal"], meta.extra["is_secret"],
+    )  # fmt: skip
+
+
+def result_type(kind: type[Definition]) -> type:
+    """Return the type of an operation's result, or of a query's answer."""
+    for ancestor in kind.__mro__:
+        for base in getattr(ancestor, "__orig_bases__", ()):
+            if typing.get_origin(base) in {Operation, Query}:
+                return typing.cast("type", typing.get_args(base)[0])
+    raise TypeError(f"{kind.__name__} is neither an operation nor a query")
+
+
+def summary(kind: type[Definition]) -> str:
+    """Return the first line of the help text."""
+    return description(kind).partition("\n")[0]
+
+
+def description(kind: type[Definition]) -> str:
+    """Return the help text without its command-line example, and with the names of fields."""
+    text = inspect.cleandoc(kind.__doc__ or "").partition(_EXAMPLE)[0].rstrip()
+    return with_field_names(kind, text)
+
+
+def with_field_names(kind: type[Definition], text: str) -> str:
+    """Replace the options in a message or help text with the names of their fields."""
+    names = {
+        flag: field.name
+        for field in fields_of(kind)
+        for flags in field.flags
+        for flag in flags.split("/")
+    }
+    return _OPTION.sub(lambda match: names.get(match[0], match[0]), text)
+
+
+def parse(kind: type[_D], values: Mapping[str, object], *, is_text: bool = False) -> _D:
+    """Validate input. With `is_text`, numbers and booleans are strings. Raises: InvalidField."""
+    try:
+        parsed = msgspec.convert(values, kind, strict=not is_text)
+    except (msgspec.ValidationError, UnicodeError) as error:
+        match = _FIELD_IN_MESSAGE.search(str(error))
+        name = "" if match is None else match[1] or match[2]
+        why = str(error).partition(" - at `")[0]
+        raise wrong(f"invalid {name or 'input'}", why[0].lower() + why[1:], name) from None
+    for field in fields_of(kind):
+        _check_texts(field.name, getattr(parsed, field.name))
+    return parsed
+
+
+def _check_texts(name: str, value: object) -> None:
+    texts = [*value, *value.values()] if isinstance(value, dict) else value
+    for text in texts if isinstance(texts, list) else [texts]:
+        if isinstance(text, str) and len(text) > TEXT_LENGTH_MAX:
+            raise wrong(f"invalid {name}", f"it has more than {TEXT_LENGTH_MAX:,} characters", name)
+        if isinstance(text, str) and re.search("[\ud800-\udfff]", text):
+            raise wrong(f"invalid {name}", "it is not valid Unicode", name)
+
+
+def reworded(kind: type[Definition], error: InvalidField) -> InvalidField:
+    """Return the error with the names of fields instead of command-line options."""
+    what, why = (with_field_names(kind, text) for text in (error.what, error.why))
+    return wrong(what, why, error.field)
+
+
+def public_values(definition: Definition) -> dict[str, object]:
+    """Return the fields that differ from their defaults. A secret is replaced with asterisks."""
+    return {
+        field.name: "********" if field.is_secret else value
+        for field in fields_of(type(definition))
+        if (value := getattr(definition, field.name)) != field.default
+    }
+
+
+def fingerprint(definition: Definition) -> int:
+    """Return a 63-bit hash of the name and the fields. It does not depend on a secret's value."""
+    text = msgspec.json.encode([definition.about.name, public_values(definition)], order="sorted")
+    return int.from_bytes(hashlib.sha256(text).digest()[:8]) >> 1
+
+
+def command_line(definition: Definition) -> str:
+    """Return the equivalent `oms admin` command, which reads a secret from standard input."""
+    given = public_values(definition)
+    words = ["oms", "admin", *definition.about.words.split()]
+    for field in fields_of(type(definition)):
+        if field.name in given:
+            words += _words(field, given[field.name])
+    return shlex.join(words)
+
+
+def _words(field: Field, value: object) -> list[str]:
+    on, _, off = field.flags[0].partition("/")
+    if field.is_secret:
+        return [f"{on}-stdin"]
+    if isinstance(value, bool):
+        return [on if value else off]
+    if isinstance(value, dict):
+        value = [f"{key}={item}" for key, item in value.items()]
+    items = [str(item) for item in (value if isinstance(value, list) else [value])]
+    return items if field.is_argument else [word for item in items for word in (on, item)]

@@ -1,0 +1,111 @@
+"""Converts the names and decimal numbers of an operation to the IDs and units of commands."""
+
+from collections.abc import Mapping
+from typing import Final, TypeVar
+
+from oms.admin.invalid import READ, usable, wrong
+from oms.admin.suggestions import there_are
+from oms.errors import CommandRejected
+from oms.local.decimals import to_price, to_quantity, to_text, to_units
+from oms.messages import views
+
+BLANKS: Final = "\0 "
+_T = TypeVar("_T")
+
+
+class Names:
+    """Looks up names in the directory. An unknown name raises InvalidField for the given field."""
+
+    def __init__(self, directory: views.Directory) -> None:
+        self.directory = directory
+
+    def account(self, name: str, field: str = "account") -> views.FirmView:
+        """Find an account by its code or its longer name."""
+        found = {item.firm.strip(BLANKS): item for item in self.directory.accounts}
+        longer = {item.name.strip(BLANKS): item for item in self.directory.accounts if item.name}
+        return longer.get(name) or _known(found, name, "account", field)
+
+    def instrument(self, symbol: str, field: str = "symbol") -> views.InstrumentView:
+        found = {item.symbol.strip(BLANKS): item for item in self.directory.instruments}
+        return _known(found, symbol, "instrument", field)
+
+    def currency(self, code: str | None, field: str = "currency") -> views.CurrencyView:
+        """Find a currency. Without a code, return the venue's first currency."""
+        if code is None:
+            return self.directory.currencies[0]
+        found = {item.code: item for item in self.directory.currencies if item.code}
+        return _known(found, code.upper(), "currency", field)
+
+    def user(self, name: str, field: str = "user") -> views.UserView:
+        found = {item.name.strip(BLANKS): item for item in self.directory.users}
+        return _known(found, name.upper(), "user", field)
+
+    def sessions(self, name: str, field: str = "user") -> list[views.SessionView]:
+        user = self.user(name, field)
+        found = [one for one in self.directory.sessions if one.user_id == user.user_id]
+        if not found:
+            why = "a session can be added with `oms admin session add`"
+            raise wrong(f"user {name} has no session", why, field)
+        return found
+
+    def tick_table(self, name: str, field: str = "name") -> views.TickTableView:
+        found = {table.name.strip(BLANKS): table for table in self.directory.tick_tables}
+        return _known(found, name, "tick table", field)
+
+    def participants(self) -> dict[int, str]:
+        """Return the participants' names by number."""
+        return {one.participant_id: one.name.strip(BLANKS) for one in self.directory.participants}
+
+    def participant_id(self, text: str) -> int:
+        """Find a participant by its name or number."""
+        known = self.participants()
+        if text.isascii() and text.isdigit():
+            return int(text)
+        found = [number for number, name in known.items() if name == text]
+        if len(found) > 1:
+            why = f"specify the participant by its number, one of {found}"
+            raise wrong(f"{len(found)} participants are named {text}", why, "participant")
+        if not found:
+            why = there_are(known.values(), text)
+            raise wrong(f"there is no participant {text!r}", why, "participant")
+        return found[0]
+
+    def require_rules(self, version: int) -> None:
+        """Raises: CommandRejected if the rule version is older, which would ignore the command."""
+        now = self.directory.rule_version
+        if now < version:
+            raise CommandRejected(
+                what=f"this command requires rule version {version}, but the venue has version"
+                f" {now}",
+                why="the venue was created by an older release, and its rule version was not"
+                " raised",
+                do="raise the version one step at a time, starting with"
+                f" `oms admin rules {now + 1}`",
+                read=READ,
+            )
+
+
+def _known(found: Mapping[str, _T], name: str, kind: str, field: str) -> _T:
+    if name not in found:
+        raise wrong(f"there is no {kind} {name!r}", there_are(found, name), field)
+    return found[name]
+
+
+def units(text: str, field: str) -> int:
+    """Convert an amount of money to units of 0.0001."""
+    with usable(f"invalid {field}", field):
+        return to_units(text, field)
+
+
+def quantity_of(text: str, instrument: views.InstrumentView, field: str) -> int:
+    with usable("invalid quantity", field):
+        return to_quantity(text, "quantity", instrument.quantity_scale)
+
+
+def price_of(text: str, instrument: views.InstrumentView, field: str) -> int:
+    with usable("invalid price", field):
+        return to_price(text, "price", instrument.quantity_scale)
+
+
+def money_text(amount: int, currency: views.CurrencyView) -> str:
+    return f"{to_text(amount)} {currency.code}".rstrip()

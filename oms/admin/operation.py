@@ -1,0 +1,202 @@
+"""The base classes of administrative operations and queries.
+
+An operation is defined once. The command line, the Python API, the REST routes and the console's
+forms are derived from that definition. Whoever performs an operation takes these steps:
+
+1. `fields.parse` validates the input and returns the operation.
+2. `prepare` does the slow and random work, such as hashing a password. It needs no venue.
+3. `reads` lists the views that are needed besides the directory, and the caller fetches them.
+4. `plan` turns these `Facts` into commands and a result. It is pure, so it can be repeated.
+5. The caller sends the commands in order, and stops at the first one that is rejected.
+
+A query has the steps 1 and 3, and then `answer`.
+"""
+
+import enum
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Annotated, ClassVar, Generic, NamedTuple, TypeVar
+
+import msgspec
+from msgspec import Meta
+
+from oms.admin.names import Names
+from oms.messages import link, views
+from oms.messages.admin_commands import AdminCommand
+
+
+class Role(enum.IntEnum):
+    """The least role that can use an operation or query, in ascending order of rights."""
+
+    AUDITOR = 1
+    RISK = 2
+    ADMIN = 3
+    OWNER = 4  # The holder of the venue's key. No user of a gateway has this role.
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class About:
+    """The facts about an operation or query other than its fields.
+
+    Attributes:
+        name: The last segment of the URL. With underscores, it is the name of the Python method.
+        words: The words after `oms admin`, separated by spaces.
+        group: The heading under which the console and the manual list it.
+        arguments: The fields that are positional, in order. The other fields are options.
+        role: The least role that can use it. The engine checks each command as well.
+        is_destructive: Whether a user interface should ask for confirmation.
+        local_only: Why gateways do not offer it. It is empty if they do.
+    """
+
+    name: str
+    words: str
+    group: str
+    arguments: tuple[str, ...] = ()
+    role: Role = Role.ADMIN
+    is_destructive: bool = False
+    local_only: str = ""
+
+    @property
+    def is_remote(self) -> bool:
+        """Whether gateways offer it."""
+        return not self.local_only
+
+
+class Result(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of an administrative operation.
+
+    Attributes:
+        message: What was done, as the command line prints it.
+        notes: Further remarks for the administrator.
+        event_seq: The sequence number of an event that records the operation.
+    """
+
+    message: Annotated[str, Meta(description="What was done.")] = ""
+    notes: Annotated[tuple[str, ...], Meta(description="Further remarks.")] = ()
+    event_seq: Annotated[int, Meta(description="The number of an event that records it.")] = 0
+
+
+_R_co = TypeVar("_R_co", bound=Result, covariant=True)
+_A_co = TypeVar("_A_co", covariant=True)
+_V = TypeVar("_V", bound=msgspec.Struct)
+
+
+class Step(NamedTuple):
+    """Commands that belong together, and the sentence that reports them."""
+
+    commands: Sequence[AdminCommand]
+    sentence: str
+
+
+@dataclass(frozen=True, slots=True)
+class Plan(Generic[_R_co]):
+    """The commands of an operation, and its result once all of them are applied."""
+
+    steps: Sequence[Step]
+    details: _R_co  # The result without its message.
+
+    @property
+    def commands(self) -> list[AdminCommand]:
+        return [command for step in self.steps for command in step.commands]
+
+    @property
+    def sentence(self) -> str:
+        return "; ".join(step.sentence for step in self.steps)
+
+    def result(self, event_seq: int) -> _R_co:
+        return msgspec.structs.replace(self.details, message=self.sentence, event_seq=event_seq)
+
+
+def one_step(sentence: str, *commands: AdminCommand, notes: Sequence[str] = ()) -> Plan[Result]:
+    """Return the plan of an operation that has one step and no result of its own."""
+    return Plan([Step(commands, sentence)], Result(notes=tuple(filter(None, notes))))
+
+
+class Hash(NamedTuple):
+    salt: bytes
+    verifier: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class Prepared:
+    """The outcome of `Operation.prepare`. Its secrets are never printed."""
+
+    secret: str = field(default="", repr=False)  # A password, or the ID of an API key.
+    ouch_hash: Hash = field(default=Hash(b"", b""), repr=False)  # This hash ignores case.
+    exact_hash: Hash = field(default=Hash(b"", b""), repr=False)
+
+
+class ApiSecrets(NamedTuple):
+    """The venue's newest secret for API keys, as `oms.transport.keys` provides it."""
+
+    number: bytes
+    derive: Callable[[int, str], str]  # From a user ID and a key ID, it returns the key's secret.
+
+
+class Read(NamedTuple):
+    """A request to a node, and the type of its response."""
+
+    request: link.Request
+    answer: type[msgspec.Struct]
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """Everything that a plan or an answer depends on.
+
+    Attributes:
+        directory: The venue's directory.
+        answers: The responses to the requests of `reads`, in the same order.
+        prepared: The outcome of `prepare`.
+        now_ns: The present time. Only `start-day` uses it.
+        time_zone: The venue's time zone. Only `start-day` uses it.
+        api_secrets: Only `add-api-key` uses it, and is rejected without it.
+    """
+
+    directory: views.Directory
+    answers: Sequence[msgspec.Struct] = ()
+    prepared: Prepared = Prepared()
+    now_ns: int = 0
+    time_zone: str = "UTC"
+    api_secrets: ApiSecrets | None = None
+
+    @property
+    def names(self) -> Names:
+        return Names(self.directory)
+
+    def views(self, kind: type[_V]) -> list[_V]:
+        """Return the responses of one type."""
+        return [answer for answer in self.answers if isinstance(answer, kind)]
+
+
+class Definition(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+    """The input of an operation or query. The subclass's docstring is its help text."""
+
+    about: ClassVar[About]
+
+    def reads(self, names: Names) -> Sequence[Read]:
+        """Return the requests that are needed besides the directory. Raises: InvalidField."""
+        del names
+        return ()
+
+
+class Operation(Definition, Generic[_R_co], frozen=True, kw_only=True):
+    """An operation that changes the venue. Its type parameter is the type of its result."""
+
+    is_slow: ClassVar[bool] = False  # Whether `prepare` must be kept off an event loop.
+
+    def prepare(self) -> Prepared:
+        """Do the slow and random work, once for any number of plans. Raises: InvalidField."""
+        return Prepared()
+
+    def plan(self, facts: Facts) -> Plan[_R_co]:
+        """Return the commands and the result. Raises: InvalidField, CommandRejected."""
+        raise NotImplementedError
+
+
+class Query(Definition, Generic[_A_co], frozen=True, kw_only=True):
+    """A query that changes nothing. Its type parameter is the type of its answer."""
+
+    def answer(self, facts: Facts) -> _A_co:
+        """Return the answer, which contains no credentials. Raises: InvalidField."""
+        raise NotImplementedError
