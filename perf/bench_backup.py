@@ -25,13 +25,13 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
 from oms.backup.rebuilding import Rebuilder
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.local.children import child_environment, module_command
 from oms.local.past_log import ROOM_S, TERM, write_past
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c

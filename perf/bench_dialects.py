@@ -23,11 +23,11 @@ from urllib.parse import urlencode
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli.report.places import ReportPaths
 from oms.cli.report.tables import up_to_date
 from oms.cli.run_bot import own_key
 from oms.lab.made_up_past import format_with_past
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 from perf.figures import Figures, progress, show
 

@@ -35,8 +35,8 @@ import numpy.typing as npt
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
+from oms.admin.genesis import RULE_VERSION
 from oms.bounds import COMMAND_BYTES, EVENT_BYTES, MONEY_MAX, PRICE_MAX
-from oms.local.genesis import RULE_VERSION
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import (

@@ -23,8 +23,8 @@ from typing import Final, TypeVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from perf.disk import sync_alone

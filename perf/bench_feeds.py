@@ -22,10 +22,10 @@ from statistics import median
 
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.feed import FeedReader, ItchPackets
 from oms.client.market_data import Book
 from oms.config import VenueConfig
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from oms.replay import runner
 from oms.replay.stream import SessionStream

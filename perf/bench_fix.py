@@ -26,9 +26,9 @@ from typing import Final
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.fix_session import VENUE, FixSession
 from oms.config import UserConfig
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m

@@ -18,10 +18,10 @@ import grpc
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.config import UserConfig
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from perf.bench_fix import (
     PRICE,

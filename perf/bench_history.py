@@ -20,9 +20,9 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.history.store import tables_of
 from oms.local.processes import HISTORY
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from oms.node.event_file import EVENTS
 from oms.replay import runner, synthetic

@@ -15,7 +15,7 @@ from typing import Final
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms.local.samples import replay_config
+from oms.admin.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from perf.figures import Figures, progress, show
 

@@ -32,9 +32,9 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
 from oms.config import VenueConfig
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import CreateSnapshot, SnapshotMade
 from oms.replay import flow, runner, synthetic

@@ -24,10 +24,10 @@ import msgspec
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
 from oms.client.latency import LatencyHistogram
 from oms.config import VenueConfig
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from oms.replay import flow, runner, synthetic

@@ -25,8 +25,8 @@ import numpy as np
 # Behind PYTHONPATH, by which builds_in_turn.py names the build whose venue is measured.
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.latency import LatencyHistogram
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from oms.replay import runner
 from oms.replay.flow import Flow, build

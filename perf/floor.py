@@ -20,12 +20,12 @@ from typing import Final, NamedTuple
 
 import zmq
 
+from oms.admin.samples import replay_config
 from oms.cli import up_metrics
 from oms.local.gateway_kinds import new_venues_others
 from oms.local.guardian import guarded_folder
 from oms.local.ports import free_ports
 from oms.local.processes import HISTORY
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL, OuchLine, Side
 from perf.bench_rest import processor_s

@@ -13,8 +13,8 @@ import numpy as np
 import numpy.typing as npt
 
 from oms._core import Engine
+from oms.admin.genesis import RULE_VERSION
 from oms.bounds import BATCH_COMMANDS_MAX, COMMAND_BYTES, MONEY_MAX
-from oms.local.genesis import RULE_VERSION
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import CommandKind, Entitlement, OrdType, Phase, Side, TimeInForce

@@ -12,8 +12,8 @@ from collections.abc import Callable
 import pyperf
 
 from oms._core.engine import Engine
-from oms.local.genesis import build_genesis
-from oms.local.samples import demo_config
+from oms.admin.genesis import build_genesis
+from oms.admin.samples import demo_config
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Side, TimeInForce
 from oms.messages.packing import pack_batch

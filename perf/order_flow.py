@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from oms._core import Engine
+from oms.admin.genesis import build_genesis
+from oms.admin.samples import replay_config
 from oms.bounds import BATCH_COMMANDS_MAX, EVENT_BYTES
-from oms.local.genesis import build_genesis
-from oms.local.samples import replay_config
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
 from oms.messages.packing import pack_batch

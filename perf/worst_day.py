@@ -20,8 +20,8 @@ import numpy as np
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
+from oms.admin.genesis import RULE_VERSION
 from oms.bounds import BATCH_COMMANDS_MAX, OUTCOME_WINDOW
-from oms.local.genesis import RULE_VERSION
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Protocol

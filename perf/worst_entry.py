@@ -33,9 +33,9 @@ from msgspec import structs
 
 from oms import bounds
 from oms._core.engine import Engine
+from oms.admin.genesis import build_genesis
+from oms.admin.samples import demo_config
 from oms.bounds import BATCH_COMMANDS_MAX
-from oms.local.genesis import build_genesis
-from oms.local.samples import demo_config
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce

@@ -103,7 +103,7 @@ def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
         The configuration of ``oms demo``, without simulated traders.
     """
     fail_if_oms_is_not_quorate()
-    from oms.local.samples import demo_config
+    from oms.admin.samples import demo_config
 
     return demo_config(SEED)
 
@@ -189,9 +189,9 @@ def venue_client(
     Yields:
         A `ClientMaker`, which returns a logged-in `oms.client.Client`.
     """
+    from oms.admin.samples import GUEST
     from oms.client.blocking import Client
     from oms.client.session import SessionState
-    from oms.local.samples import GUEST
 
     made: list[tuple[str, Client]] = []
     instruments = _read_config(request).instruments
@@ -223,8 +223,8 @@ def venue_fix(venue: "LocalVenue", venue_logins: dict[str, str], tmp_path: Path)
         A `FixLoginMaker`, which returns an `oms.local.FixLogin`. Its `settings` attribute is the
         path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
+    from oms.admin.samples import GUEST
     from oms.local.fix_settings import VERSIONS, fix_login
-    from oms.local.samples import GUEST
 
     def write_settings(user: str = GUEST, version: str = VERSIONS[0]) -> "FixLogin":
         name = user.upper()

@@ -9,13 +9,13 @@ from typing import Annotated
 
 from msgspec import Meta
 
+from oms.admin.trading_day import date_of
 from oms.config import SettingsError
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Answer, Call, NoParameters
 from oms.gateways.api.fields import TradingDate
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
-from oms.local.trading_day import date_of
 from oms.messages.enums import Phase
 from oms.timetable.timetable import DAYS_SEEN, Timetable
 

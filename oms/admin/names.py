@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
+from oms.admin.decimals import to_price, to_quantity, to_text, to_units
 from oms.admin.invalid import READ, usable, wrong
 from oms.admin.suggestions import there_are
 from oms.errors import CommandRejected
-from oms.local.decimals import to_price, to_quantity, to_text, to_units
 from oms.messages import views
 
 BLANKS: Final = "\0 "

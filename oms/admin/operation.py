@@ -113,6 +113,8 @@ def one_step(sentence: str, *commands: AdminCommand, notes: Sequence[str] = ()) 
 
 
 class Hash(NamedTuple):
+    """A password's salt and scrypt hash."""
+
     salt: bytes
     verifier: bytes
 

@@ -4,12 +4,12 @@ import os
 from collections.abc import Sequence
 from typing import Final
 
+from oms.admin import credentials
+from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import InvalidField, wrong
 from oms.admin.operation import Hash, Prepared
+from oms.admin.samples import random_password
 from oms.bounds import SOUP_PASSWORD_BYTES, SOUP_USER_BYTES, USER_NAME_BYTES_MAX
-from oms.local import credentials
-from oms.local.instruments import UNSIGNED
-from oms.local.samples import random_password
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import PASSWORD_BYTES_MAX, SALT_BYTES, hash_password

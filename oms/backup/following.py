@@ -8,11 +8,11 @@ stored. A follower node serves the entries if it can, so that the leader has les
 import time
 from typing import Final
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestForbidden, RequestRefused
 from oms.backup.followed import Appender
 from oms.backup.kept import READ_FOLLOW
 from oms.config import SettingsError
 from oms.errors import CommandRejected
-from oms.local.requests import NoAnswer, NodeRequests, RequestForbidden, RequestRefused
 from oms.messages import link
 from oms.metrics import counted_log
 from oms.metrics.sheet import Sheet

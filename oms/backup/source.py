@@ -4,11 +4,11 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from oms.admin.requests import NodeRequests
 from oms.backup.kept import READ
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
 from oms.local.folder import is_of_several, venue_of_several
-from oms.local.requests import NodeRequests
 from oms.local.venue import STATUS_TIMEOUT_S, LocalVenue
 from oms.messages.link import GetStatus, Status
 from oms.node.snapshot_shelf import NodeFolder

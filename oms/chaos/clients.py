@@ -12,13 +12,13 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.samples import demo_config, new_login
 from oms.chaos.fix_trader import FixTrader
 from oms.chaos.http_trader import HttpTrader
 from oms.chaos.trader import Gateways, Trader
 from oms.check.history import SUFFIX, Clock
 from oms.config import AccountConfig, VenueConfig
 from oms.local.gateway_kinds import KINDS, is_installed
-from oms.local.samples import demo_config, new_login
 from oms.robots.crowd import Crowd
 from oms.robots.market import Market
 from oms.robots.tally import Tally

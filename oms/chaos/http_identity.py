@@ -15,11 +15,11 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from oms.admin.credentials import free_places
+from oms.admin.instruments import UNSIGNED
+from oms.admin.session import AdminSession
 from oms.client.http_requests import HOST
-from oms.local.admin import AdminSession
-from oms.local.credentials import free_places
 from oms.local.folder import load_gateway, to_toml, write_whole
-from oms.local.instruments import UNSIGNED
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.admin_commands import SetCredential

@@ -11,11 +11,11 @@ import time
 from functools import partial
 from typing import Final
 
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
+from oms.admin.trading_day import next_trading_day
 from oms.chaos.fault_control import AIM_BURST, PATIENCE_S, DueFault, FaultControl, not_whole
 from oms.chaos.switch import Blow, Place
-from oms.local.admin import AdminRejected, AdminSession, AdminUnavailable
-from oms.local.requests import NoAnswer, RequestRefused
-from oms.local.trading_day import next_trading_day
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay

@@ -10,13 +10,13 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.decimals import SCALE, price_text, quantity_text
 from oms.cli.admin.administrator import administrator, names_of
 from oms.cli.options import Data, JsonLines
 from oms.client.errors import ClientError
 from oms.client.market_data import Book, MarketData, Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
-from oms.local.decimals import SCALE, price_text, quantity_text
 from oms.local.venue import LocalVenue
 from oms.messages.words import NS_PER_S
 

@@ -1,7 +1,7 @@
 """Trading dates as people write them: 2026-12-22 or 20261222."""
 
+from oms.admin.trading_day import parse_date
 from oms.errors import InvalidArgument
-from oms.local.trading_day import parse_date
 
 
 def trading_date(text: str) -> int:

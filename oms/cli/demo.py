@@ -16,12 +16,12 @@ from typing import Annotated, Final
 import typer
 import uvloop
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli.options import Json
 from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.config import UserConfig, VenueConfig
 from oms.local.gateway_kinds import KINDS, new_venues_others
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue, StartCanceled, VenueError
 from oms.robots.auditor import AuditError
 from oms.robots.demo import Demo, Ending, Line, Plan

@@ -6,6 +6,9 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin.genesis import sessions_for
+from oms.admin.instruments import UNSIGNED
+from oms.admin.session import AdminSession
 from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.admin.administrator import administrator
 from oms.cli.cluster.copies import FOLDER, copies_for_gateway
@@ -15,12 +18,9 @@ from oms.cli.status import address_line
 from oms.cli.up import log_on_line
 from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
 from oms.local import administering
-from oms.local.admin import AdminSession
 from oms.local.cluster_file import place, read_cluster
 from oms.local.folder import DataFolder, open_folder, to_toml, write_whole
 from oms.local.gateway_kinds import KINDS, Gateway, is_installed
-from oms.local.genesis import sessions_for
-from oms.local.instruments import UNSIGNED
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import another_gateway
 from oms.local.venue import LocalVenue

@@ -11,6 +11,7 @@ from typing import Annotated, Final, NoReturn
 
 import typer
 
+from oms.admin.requests import NodeRequests
 from oms.cli import up_metrics
 from oms.cli.up_service import services_files
 from oms.local import listening, restored
@@ -18,7 +19,6 @@ from oms.local.children import child_environment, module_command
 from oms.local.cluster_file import HostedNode, place
 from oms.local.host import Host
 from oms.local.ports import is_answered
-from oms.local.requests import NodeRequests
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.transport import keys

@@ -3,10 +3,10 @@
 from pathlib import Path
 from typing import Final
 
+from oms.admin.session import AdminUnavailable
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.local import listening
-from oms.local.admin import AdminUnavailable
 from oms.local.folder import is_of_several, is_operators
 from oms.local.ports import answered
 from oms.local.venue import LocalVenue

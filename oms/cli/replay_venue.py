@@ -8,12 +8,12 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.samples import GUEST
 from oms.cli.texts import say
 from oms.config import VenueConfig
 from oms.lab.new_past import make_past
 from oms.local import listening
 from oms.local.gateway_kinds import new_venues_others
-from oms.local.samples import GUEST
 from oms.local.venue import LocalVenue
 from oms.replay.flow import Flow
 from oms.replay.recording import Recording

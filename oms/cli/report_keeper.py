@@ -13,11 +13,11 @@ import time
 from pathlib import Path
 from typing import Final, NoReturn
 
+from oms.admin.requests import NoAnswer
 from oms.cli.report.source import VenueLog
 from oms.history.following import Keeper, LogIsBehindError
 from oms.history.store import JOURNAL_BYTES_MAX, tables_of
 from oms.local.processes import HISTORY
-from oms.local.requests import NoAnswer
 from oms.metrics.companion import Companion, become
 from oms.process_log import Log
 

@@ -46,8 +46,8 @@ def run_bot(
 
 def own_key(data: Path, login: str) -> tuple[str, str]:
     """The login's API key, made at its first start. Raises: SettingsError."""
+    from oms.admin.session import AdminRejected
     from oms.cli.admin.user import api_key
-    from oms.local.admin import AdminRejected
 
     for pause_s in PAUSES_S:
         try:

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Data, Folder, JsonLines
@@ -15,7 +16,6 @@ from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders, snapshot_shelf

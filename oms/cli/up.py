@@ -12,6 +12,8 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.limits_and_fees import lowest_limit
+from oms.admin.samples import demo_config
 from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
@@ -20,9 +22,7 @@ from oms.config import VenueConfig, load
 from oms.local import administering, history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, load_gateway
 from oms.local.gateway_kinds import KINDS, new_venues_others
-from oms.local.limits_and_fees import lowest_limit
 from oms.local.processes import HISTORY
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 LOGINS_FILE: Final = "first-logins.txt"

@@ -15,14 +15,14 @@ from typing import Final
 import msgspec
 import uvloop
 
+from oms.admin.samples import MAKERS, SAMPLE_RATE, TAKERS, demo_config
+from oms.admin.session import AdminSession
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
 from oms.errors import InvalidConfiguration
-from oms.local.admin import AdminSession
 from oms.local.folder import load_gateway
 from oms.local.processes import ROBOTS
-from oms.local.samples import MAKERS, SAMPLE_RATE, TAKERS, demo_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory

@@ -4,10 +4,10 @@ from typing import Final, TypeVar
 
 import msgspec
 
+from oms.admin.requests import RequestRefused
+from oms.admin.session import AdminSession
 from oms.lab.venue import NODE_ID, Venue
-from oms.local.admin import AdminSession
 from oms.local.participants import named
-from oms.local.requests import RequestRefused
 from oms.messages import link
 from oms.messages.commands import Login
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES

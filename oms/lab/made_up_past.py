@@ -14,17 +14,17 @@ from typing import Final, Unpack
 
 import msgspec
 
+from oms.admin.instruments import UNSIGNED
+from oms.admin.samples import SAMPLE_RATE, new_login
+from oms.admin.session import AdminSession
+from oms.admin.trading_day import trading_day
 from oms.config import AccountConfig, SettingsError, VenueConfig
 from oms.errors import InvalidArgument
 from oms.lab.administrator import Administrator
 from oms.lab.past import FOREVER_NS
 from oms.lab.venue import GATEWAY_ID, Venue
-from oms.local.admin import AdminSession
 from oms.local.folder import DataFolder, Options
-from oms.local.instruments import UNSIGNED
 from oms.local.new_venue import format_folder
-from oms.local.samples import SAMPLE_RATE, new_login
-from oms.local.trading_day import trading_day
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login, Logout, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Phase, Side, TimeInForce

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, TypeVar
 from weakref import WeakSet
 
+from oms.admin.samples import GUEST, GUEST_FIRM, demo_config, with_logins
 from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
@@ -25,7 +26,6 @@ from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Latency, Wire
 from oms.local.provoke import refused
-from oms.local.samples import GUEST, GUEST_FIRM, demo_config, with_logins
 from oms.messages.views import AccountView, BookView, print_with_scale
 
 SEED: Final = 1  # of the sample venue's prices

@@ -17,6 +17,8 @@ import msgspec
 import numpy as np
 
 from oms._core.engine import Tape
+from oms.admin.decimals import SCALE, to_text
+from oms.admin.samples import GUEST, GUEST_FIRM, replay_config
 from oms.client.blocking import Client
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
@@ -38,8 +40,6 @@ from oms.lab.tape import (
 )
 from oms.lab.trader import Trader
 from oms.lab.venue import GATEWAY_ID, START_NS, Venue, open_venue
-from oms.local.decimals import SCALE, to_text
-from oms.local.samples import GUEST, GUEST_FIRM, replay_config
 from oms.messages.commands import Login
 from oms.messages.enums import Side
 from oms.messages.event_records import unpack_event

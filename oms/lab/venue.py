@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
 from oms._core.engine import Engine, Tape
+from oms.admin.genesis import build_genesis
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
@@ -17,7 +18,6 @@ from oms.history.log_files import numbered
 from oms.lab.events import Events
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
-from oms.local.genesis import build_genesis
 from oms.messages import link
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login, Logout

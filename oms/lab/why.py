@@ -15,13 +15,13 @@ import numpy as np
 import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
+from oms.admin.decimals import SCALE, price_text, quantity_text
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
 from oms.lab import why_links
 from oms.lab.tape import Rows, fills_of, play_alone
-from oms.local.decimals import SCALE, price_text, quantity_text
 from oms.messages import words
 from oms.messages.enums import CommandKind, EventKind, OrdType, Side
 from oms.messages.event_records import Event, pick, unpack_event

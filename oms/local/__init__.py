@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
+    from oms.admin.samples import demo_config
     from oms.config import (
         AccountConfig,
         AccountLimitsConfig,
@@ -28,7 +29,6 @@ if TYPE_CHECKING:
     )
     from oms.local.fix_settings import FixLogin
     from oms.local.folder import Options
-    from oms.local.samples import demo_config
     from oms.local.venue import LocalVenue, StartCanceled, VenueError
     from oms.messages.link import Status
 
@@ -47,7 +47,7 @@ _NAMES_BY_MODULE = {
     ),
     "oms.local.fix_settings": ("FixLogin",),
     "oms.local.folder": ("Options",),
-    "oms.local.samples": ("demo_config",),
+    "oms.admin.samples": ("demo_config",),
     "oms.local.venue": ("LocalVenue", "StartCanceled", "VenueError"),
     "oms.messages.link": ("Status",),
 }  # fmt: skip

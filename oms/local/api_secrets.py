@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from oms.local import credentials
-from oms.local.admin import AdminSession
+from oms.admin import credentials
+from oms.admin.session import AdminSession
 from oms.local.folder import write_whole
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind

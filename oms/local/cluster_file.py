@@ -10,9 +10,9 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta
 
+from oms.admin.trading_day import zone
 from oms.config import NodeAddress
 from oms.errors import InvalidArgument, InvalidConfiguration
-from oms.local.trading_day import zone
 from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey, load_cluster
 
 FORMAT_VERSION: Final = 1

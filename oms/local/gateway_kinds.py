@@ -106,6 +106,10 @@ class Gateway(NamedTuple):
     kind: str
     name: str
 
+    @property
+    def protocol(self) -> Protocol:
+        return KINDS[self.kind].protocol
+
 
 def named(kinds: Sequence[str]) -> list[Gateway]:
     """Gateways of these kinds, each named by its kind's letter and a number."""

@@ -20,12 +20,12 @@ from typing import Final
 import msgspec
 import zmq
 
+from oms.admin.requests import NodeRequests
 from oms.config import SettingsError
 from oms.errors import CommandRejected, StorageError
 from oms.local.cluster_file import ClusterFile, read_cluster
 from oms.local.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.local.new_venue import write_folder
-from oms.local.requests import NodeRequests
 from oms.local.site import OPERATOR, secrets_by_folder
 from oms.messages.link import GetStatus, Status
 from oms.transport import keys

@@ -14,9 +14,13 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
+from oms.admin import reset
+from oms.admin.genesis import genesis_commands, pack_genesis
+from oms.admin.samples import with_logins
+from oms.admin.trial import try_genesis
 from oms.config import RobotsConfig, VenueConfig, plain_path
 from oms.errors import InvalidArgument
-from oms.local import administering, reset
+from oms.local import administering
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
 from oms.local.folder import (
     HOST,
@@ -32,13 +36,10 @@ from oms.local.folder import (
     write_whole,
 )
 from oms.local.gateway_kinds import Gateway, named
-from oms.local.genesis import genesis_commands, pack_genesis
 from oms.local.past_log import write_past
 from oms.local.ports import free_ports
 from oms.local.process_folders import make_gateway, make_node
 from oms.local.processes import ROBOTS
-from oms.local.samples import with_logins
-from oms.local.trial import try_genesis
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, PublicKey

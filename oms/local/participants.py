@@ -16,9 +16,9 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.local.folder import JOURNAL, DataFolder, write_whole
-from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.messages import link
 from oms.messages.enums import CommandKind
 from oms.messages.records import BATCH_HEADER, pick

@@ -14,6 +14,7 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final, Self, Unpack
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
 from oms.local import history_on_demand, listening
@@ -22,7 +23,6 @@ from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
 from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, Program
-from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue_layout import VenueLayout
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
@@ -238,7 +238,7 @@ class LocalVenue(VenueLayout):
         Raises:
             oms.errors.QuorateError: The venue is not a test venue, or does not accept commands.
         """
-        from oms.local import reset  # noqa: PLC0415 - loads numpy
+        from oms.admin import reset  # noqa: PLC0415 - loads numpy
 
         beginning = reset.read_beginning(self.folder.reset)
         has_robots = self.kill(ROBOTS, signal.SIGSTOP)

@@ -8,8 +8,8 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.samples import GUEST, GUEST_FIRM, new_login, replay_config
 from oms.config import AccountConfig, InstrumentConfig, TickTableConfig, VenueConfig
-from oms.local.samples import GUEST, GUEST_FIRM, new_login, replay_config
 from oms.replay.lobster import DOLLAR, Kind, Messages
 from oms.replay.refusal import refusal
 

@@ -12,8 +12,8 @@ from typing import Final, TypeVar
 
 import msgspec
 
+from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.bounds import EVENT_BYTES
-from oms.local.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.messages import link, views
 from oms.messages.enums import Protocol
 from oms.messages.event_records import unpack_stream

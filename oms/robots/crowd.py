@@ -11,11 +11,11 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import product
 from typing import Final
 
+from oms.admin.samples import MAKERS, TAKERS
 from oms.client.errors import SessionClosed
 from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.config import RobotsConfig, VenueConfig
-from oms.local.samples import MAKERS, TAKERS
 from oms.messages.enums import Side
 from oms.messages.views import InstrumentView
 from oms.robots.market import Market

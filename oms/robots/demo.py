@@ -15,9 +15,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Final, TypeVar
 
+from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.config import VenueConfig
 from oms.local.health import leader_of
-from oms.local.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from oms.robots.auditor import Auditor, Judgement

@@ -10,9 +10,9 @@ from math import ceil, sqrt
 from statistics import pstdev
 from typing import Final
 
+from oms.admin.decimals import to_price
 from oms.client.prices import PriceUnits
 from oms.config import ROBOTS_REACH_BPS, InstrumentConfig
-from oms.local.decimals import to_price
 
 STEPS: Final = (-1, 0, 0, 1)  # ticks by which an order moves a price
 _STEP_SPREAD: Final = pstdev(STEPS)

@@ -11,10 +11,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.admin.session import Asks, leading
+from oms.admin.trading_day import NS
 from oms.config import SettingsError
-from oms.local.admin import Asks, leading
-from oms.local.requests import NoAnswer, RequestRefused
-from oms.local.trading_day import NS
 from oms.messages import link, views
 from oms.messages.enums import Phase
 from oms.messages.views import Directory

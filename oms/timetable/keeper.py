@@ -8,8 +8,8 @@ before a command has an outcome, the command has no effect, and the next turn ch
 from collections.abc import Callable
 from typing import NamedTuple
 
-from oms.local.admin import AdminSession, Asks
-from oms.local.genesis import ADMIN_SESSION_ID
+from oms.admin.genesis import ADMIN_SESSION_ID
+from oms.admin.session import AdminSession, Asks
 from oms.messages import link, views
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import EventKind, Phase

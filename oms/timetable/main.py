@@ -11,9 +11,9 @@ import sys
 import time
 from pathlib import Path
 
+from oms.admin.requests import NodeRequests
 from oms.local.folder import open_folder
 from oms.local.processes import TIMETABLE
-from oms.local.requests import NodeRequests
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
 from oms.service.supervisor import Supervisor

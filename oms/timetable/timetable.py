@@ -13,7 +13,7 @@ from datetime import date, datetime, timedelta
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-from oms.local.trading_day import NS, date_of, midnight_ns, wall_ns, zone
+from oms.admin.trading_day import NS, date_of, midnight_ns, wall_ns, zone
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CommandKind, Phase
 

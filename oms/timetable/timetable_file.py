@@ -10,9 +10,9 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.trading_day import zone
 from oms.config import METRICS_ANYWHERE, MetricsAddress, read_utf8
 from oms.errors import InvalidConfiguration
-from oms.local.trading_day import zone
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Plan, Timetable
 

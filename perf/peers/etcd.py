@@ -37,8 +37,8 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent.parent))
 
+from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
-from oms.local.samples import replay_config
 from oms.local.venue import LocalVenue, VenueError
 from oms.replay.flow import Flow, build
 from oms.replay.lobster import MESSAGE, Kind

@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 import pytest
 
+from oms.admin.session import AdminSession
 from oms.local import gateway_kinds
-from oms.local.admin import AdminSession
 from oms.messages.admin_commands import DepositShares
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory

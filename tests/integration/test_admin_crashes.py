@@ -8,10 +8,10 @@ import datetime as dt
 
 import pytest
 
+from oms.admin.requests import NodeRequests
+from oms.admin.samples import GUEST, GUEST_FIRM
+from oms.admin.session import AdminSession
 from oms.client.blocking import Client
-from oms.local.admin import AdminSession
-from oms.local.requests import NodeRequests
-from oms.local.samples import GUEST, GUEST_FIRM
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, DepositCash, EndDay, StartDay
 from oms.wire import ouch

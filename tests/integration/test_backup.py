@@ -8,13 +8,13 @@ from datetime import UTC, datetime
 
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.backup import source
 from oms.backup.copying import Agreed, copy_venue
 from oms.backup.kept import read_backup
 from oms.bounds import EVENT_BYTES
 from oms.client import Client
 from oms.lab import Market
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.replication.journal_reader import no_progress
 from tests.support.days import roll

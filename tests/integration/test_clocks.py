@@ -8,9 +8,9 @@ from datetime import timedelta
 
 import pytest
 
+from oms.admin.session import AdminSession
+from oms.admin.trading_day import date_of
 from oms.cli.cluster.health import Criteria, look
-from oms.local.admin import AdminSession
-from oms.local.trading_day import date_of
 from oms.messages.admin_commands import DepositCash
 from tests.support.node_rig import TIMEOUT_S, node_venue
 from tests.support.troubles import MODULE, clock_file, set_skew

@@ -2,8 +2,8 @@
 
 import pytest
 
+from oms.admin.session import AdminSession
 from oms.client.blocking import Client
-from oms.local.admin import AdminSession
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Protocol, SessionOption
 from oms.messages.link import GetDirectory

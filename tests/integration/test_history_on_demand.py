@@ -6,10 +6,10 @@ from urllib.request import Request, urlopen
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.samples import GUEST
 from oms.cli.main import app
 from oms.local import LocalVenue, demo_config
 from oms.local.processes import HISTORY
-from oms.local.samples import GUEST
 
 pytestmark = [pytest.mark.integration, pytest.mark.before_merge]
 

@@ -21,9 +21,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from websockets.sync.client import connect
 
+from oms.admin import credentials
+from oms.admin.samples import GUEST
 from oms.cli.admin.administrator import administrator
-from oms.local import credentials
-from oms.local.samples import GUEST
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind

@@ -6,7 +6,7 @@ import urllib.request
 
 import pytest
 
-from oms.local.samples import GUEST, GUEST_FIRM
+from oms.admin.samples import GUEST, GUEST_FIRM
 from tests.support.browser import DRIVER, browser
 from tests.support.shared_venue import PASSWORD
 

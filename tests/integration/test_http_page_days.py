@@ -6,9 +6,9 @@ import datetime as dt
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.samples import GUEST
 from oms.cli.main import app
 from oms.history.store import tables_of
-from oms.local.samples import GUEST
 from tests.support.browser import DRIVER, browser
 from tests.support.days import roll
 from tests.support.shared_venue import PASSWORD

@@ -15,8 +15,8 @@ import pytest
 import zmq
 from websockets.sync.client import connect
 
+from oms.admin.samples import GUEST
 from oms.client import Client, FeedForbidden, FeedReader, MarketData, PriceUnits, Terms
-from oms.local.samples import GUEST
 from oms.messages.link import FollowTopic, Frames, Refusal
 from oms.transport import keys, sockets
 from oms.wire import soupbin

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.local.requests import NotTheLeader, RequestRefused
+from oms.admin.requests import NotTheLeader, RequestRefused
 from oms.messages import link, views
 from tests.support.leaders import leader_of
 from tests.support.operated_venue import wait_for

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli import snapshot, up_metrics
 from oms.cli import status as status_verb
 from oms.client.blocking import Client
@@ -19,7 +20,6 @@ from oms.client.errors import LoginRejected, OrderRejected
 from oms.client.feed import FeedReader
 from oms.local.gateway_kinds import named, new_venues_others
 from oms.local.ports import free_ports
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient

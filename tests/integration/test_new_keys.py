@@ -14,12 +14,12 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli.admin.user import api_key
 from oms.client import Client, FeedReader
 from oms.local.cluster_file import PORTS_OF_NODE
 from oms.local.listening import split
 from oms.local.ports import free_ports
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
 from oms.plane.log import LinkError

@@ -15,8 +15,8 @@ from typing import NamedTuple
 import msgspec
 import pytest
 
+from oms.admin.requests import NotTheLeader
 from oms.bounds import EVENT_BYTES
-from oms.local.requests import NotTheLeader
 from oms.messages import link, views
 from oms.messages.admin_commands import DepositCash
 from oms.messages.commands import Login

@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
+from oms.admin.samples import GUEST
 from oms.client import Client, feed
-from oms.local.samples import GUEST
 from tests.support.lab_program import told
 from tests.support.shared_venue import lab_of
 from tests.unit.lab.test_client_page import BLOCKS

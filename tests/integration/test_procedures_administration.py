@@ -10,11 +10,11 @@ from decimal import Decimal
 
 import pytest
 
+from oms.admin.genesis import build_genesis
+from oms.admin.trial import try_genesis
 from oms.client.blocking import Client
 from oms.client.orders import Accepted, OrderRejected
 from oms.config import venue_config
-from oms.local.genesis import build_genesis
-from oms.local.trial import try_genesis
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
 from tests.support.procedures import ROOT, in_text
 

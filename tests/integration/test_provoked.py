@@ -12,11 +12,11 @@ import time
 import pytest
 from websockets.sync.client import connect
 
+from oms.admin.samples import GUEST
 from oms.client import Client
 from oms.client.errors import OrderRejected, OrderStatusUnknown
 from oms.client.reject_codes import RejectCode
 from oms.config import SettingsError
-from oms.local.samples import GUEST
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here

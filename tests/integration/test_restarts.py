@@ -12,8 +12,8 @@ from typing import TypeVar
 import msgspec
 import pytest
 
+from oms.admin.samples import GUEST
 from oms.client.blocking import Client
-from oms.local.samples import GUEST
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages import link, views
 from oms.plane.log import pack_record

@@ -12,15 +12,15 @@ import urllib.request
 
 import pytest
 
+from oms.admin import genesis
+from oms.admin.requests import NodeRequests, RequestForbidden
+from oms.admin.samples import demo_config
 from oms.backup.checking import verify
 from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
 from oms.client import Client, PriceUnits, VenueRestored
 from oms.history.store import tables_of
 from oms.lab.past import clock
-from oms.local import genesis
-from oms.local.requests import NodeRequests, RequestForbidden
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.commands import Login

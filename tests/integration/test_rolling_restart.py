@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 
-from oms.local.samples import demo_config
+from oms.admin.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.release import installed_version
 from tests.support.oms_command import NODE_MODULE, oms_here

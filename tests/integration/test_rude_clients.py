@@ -10,9 +10,9 @@ import time
 
 import pytest
 
+from oms.admin.samples import GUEST
 from oms.bounds import CLIENT_FRAME_BYTES_MAX
 from oms.client.errors import ConnectionLost
-from oms.local.samples import GUEST
 from oms.messages.enums import Protocol
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m

@@ -12,12 +12,12 @@ from contextlib import closing
 
 import pytest
 
+from oms.admin.requests import NodeRequests
+from oms.admin.samples import GUEST
+from oms.admin.session import AdminSession
 from oms.bots import launch
 from oms.cli.run_bot import own_key
 from oms.errors import InvalidConfiguration
-from oms.local.admin import AdminSession
-from oms.local.requests import NodeRequests
-from oms.local.samples import GUEST
 
 pytestmark = pytest.mark.integration
 

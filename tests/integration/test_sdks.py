@@ -13,8 +13,8 @@ from textwrap import dedent
 
 import pytest
 
+from oms.admin.samples import GUEST
 from oms.client import Client
-from oms.local.samples import GUEST
 from tests.support.leaders import leader_of
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 

@@ -13,12 +13,12 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli import up
 from oms.client.blocking import Client
 from oms.client.orders import OrderState
 from oms.local.ports import free_ports
 from oms.local.processes import Processes
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
 from tests.support.leaders import leader_of

@@ -9,8 +9,8 @@ from bisect import bisect_right
 from collections.abc import Callable
 from random import Random
 
+from oms.admin.genesis import build_genesis
 from oms.bounds import COMMAND_TTL_NS
-from oms.local.genesis import build_genesis
 from oms.messages.commands import Command, GatewayLost, Login
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch

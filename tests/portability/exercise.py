@@ -5,10 +5,10 @@ The tests of this directory run it under other interpreters. It needs only the i
 
 import signal
 
+from oms.admin.samples import demo_config
 from oms.client import Client
 from oms.lab import Market
 from oms.local.gateway_kinds import new_venues_others
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 PATIENCE_S = 30

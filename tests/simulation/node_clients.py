@@ -15,8 +15,8 @@ from typing import Final, NamedTuple
 import msgspec
 import zmq
 
-from oms.local.genesis import ADMIN_SESSION_ID
-from oms.local.trading_day import trading_day
+from oms.admin.genesis import ADMIN_SESSION_ID
+from oms.admin.trading_day import trading_day
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
 from oms.messages.commands import Login

@@ -21,9 +21,9 @@ from unittest import mock
 
 import zmq
 
+import oms.admin.genesis
 import oms.gateways.process
 import oms.link.sockets
-import oms.local.genesis
 import oms.local.new_venue
 import oms.local.process_folders
 import oms.node.event_log

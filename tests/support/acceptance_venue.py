@@ -19,6 +19,9 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.genesis import OWN_ACCOUNT, add_user
+from oms.admin.samples import random_password
+from oms.admin.session import AdminSession
 from oms.config import (
     AccountConfig,
     CapacityConfig,
@@ -28,11 +31,8 @@ from oms.config import (
     VenueConfig,
     load,
 )
-from oms.local.admin import AdminSession
 from oms.local.folder import to_toml
-from oms.local.genesis import OWN_ACCOUNT, add_user
 from oms.local.guardian import guarded_folder
-from oms.local.samples import random_password
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Protocol, SessionOption, SessionSetting

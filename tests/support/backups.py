@@ -5,6 +5,7 @@ import shutil
 import msgspec
 
 from oms import bounds
+from oms.admin.samples import demo_config
 from oms.backup.checking import verify
 from oms.backup.copying import Agreed, copy_venue
 from oms.backup.followed import time_of_batch
@@ -13,7 +14,6 @@ from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.lab.made_up_past import format_with_past
 from oms.local.folder import to_toml
-from oms.local.samples import demo_config
 from oms.messages.enums import LaterKind
 from oms.node import snapshot_shelf
 from oms.node.engine import make_engine

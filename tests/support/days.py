@@ -2,8 +2,8 @@
 
 import time
 
+from oms.admin.session import AdminRejected
 from oms.cli.admin import day, trading
-from oms.local.admin import AdminRejected
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import RejectReason
 

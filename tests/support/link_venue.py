@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 
 import msgspec
 
+from oms.admin.genesis import build_genesis
 from oms.bounds import EVENT_BYTES
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.link.commands import VenueLink
 from oms.link.window import LoggedIn
 from oms.local.gateway_kinds import named
-from oms.local.genesis import build_genesis
 from oms.messages.admin_commands import EndDay, StartDay
 from oms.messages.commands import Command, Login, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce

@@ -13,8 +13,8 @@ from typing import cast
 import msgspec
 import zmq
 
+from oms.admin.genesis import build_genesis
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
-from oms.local.genesis import build_genesis
 from oms.messages.commands import Login, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import EVENT

@@ -6,11 +6,11 @@ import asyncio
 import threading
 import time
 
+from oms.admin.samples import GUEST
 from oms.check.history import Recorder
 from oms.check.judge import check
 from oms.client import AsyncClient
 from oms.client.errors import ClientError
-from oms.local.samples import GUEST
 
 
 class Trader(threading.Thread):

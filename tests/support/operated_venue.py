@@ -13,9 +13,9 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms.admin.samples import GUEST, demo_config
 from oms.client.blocking import Client
 from oms.local.processes import Processes
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from tests.support.leaders import leader_of

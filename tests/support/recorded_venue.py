@@ -9,13 +9,13 @@ import itertools
 from collections.abc import Iterable
 from pathlib import Path
 
+from oms.admin.genesis import build_genesis
+from oms.admin.samples import replay_config
 from oms.bounds import EVENT_BYTES
 from oms.check.history import SUFFIX, Clock, RecordedConnection, Recorder
 from oms.config import VenueConfig
 from oms.gateways.binary.translate import Translator
 from oms.link.directory import DirectoryIndex
-from oms.local.genesis import build_genesis
-from oms.local.samples import replay_config
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Protocol

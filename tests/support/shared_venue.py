@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 from typer.testing import CliRunner
 
+from oms.admin.samples import GUEST, demo_config
 from oms.cli.gateway_add import add
 from oms.cli.main import app
 from oms.config import (
@@ -24,7 +25,6 @@ from oms.config import (
 )
 from oms.lab import Market
 from oms.local.process_folders import keep
-from oms.local.samples import GUEST, demo_config
 from oms.local.venue import LocalVenue
 
 SAMPLE = demo_config(1)

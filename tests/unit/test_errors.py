@@ -5,8 +5,8 @@ import copy
 import pytest
 
 from oms import errors
+from oms.admin.session import AdminRejected, AdminUnavailable
 from oms.config import SettingsError
-from oms.local.admin import AdminRejected, AdminUnavailable
 from oms.local.venue import VenueError
 
 KINDS = [getattr(errors, name) for name in errors.__all__]

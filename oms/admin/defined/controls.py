@@ -4,11 +4,11 @@ from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, Symbol
 from oms.admin.fields import U32_MAX, described
+from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
+from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.admin.names import Names
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
-from oms.local.instruments import UNSIGNED
-from oms.local.limits_and_fees import SELF_TRADE_MODES
 from oms.messages import admin_commands as ac
 from oms.messages.enums import KillScope, LimitOption, Restriction
 

@@ -7,10 +7,10 @@ from msgspec import Meta
 
 from oms.admin.common_fields import Symbol
 from oms.admin.fields import U32_MAX, described
+from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Step, one_step
-from oms.local.instruments import UNSIGNED
-from oms.local.trading_day import next_trading_day, parse_date
+from oms.admin.trading_day import next_trading_day, parse_date
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, Side
 from oms.messages.records import RULES_OF_ACTS

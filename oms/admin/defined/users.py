@@ -8,12 +8,12 @@ from msgspec import Meta
 
 from oms.admin.common_fields import User
 from oms.admin.fields import described
+from oms.admin.genesis import ADMIN_USER_ID, OWN_ACCOUNT, client_session
+from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS, Names
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Result, Step, one_step
 from oms.admin.passwords import NOT_FOR_OUCH, check_login, password_commands, prepare_password
-from oms.local.genesis import ADMIN_USER_ID, OWN_ACCOUNT, client_session
-from oms.local.instruments import UNSIGNED
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
@@ -73,7 +73,7 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
             "The accounts that the user may trade for. The first is the default account.",
             flags=("--account",),
         ),
-    ] = []
+    ] = msgspec.field(default_factory=list)
     password: Password | None = None
     cancel_on_disconnect: CancelOnDisconnect = False
     role: (

@@ -5,6 +5,8 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.decimals import to_text
+from oms.admin.genesis import add_account
 from oms.admin.suggestions import there_are
 from oms.cli.admin.administrator import (
     UNSIGNED,
@@ -20,8 +22,6 @@ from oms.cli.admin.arguments import LONG_HELP, ORDER_QTY_HELP, ORDER_VALUE_HELP,
 from oms.cli.admin.limits import say_units
 from oms.cli.options import Data
 from oms.config import AccountConfig
-from oms.local.decimals import to_text
-from oms.local.genesis import add_account
 from oms.messages import admin_commands as ac
 
 app = typer.Typer(help="Add accounts.", no_args_is_help=True)

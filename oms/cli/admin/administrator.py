@@ -9,15 +9,15 @@ from typing import Final, Protocol
 
 from typer.main import get_command
 
+from oms.admin.decimals import to_price, to_quantity, to_text, to_units
+from oms.admin.requests import NodeRequests
+from oms.admin.session import AdminSession
 from oms.admin.suggestions import there_are
 from oms.cli.one_machine import check_majority
 from oms.config import SettingsError
 from oms.errors import CommandRejected, InvalidArgument
-from oms.local.admin import AdminSession
-from oms.local.decimals import to_price, to_quantity, to_text, to_units
 from oms.local.folder import open_folder
 from oms.local.participants import participants
-from oms.local.requests import NodeRequests
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.event_records import Event

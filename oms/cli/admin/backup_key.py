@@ -10,6 +10,8 @@ from typing import Annotated
 
 import typer
 
+from oms.admin import credentials
+from oms.admin.genesis import ADMIN_NAME
 from oms.backup.backup_key import Nodes, create_key
 from oms.cli.admin.administrator import (
     UNSIGNED,
@@ -21,8 +23,6 @@ from oms.cli.admin.administrator import (
 )
 from oms.cli.options import Data
 from oms.config import SettingsError
-from oms.local import credentials
-from oms.local.genesis import ADMIN_NAME
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind

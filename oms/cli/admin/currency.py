@@ -4,10 +4,10 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.genesis import add_currency
 from oms.cli.admin.administrator import administrator, applied, names_of, usable, wrong
 from oms.cli.options import Data
 from oms.config import CurrencyConfig
-from oms.local.genesis import add_currency
 from oms.messages import admin_commands as ac
 
 app = typer.Typer(help="Add currencies and set their exchange rates.", no_args_is_help=True)

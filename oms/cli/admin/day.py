@@ -4,10 +4,10 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.trading_day import next_trading_day
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, time_zone_of
 from oms.cli.dates import trading_date
 from oms.cli.options import Data
-from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 

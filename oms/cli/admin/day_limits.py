@@ -5,8 +5,8 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.decimals import to_money, to_text
 from oms.cli.admin.administrator import UNSIGNED, usable, wrong
-from oms.local.decimals import to_money, to_text
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import DayLimit

@@ -10,10 +10,10 @@ from typing import Annotated
 
 import typer
 
+from oms.admin import credentials
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, wrong
 from oms.cli.options import Data
 from oms.config import SettingsError
-from oms.local import credentials
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind

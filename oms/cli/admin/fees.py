@@ -4,10 +4,10 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.decimals import to_rate
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, usable
 from oms.cli.admin.arguments import Account
 from oms.cli.options import Data
-from oms.local.decimals import to_rate
 from oms.messages import admin_commands as ac
 
 app = typer.Typer(help="Define fee schedules and assign them to accounts.", no_args_is_help=True)

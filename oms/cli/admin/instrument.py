@@ -6,6 +6,9 @@ from typing import Annotated
 import msgspec
 import typer
 
+from oms.admin.decimals import SCALE
+from oms.admin.instruments import add_instrument
+from oms.admin.limits_and_fees import smallest_units
 from oms.cli.admin.administrator import (
     UNSIGNED,
     administrator,
@@ -20,9 +23,6 @@ from oms.cli.admin.administrator import (
 from oms.cli.admin.arguments import Currency, Symbol
 from oms.cli.options import Data
 from oms.config import InstrumentConfig
-from oms.local.decimals import SCALE
-from oms.local.instruments import add_instrument
-from oms.local.limits_and_fees import smallest_units
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from oms.messages.views import Directory

@@ -6,6 +6,8 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.decimals import quantity_text, to_text
+from oms.admin.limits_and_fees import smallest_units
 from oms.cli.admin.administrator import (
     UNSIGNED,
     Names,
@@ -27,8 +29,6 @@ from oms.cli.admin.day_limits import (
     trip_line,
 )
 from oms.cli.options import Data, with_options
-from oms.local.decimals import quantity_text, to_text
-from oms.local.limits_and_fees import smallest_units
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.enums import LimitOption, RiskField, RiskScope, ShortSale

@@ -4,6 +4,8 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.decimals import quantity_text
+from oms.admin.session import AdminSession
 from oms.cli.admin.administrator import (
     UNSIGNED,
     administrator,
@@ -16,8 +18,6 @@ from oms.cli.admin.administrator import (
 )
 from oms.cli.admin.arguments import Account, Currency, Symbol, WithAmount
 from oms.cli.options import Data
-from oms.local.admin import AdminSession
-from oms.local.decimals import quantity_text
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 

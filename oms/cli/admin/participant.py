@@ -4,11 +4,11 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.instruments import ascii_name
+from oms.admin.session import AdminRejected, AdminSession
 from oms.bounds import USER_NAME_BYTES_MAX
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, participants_of, usable
 from oms.cli.options import Data
-from oms.local.admin import AdminRejected, AdminSession
-from oms.local.instruments import ascii_name
 from oms.messages import admin_commands as ac
 from oms.messages.event_records import Event
 from oms.messages.reasons import RejectReason

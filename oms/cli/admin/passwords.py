@@ -4,11 +4,11 @@ from collections.abc import Sequence
 
 import typer
 
+from oms.admin import credentials
+from oms.admin.session import AdminSession
 from oms.bounds import SOUP_PASSWORD_BYTES, SOUP_USER_BYTES, USER_NAME_BYTES_MAX
 from oms.cli.admin.administrator import wrong
 from oms.config import SettingsError
-from oms.local import credentials
-from oms.local.admin import AdminSession
 from oms.messages import views
 from oms.messages.event_records import Event
 from oms.messages.passwords import PASSWORD_BYTES_MAX

@@ -5,10 +5,10 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, wrong
 from oms.cli.admin.arguments import Cancel, Symbol
 from oms.cli.options import Data
-from oms.local.limits_and_fees import SELF_TRADE_MODES
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Entitlement, KillScope, LimitOption, Restriction
 

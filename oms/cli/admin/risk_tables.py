@@ -4,11 +4,11 @@ from collections.abc import Iterator, Sequence
 
 from rich.table import Table
 
+from oms.admin.decimals import to_text
 from oms.cli.admin.day_limits import day_limit_rows, trip_line
 from oms.cli.admin.limits import limits_rows
 from oms.cli.admin.risk import restriction_names
 from oms.cli.tables import table
-from oms.local.decimals import to_text
 from oms.messages import views
 
 _BLANKS = "\0 "

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.session import AdminSession
 from oms.bounds import GATEWAY_LEASE_NS
 from oms.cli.admin.administrator import UNSIGNED, applied
 from oms.cli.cluster.health import silent_gateways
@@ -15,7 +16,6 @@ from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.errors import CommandRejected
 from oms.local import releases
-from oms.local.admin import AdminSession
 from oms.local.processes import Release
 from oms.local.releases import ANSWER_S, Releases
 from oms.local.venue import LocalVenue

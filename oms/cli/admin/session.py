@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.instruments import ascii_name
 from oms.bounds import SOUP_USER_BYTES
 from oms.cli.admin.administrator import (
     UNSIGNED,
@@ -17,7 +18,6 @@ from oms.cli.admin.administrator import (
     wrong,
 )
 from oms.cli.options import Data, with_options
-from oms.local.instruments import ascii_name
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting

@@ -7,6 +7,7 @@ import msgspec
 import typer
 from rich.table import Table
 
+from oms.admin.decimals import price_text, quantity_text, to_text
 from oms.cli.admin.administrator import administrator, names_of, participants_of
 from oms.cli.admin.arguments import Account, Symbol
 from oms.cli.admin.day_limits import day_limit_rows, trip_line
@@ -15,7 +16,6 @@ from oms.cli.admin.limits import counted_in, limits_rows
 from oms.cli.admin.risk_tables import risk_tables
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
-from oms.local.decimals import price_text, quantity_text, to_text
 from oms.messages import link, views
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS, quantity_ahead

@@ -4,6 +4,7 @@ from typing import Annotated
 
 import typer
 
+from oms.admin import instruments
 from oms.admin.suggestions import there_are
 from oms.cli.admin.administrator import (
     UNSIGNED,
@@ -15,7 +16,6 @@ from oms.cli.admin.administrator import (
     wrong,
 )
 from oms.cli.options import Data
-from oms.local import instruments
 from oms.messages import admin_commands as ac
 from oms.messages.views import TickTableView
 

@@ -12,6 +12,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.trading_day import NS, date_of, trading_day, zone
 from oms.cli import up_metrics, up_service
 from oms.cli.admin.administrator import administrator
 from oms.cli.dates import trading_date
@@ -21,7 +22,6 @@ from oms.cli.up_service import services_files
 from oms.errors import CommandRejected
 from oms.local.folder import STAGED_SUFFIX, write_whole
 from oms.local.processes import TIMETABLE
-from oms.local.trading_day import NS, date_of, trading_day, zone
 from oms.local.venue import LocalVenue
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension

@@ -9,6 +9,9 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin import credentials
+from oms.admin.genesis import OWN_ACCOUNT, add_user, client_session
+from oms.admin.samples import random_password
 from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, usable, wrong
 from oms.cli.admin.passwords import (
     by_whom,
@@ -20,10 +23,7 @@ from oms.cli.admin.passwords import (
 )
 from oms.cli.options import Data
 from oms.cli.tables import print_tables, table
-from oms.local import credentials
 from oms.local.folder import open_folder
-from oms.local.genesis import OWN_ACCOUNT, add_user, client_session
-from oms.local.samples import random_password
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import CredentialKind, Protocol, SessionOption

@@ -9,6 +9,7 @@ import msgspec
 import typer
 from rich.table import Table
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.cluster.market import Market, look_at_market
 from oms.cli.options import Data, Json
@@ -30,7 +31,6 @@ from oms.local.health import (
     judge,
 )
 from oms.local.ports import answered
-from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.event_records import unpack_events

@@ -6,10 +6,10 @@ from typing import Annotated
 
 import typer
 
+from oms.admin.limits_and_fees import lowest_limit
 from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
 from oms.local import administering
-from oms.local.limits_and_fees import lowest_limit
 from oms.local.site import (
     OPERATOR,
     allow_administration,

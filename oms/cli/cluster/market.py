@@ -5,11 +5,11 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Final, NamedTuple
 
+from oms.admin.requests import NodeRequests
+from oms.admin.session import AdminSession
+from oms.admin.trading_day import NS, date_of, zone
 from oms.cli.admin.timetable import change_name
 from oms.config import SettingsError
-from oms.local.admin import AdminSession
-from oms.local.requests import NodeRequests
-from oms.local.trading_day import NS, date_of, zone
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import Phase

@@ -14,6 +14,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.cli.cluster.copies import FOLDER, copies
 from oms.cli.node_folders import folder_of
 from oms.cli.options import Data
@@ -21,7 +22,6 @@ from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.local.folder import JOURNAL, is_operators, open_unchecked
 from oms.local.replacement import Replacement, refused, replace_in_site
-from oms.local.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.local.site import parse
 from oms.local.venue import LocalVenue
 from oms.messages import link

@@ -6,12 +6,12 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.cli.one_machine import check_majority
 from oms.cli.options import Data, Json
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.local.health import leader_of
-from oms.local.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link
 

@@ -3,11 +3,11 @@
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.bounds import EVENT_BYTES
 from oms.cli.progress import progress
 from oms.cli.texts import say
 from oms.errors import StorageError
-from oms.local.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind

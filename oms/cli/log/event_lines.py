@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from oms.admin.decimals import SCALE, price_text, quantity_text, to_text
 from oms.cli.texts import inert, plain, utc_text
-from oms.local.decimals import SCALE, price_text, quantity_text, to_text
 from oms.messages import views, words
 from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType
 from oms.messages.links import membership_at

@@ -8,6 +8,7 @@ from typing import Annotated, Final
 import typer
 
 from oms._core.engine import Engine
+from oms.admin.decimals import SCALE
 from oms.admin.suggestions import there_are
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
@@ -17,7 +18,6 @@ from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import log_of
 from oms.cli.texts import say
 from oms.history.reports import Holds, Report, Value
-from oms.local.decimals import SCALE
 from oms.messages.enums import EventKind
 from oms.messages.records import BATCH_HEADER
 

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from oms.admin.requests import NoAnswer
 from oms.backup import backup_key
 from oms.backup.checking import verify
 from oms.backup.destination import held_for_following, mark_as_followed
@@ -18,7 +19,6 @@ from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.config import NodeAddress, SettingsError
 from oms.lab import Market
 from oms.local.folder import to_toml
-from oms.local.requests import NoAnswer
 from oms.messages import link
 from oms.node.engine import make_engine
 from oms.process_log import Log

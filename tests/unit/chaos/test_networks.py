@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.chaos import networks
 from oms.chaos.networks import Networks, Router
 from oms.chaos.relay import Relays
 from oms.config import GatewaySettings, NodeSettings, load
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 WAIT_S = 10.0

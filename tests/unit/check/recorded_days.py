@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.check.history import Clock, Frame
 from oms.check.judge import check
 from oms.check.verdict import Kind, Verdict
-from oms.local.genesis import ADMIN_SESSION_ID
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.records import BATCH_HEADER

@@ -5,13 +5,13 @@ import json
 
 import pytest
 
+from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.bounds import EVENT_BYTES
 from oms.check.history import SUFFIX
 from oms.check.http_recorder import HttpRecorder
 from oms.check.judge import check
 from oms.check.link_rules import LinkRules
 from oms.check.verdict import Kind, Verdict
-from oms.local.genesis import ADMIN_SESSION_ID
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import EventKind, Phase

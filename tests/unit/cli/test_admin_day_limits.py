@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from oms.admin import genesis
 from oms.errors import QuorateError
 from oms.lab import Market
-from oms.local import genesis
 from oms.messages.enums import DayLimit
 
 CONFIG = {

@@ -6,9 +6,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.admin import genesis
 from oms.cli.admin import rules as work
 from oms.config import NodeAddress, SettingsError
-from oms.local import genesis
 from oms.local.folder import DataFolder, GatewayAddress, VenueFile
 from oms.local.processes import Release
 from oms.messages import link

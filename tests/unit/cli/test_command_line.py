@@ -12,10 +12,10 @@ import pytest
 from typer.main import get_group
 from typer.testing import CliRunner
 
+from oms.admin.genesis import build_genesis
 from oms.cli import main as command_line
 from oms.cli.later import _Later
 from oms.config import SettingsError, VenueConfig, load
-from oms.local.genesis import build_genesis
 
 ROOT = Path(__file__).resolve().parents[3]
 HEAVY = ("rich", "zmq", "numpy", "msgspec", "asyncio", "uvloop", "oms.local", "oms.robots")

@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.cli.cluster import health
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 

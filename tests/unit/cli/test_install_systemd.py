@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.samples import demo_config
 from oms.cli import host_work
 from oms.cli import install_systemd as work
 from oms.cli.main import app
@@ -21,7 +22,6 @@ from oms.local.folder import DataFolder
 from oms.local.gateway_kinds import KINDS
 from oms.local.new_venue import format_folder
 from oms.local.ports import free_ports
-from oms.local.samples import demo_config
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.service import main as service

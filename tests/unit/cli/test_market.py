@@ -6,8 +6,8 @@ from typing import cast
 
 import pytest
 
+from oms.admin.requests import NodeRequests
 from oms.cli.cluster.market import look_at_market
-from oms.local.requests import NodeRequests
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import Phase

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.samples import demo_config
 from oms.cli.log import entries
 from oms.cli.main import app
 from oms.config import SettingsError
 from oms.lab import Market
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from tests.support.file_trees import contents
 
 Run = Callable[[str], None]

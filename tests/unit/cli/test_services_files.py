@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.cli import host_work, snapshot, up_service
 from oms.cli.cluster import replace
 from oms.cli.log import skip
@@ -13,7 +14,6 @@ from oms.config import SettingsError, VenueConfig
 from oms.local.cluster_file import PORTS_OF_NODE
 from oms.local.ports import free_ports
 from oms.local.replacement import Replacement
-from oms.local.samples import demo_config
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.node import skip_orders, snapshot_shelf

@@ -5,9 +5,9 @@ from typing import cast
 
 import pytest
 
+from oms.admin.requests import NodeRequests
 from oms.cli import snapshot
 from oms.config import SettingsError
-from oms.local.requests import NodeRequests
 from tests.unit.cli.test_tables import status
 
 

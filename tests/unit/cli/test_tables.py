@@ -7,6 +7,7 @@ from typing import cast
 import msgspec
 import pytest
 
+from oms.admin.requests import NoAnswer, NodeRequests
 from oms.cli import status as status_verb
 from oms.cli.cluster import health
 from oms.cli.tables import print_tables, table
@@ -15,7 +16,6 @@ from oms.local.folder import DataFolder, GatewayAddress, VenueFile
 from oms.local.last_words import Ending
 from oms.local.processes import Release
 from oms.local.releases import OLDER
-from oms.local.requests import NoAnswer, NodeRequests
 from oms.local.venue import LocalVenue
 from oms.messages import link
 

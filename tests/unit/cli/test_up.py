@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
+from oms.admin.samples import demo_config
 from oms.cli.up import log_on_line
 from oms.local.folder import load_gateway, to_toml
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 

@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
+from oms.admin.samples import demo_config
 from oms.cli import up_metrics
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 
 

@@ -252,7 +252,7 @@ def test_a_market_order_for_the_close_stays_one(market, me):
 
 
 def test_a_venue_with_older_rules_rejects_every_order_of_a_link(monkeypatch):
-    monkeypatch.setattr("oms.local.genesis.RULE_VERSION", 8)
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", 8)
     market = Market()
     me = market.client("GUEST")
     link = bracket(me)

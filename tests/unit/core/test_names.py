@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from oms._core.engine import Engine
-from oms.local.genesis import RULE_VERSION
+from oms.admin.genesis import RULE_VERSION
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Command, Genesis
 from oms.messages.enums import EventKind, Phase

@@ -8,11 +8,11 @@ from collections import Counter
 import pytest
 
 from oms._core.engine import Engine, Tape
+from oms.admin.samples import demo_config
 from oms.bounds import BATCH_HEADER_BYTES
 from oms.history.log_files import numbered
 from oms.lab import Market
 from oms.lab.tape import play_alone
-from oms.local.samples import demo_config
 from oms.messages.commands import CancelOrder, Login, Logout, Meant, Named, NewOrder, ReplaceOrder
 from oms.messages.enums import OUCH_POLICY
 from oms.messages.packing import pack_batch

@@ -17,10 +17,10 @@ import numpy as np
 import uvloop
 import websockets.asyncio.client as ws
 
+from oms.admin.genesis import ADMIN_USER_ID
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
 from oms.gateways.http.server import NO_DEMO, HttpServer
-from oms.local.genesis import ADMIN_USER_ID
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption

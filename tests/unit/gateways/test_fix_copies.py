@@ -5,8 +5,8 @@ from typing import cast
 import msgspec
 import pytest
 
+from oms.admin import genesis
 from oms.bounds import EVENT_BYTES
-from oms.local import genesis
 from oms.messages.commands import CancelOrder, Meant, Named
 from oms.messages.enums import SessionOption
 from tests.unit.gateways.fix_agreement import agree

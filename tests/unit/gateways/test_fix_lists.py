@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.local import genesis
+from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
 from oms.messages.enums import DayLimit, Phase

@@ -6,11 +6,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.admin import genesis
 from oms.gateways.fix import reasons
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
 from oms.gateways.fix.wording import Wording
-from oms.local import genesis
 from oms.messages.admin_commands import SetRules
 from oms.messages.commands import Login
 from oms.messages.event_records import Figures

@@ -351,7 +351,7 @@ def test_a_link_is_found_only_by_its_id_and_with_a_permission() -> None:
 
 
 def test_links_are_rejected_until_the_rules_are_upgraded(monkeypatch) -> None:
-    monkeypatch.setattr("oms.local.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
 
     async def scenario(api: ServedApi) -> None:
         await api.log_in()

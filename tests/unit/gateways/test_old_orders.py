@@ -247,7 +247,7 @@ def test_a_late_gateway_shows_the_moved_limit_and_the_exact_expiry(
     monkeypatch: pytest.MonkeyPatch, rule_version: int
 ) -> None:
     """It has neither the orders' events nor a reporting database."""
-    monkeypatch.setattr("oms.local.genesis.RULE_VERSION", rule_version)
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", rule_version)
 
     async def scenario(api: ServedApi) -> None:
         async def trade(price: str) -> None:

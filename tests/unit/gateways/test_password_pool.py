@@ -10,10 +10,10 @@ from types import SimpleNamespace
 import pytest
 
 from oms import bounds
+from oms.admin.genesis import OWN_ACCOUNT, add_user
 from oms.gateways.tcp import password_pool
 from oms.gateways.tcp.actions import CheckPassword
 from oms.link.directory import NOBODY
-from oms.local.genesis import OWN_ACCOUNT, add_user
 from oms.messages.admin_commands import Grant, OpenSession, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Protocol

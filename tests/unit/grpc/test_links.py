@@ -80,7 +80,7 @@ def test_the_trade_stream_reports_each_order_of_a_rejected_link() -> None:
 
 
 def test_the_trade_stream_sends_no_link_to_older_rules(monkeypatch) -> None:
-    monkeypatch.setattr("oms.local.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
 
     async def scenario(served: ServedGrpc) -> None:
         await served.log_in()

@@ -10,8 +10,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
+from oms.admin.genesis import build_genesis
 from oms.config import AccountConfig, FeesConfig, InstrumentConfig, UserConfig, VenueConfig
-from oms.local.genesis import build_genesis
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce

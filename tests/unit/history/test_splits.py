@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin import genesis
 from oms.history.following import follow, open_projector
 from oms.history.store import Store
-from oms.local import genesis
 from oms.messages.enums import Phase
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_checks import FILLED, TICKET, broken, planted

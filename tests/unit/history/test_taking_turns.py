@@ -14,13 +14,13 @@ from typing import Any
 
 import pytest
 
+from oms.admin.requests import NoAnswer
 from oms.cli.report import tables as report_tables
 from oms.cli.report.places import ReportPaths
 from oms.config import SettingsError
 from oms.history import process_logs
 from oms.history.following import Keeper, LogIsBehindError, follow, open_projector
 from oms.history.store import Store, tables_of
-from oms.local.requests import NoAnswer
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
 from tests.unit.history.days_by_hand import told

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
+from oms.admin.requests import NoAnswer
 from oms.cli.report import source
 from oms.cli.report.source import VenueLog
-from oms.local.requests import NoAnswer
 from oms.messages import link
 from tests.support.node_on_disk import NodeOnDisk
 

@@ -7,10 +7,10 @@ import msgspec
 import numpy as np
 import pytest
 
+from oms.admin.trading_day import trading_day
 from oms.config import SettingsError, VenueConfig, load, venue_config
 from oms.lab.made_up_past import HOURS_MAX, PAST, STEP_S, format_with_past, trade, with_trader
 from oms.lab.venue import Venue, open_venue
-from oms.local.trading_day import trading_day
 from oms.messages.enums import EventKind, Phase
 
 EXAMPLE = load(Path(__file__).parents[3] / "config/venue.example.toml", VenueConfig)

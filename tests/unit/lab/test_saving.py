@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from oms.admin.samples import demo_config
 from oms.cli.main import app
 from oms.config import SettingsError
 from oms.lab import Market, past
 from oms.lab.search.day import Round, draw_day, read_day, write_day
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from tests.support.file_trees import contents
 
 each_method = pytest.mark.parametrize("method", ["save", "chart"])

@@ -11,8 +11,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.admin import genesis
 from oms.config import SettingsError, VenueConfig, load, venue_config
-from oms.local import genesis
 from oms.local.gateway_kinds import Gateway, named
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events

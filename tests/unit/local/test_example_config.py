@@ -6,8 +6,8 @@ from pathlib import Path
 
 import msgspec
 
+from oms.admin.genesis import build_genesis
 from oms.config import CapacityConfig, VenueConfig, load
-from oms.local.genesis import build_genesis
 from oms.reference.engine import Engine
 
 EXAMPLE = Path(__file__).parents[3] / "config" / "venue.example.toml"

@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from oms.admin.genesis import genesis_commands
+from oms.admin.samples import demo_config
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.local.folder import (
     UNFINISHED_FILE,
@@ -16,9 +18,7 @@ from oms.local.folder import (
     open_folder,
     to_toml,
 )
-from oms.local.genesis import genesis_commands
 from oms.local.new_venue import format_folder
-from oms.local.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import AddInstrument
 from oms.messages.commands import Command

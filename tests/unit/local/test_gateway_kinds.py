@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.cli.gateway_add import open_sessions
 from oms.config import GatewaySettings, SettingsError, load
 from oms.local.folder import VENUE_FILE as FILE
@@ -16,7 +17,6 @@ from oms.local.listening import places
 from oms.local.new_venue import format_folder
 from oms.local.ports import free_ports
 from oms.local.process_folders import add_gateway, next_gateway
-from oms.local.samples import demo_config
 
 
 def test_every_kind_has_a_program_and_names_of_its_own() -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.config import NodeSettings, SettingsError, load
 from oms.local.folder import (
     REPLACING_FILE,
@@ -17,7 +18,6 @@ from oms.local.folder import (
 )
 from oms.local.new_venue import format_folder
 from oms.local.replacement import Replacement
-from oms.local.samples import demo_config
 from oms.replication import journal_folder, vote_file
 from oms.transport import keys
 from tests.support.oms_command import oms_here

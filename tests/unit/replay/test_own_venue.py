@@ -4,9 +4,9 @@ import numpy as np
 import pytest
 
 from oms._core import Engine
+from oms.admin.genesis import build_genesis
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
-from oms.local.genesis import build_genesis
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
 from oms.messages.packing import pack_batch

@@ -7,8 +7,8 @@ from typing import TypeVar
 import msgspec
 import pytest
 
+from oms.admin.requests import NoAnswer
 from oms.bounds import EVENT_BYTES
-from oms.local.requests import NoAnswer
 from oms.messages import link, views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import EVENT

@@ -10,11 +10,11 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from oms.admin.samples import demo_config
 from oms.client import orders as o
 from oms.client.aio import AsyncOrder
 from oms.config import InstrumentConfig
 from oms.lab.venue import open_venue
-from oms.local.samples import demo_config
 from oms.messages.enums import EventKind, Side
 from oms.robots.audit import Fact
 from oms.robots.crowd import Crowd

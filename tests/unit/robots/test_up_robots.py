@@ -7,13 +7,13 @@ from unittest import mock
 
 import pytest
 
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.admin.samples import MAKERS, TAKERS
 from oms.cli import up_robots
 from oms.client.aio import AsyncClient
 from oms.config import SettingsError
 from oms.lab import Market
 from oms.lab.administrator import InMemory
-from oms.local.requests import NoAnswer, RequestRefused
-from oms.local.samples import MAKERS, TAKERS
 from oms.local.venue import START_TIMEOUT_S, LocalVenue
 from oms.messages.link import GetBook
 from oms.robots.crowd import Crowd

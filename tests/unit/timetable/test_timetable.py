@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from oms.local.trading_day import wall_ns
+from oms.admin.trading_day import wall_ns
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Change, Timetable
 from tests.support.timetables import EXCHANGE, NIGHT, at, timetable

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from oms.local.samples import demo_config
+from oms.admin.samples import demo_config
 from oms.local.venue import LocalVenue
 from oms.messages.enums import DayLimit
 from oms.messages.reasons import LinkFault, RejectReason

@@ -4,8 +4,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from oms.admin.samples import demo_config
 from oms.local.host import Host
-from oms.local.samples import demo_config
 from oms.local.site import make_site, parse
 from oms.transport import keys
 

@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping
 
+from oms.admin.decimals import to_money
+from oms.admin.instruments import UNSIGNED, known
 from oms.bounds import MONEY_MAX
 from oms.config import AccountConfig, VenueConfig
-from oms.local.decimals import to_money
-from oms.local.instruments import UNSIGNED, known
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 

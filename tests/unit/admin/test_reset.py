@@ -8,6 +8,9 @@ from typing import TypeVar
 import msgspec
 import pytest
 
+from oms.admin import reset
+from oms.admin.genesis import genesis_commands, pack_genesis
+from oms.admin.requests import RequestRefused
 from oms.config import (
     AccountConfig,
     AccountLimitsConfig,
@@ -19,10 +22,7 @@ from oms.config import (
     UserConfig,
     VenueConfig,
 )
-from oms.local import reset
-from oms.local.genesis import genesis_commands, pack_genesis
 from oms.local.new_venue import format_folder
-from oms.local.requests import RequestRefused
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link

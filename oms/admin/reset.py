@@ -14,9 +14,9 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.session import AdminRejected, AdminSession, Asks
+from oms.admin.trading_day import next_trading_day
 from oms.errors import CommandRejected, VenueUnavailable
-from oms.local.admin import AdminRejected, AdminSession, Asks
-from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link, views

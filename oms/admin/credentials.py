@@ -9,7 +9,7 @@ from typing import Final
 
 from zmq.utils import z85
 
-from oms.local.instruments import UNSIGNED
+from oms.admin.instruments import UNSIGNED
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES, hash_password

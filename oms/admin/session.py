@@ -15,11 +15,11 @@ from typing import Final, Protocol, TypeVar
 
 import msgspec
 
+from oms.admin.genesis import ADMIN_SESSION_ID
+from oms.admin.refused_commands import explain, payer, unfit
+from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.bounds import COMMAND_TTL_NS
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.local.genesis import ADMIN_SESSION_ID
-from oms.local.refused_commands import explain, payer, unfit
-from oms.local.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Login

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from itertools import pairwise
 from typing import Final, TypeVar
 
+from oms.admin.decimals import SCALE, price_text, quantity_text, to_price, to_quantity, to_units
 from oms.bounds import (
     COLLAR_TICKS_MAX,
     ORDER_QTY_MAX,
@@ -14,7 +15,6 @@ from oms.bounds import (
     TICK_TABLES_MAX,
 )
 from oms.config import InstrumentConfig, TickTableConfig
-from oms.local.decimals import SCALE, price_text, quantity_text, to_price, to_quantity, to_units
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Phase

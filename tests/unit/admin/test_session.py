@@ -7,10 +7,10 @@ from typing import TypeVar
 import msgspec
 import pytest
 
-from oms.local.admin import AdminRejected, AdminSession, AdminUnavailable
-from oms.local.genesis import build_genesis
-from oms.local.requests import NoAnswer, NotTheLeader, RequestRefused
-from oms.local.samples import demo_config
+from oms.admin.genesis import build_genesis
+from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
+from oms.admin.samples import demo_config
+from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, DepositCash, EndDay, StartDay
 from oms.messages.commands import GatewayLost, Login

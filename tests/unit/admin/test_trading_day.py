@@ -4,9 +4,9 @@ from datetime import UTC, date, datetime
 
 import pytest
 
+from oms.admin import trading_day as days
+from oms.admin.genesis import build_genesis
 from oms.config import SettingsError, VenueConfig, venue_config
-from oms.local import trading_day as days
-from oms.local.genesis import build_genesis
 from oms.messages.record_fields import batch_commands
 
 HOUR_NS = 3_600 * 10**9

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from oms.admin.genesis import build_genesis
 from oms.bounds import FEE_SCHEDULES_MAX
 from oms.config import FeesConfig, SettingsError, VenueConfig, load
-from oms.local.genesis import build_genesis
 from oms.messages.views import FeeView
 from oms.reference.engine import Engine
 from tests.unit.local.test_genesis import CLUSTER_ID, NOW_NS, applied, small_config

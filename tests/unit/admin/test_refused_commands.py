@@ -3,10 +3,10 @@
 import msgspec
 import pytest
 
+from oms.admin.decimals import to_text
+from oms.admin.refused_commands import explain
+from oms.admin.session import AdminRejected
 from oms.bounds import COLLAR_TICKS_MAX, FEE_RATE_MAX, MONEY_MAX, ORDER_RATE_MAX, PRICE_MAX
-from oms.local.admin import AdminRejected
-from oms.local.decimals import to_text
-from oms.local.refused_commands import explain
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, RiskField, RiskScope
 from oms.messages.reasons import RejectReason

@@ -7,6 +7,8 @@ from typing import Protocol as TypingProtocol
 import msgspec
 import pytest
 
+from oms.admin.genesis import build_genesis
+from oms.admin.samples import SYMBOLS, demo_config, replay_config
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import (
     AccountConfig,
@@ -19,8 +21,6 @@ from oms.config import (
     UserConfig,
     VenueConfig,
 )
-from oms.local.genesis import build_genesis
-from oms.local.samples import SYMBOLS, demo_config, replay_config
 from oms.messages.enums import (
     CommandKind,
     Entitlement,

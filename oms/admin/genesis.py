@@ -10,11 +10,17 @@ key and never a password, so the administrator's password hash is random and mat
 """
 
 import os
+import typing
 from collections.abc import Callable, Sequence
 from typing import Final
 
 import msgspec
 
+from oms.admin.decimals import to_currency_rate, to_money
+from oms.admin.holdings import deposits
+from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
+from oms.admin.limits_and_fees import day_limits, default_limits, fee_schedules, self_trades
+from oms.admin.trading_day import trading_day
 from oms.bounds import (
     BATCH_COMMANDS_MAX,
     CURRENCY_RATE_MAX,
@@ -32,12 +38,6 @@ from oms.config import (
     refused_config,
     venue_config,
 )
-from oms.local.decimals import to_currency_rate, to_money
-from oms.local.gateway_kinds import KINDS, Gateway
-from oms.local.holdings import deposits
-from oms.local.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
-from oms.local.limits_and_fees import day_limits, default_limits, fee_schedules, self_trades
-from oms.local.trading_day import trading_day
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, Protocol, SessionOption
@@ -56,6 +56,18 @@ OWN_ACCOUNT: Final = (
     Entitlement.ENTER | Entitlement.CANCEL | Entitlement.DROP_COPY | Entitlement.READ
 )
 Hashed = Callable[[str], tuple[bytes, bytes]]  # makes a password's salt and hash
+
+
+class Gateway(typing.Protocol):
+    """A gateway of the new venue."""
+
+    @property
+    def name(self) -> str:
+        """The gateway's name."""
+
+    @property
+    def protocol(self) -> Protocol:
+        """The protocol of its clients' sessions."""
 
 
 def with_salt(password: str) -> tuple[bytes, bytes]:
@@ -281,11 +293,11 @@ def sessions_for(
     """
     found: list[ac.OpenSession] = []
     by_ouch = [one for one in sessions if one.protocol == Protocol.OUCH]
-    for protocol in dict.fromkeys(KINDS[one.kind].protocol for one in gateways):
+    for protocol in dict.fromkeys(one.protocol for one in gateways):
         if protocol != Protocol.OUCH:
             found += [client_session(one, protocol) for one in by_ouch]
     for gateway in gateways:
-        if KINDS[gateway.kind].protocol == Protocol.HTTP:
+        if gateway.protocol == Protocol.HTTP:
             own = ac.OpenSession(
                 *UNSIGNED, 0, ADMIN_USER_ID, 0, Protocol.HTTP, SessionOption.ASKS_FOR_OTHERS,
                 name=gateway.name.encode(),

@@ -5,9 +5,9 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.decimals import quantity_text, to_text
+from oms.admin.trading_day import next_trading_day
 from oms.bounds import MATCHES_MAX
-from oms.local.decimals import quantity_text, to_text
-from oms.local.trading_day import next_trading_day
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.reasons import RejectReason

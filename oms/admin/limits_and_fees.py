@@ -3,6 +3,8 @@
 from collections.abc import Iterable
 from typing import Final, Protocol
 
+from oms.admin.decimals import quantity_text, to_money, to_rate
+from oms.admin.instruments import UNSIGNED
 from oms.bounds import FEE_RATE_MAX, FEE_SCHEDULES_MAX, LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.config import (
     AccountConfig,
@@ -12,8 +14,6 @@ from oms.config import (
     SessionLimitsConfig,
     VenueConfig,
 )
-from oms.local.decimals import quantity_text, to_money, to_rate
-from oms.local.instruments import UNSIGNED
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import DayLimit, RiskField, RiskScope, SelfTrade, ShortSale
