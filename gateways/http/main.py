@@ -9,7 +9,7 @@ from pathlib import Path
 from oms.config import GatewaySettings
 from oms.gateways import process
 from oms.gateways.api.process import ApiProcess
-from oms.gateways.http.own_key import OwnKey
+from oms.gateways.api.own_key import OwnKey
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
 from oms.process_log import Log

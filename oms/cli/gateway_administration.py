@@ -52,7 +52,7 @@ def turn(folder: DataFolder, name: str, *, is_on: bool) -> None:
     if is_of_several(folder.path) and not folder.is_operators:
         raise InvalidArgument(
             what="administration was not changed",
-            why=f"{folder.path} belongs to one of several hosts, but the change affects all of them",
+            why=f"{folder.path} belongs to one host, but the change affects all hosts",
             do="specify the operator's directory with --cluster DIR",
             read=administering.READ,
         )

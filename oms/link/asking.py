@@ -15,8 +15,8 @@ from oms.bounds import SESSION_IN_FLIGHT_MAX
 from oms.link.commands import VenueLink
 from oms.link.events import Clock
 from oms.link.window import LoggedIn
-from oms.messages.commands import Named, NewLink
-from oms.messages.enums import EventKind
+from oms.messages.commands import Act, Named, NewLink
+from oms.messages.enums import EventKind, StatusFlag
 from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
 from oms.plane.link import Window
@@ -25,6 +25,8 @@ from oms.process_log import Log, trace_of
 # A session that is taken away again and again has two owners: they must not fight at full speed.
 LOGIN_AGAIN_NS: Final = 200_000_000
 _ANSWERED: Final = pick("reason", "client_seq", "conn_epoch", "order_id", "price", "qty")
+_FLAGS: Final = pick("flags")
+_REPEATED: Final = int(StatusFlag.REPEATED)
 _CLIENT_SEQ: Final = pick("reason", "client_seq")
 _REFUSED: Final = frozenset(
     (EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED, EventKind.ORDER_STATUS)
@@ -34,15 +36,17 @@ _NOT_ENTITLED: Final = int(RejectReason.NOT_ENTITLED)
 
 class Answer(NamedTuple):
     """What became of a request. Shape: why it was refused (a RejectReason or NameReject; 0: it was
-    not), the order's first order_id or the link's ID, event_seq of the answer's first event.
+    not), the order's first order_id or the link's ID, event_seq of the answer's first event. For an
+    act, `order_id` is the number of applied commands, and `is_repeat` marks an earlier outcome.
     """
 
     reason: int
     order_id: int
     event_seq: int
+    is_repeat: bool = False
 
 
-Request = Named | NewLink
+Request = Named | NewLink | Act
 Decided = Callable[[Answer], None]
 
 
@@ -103,7 +107,8 @@ class AskingSession:
     def answered(self, data: bytes, offset: int) -> None:
         """The ANSWERED event at `offset` is of this session."""
         reason, client_seq, _, order_id, event_seq, _ = _ANSWERED.unpack_from(data, offset)
-        self._decide(client_seq, Answer(reason, order_id, event_seq))
+        is_repeat = bool(_FLAGS.unpack_from(data, offset)[0] & _REPEATED)
+        self._decide(client_seq, Answer(reason, order_id, event_seq, is_repeat))
 
     def _decide(self, client_seq: int, answer: Answer) -> None:
         _, decided = self._undecided.pop(client_seq, (None, None))

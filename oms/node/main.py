@@ -192,7 +192,7 @@ class Node:
             leases=leases,
             digests=digests,
             clock_watch=clock_watch,
-            ingress=Ingress(pull, sequencer, leases, say),
+            ingress=Ingress(pull, sequencer, leases, say, self._sockets.administering.allows),
             egress=egress,
             feed=feed,
             requests=requests,

@@ -16,6 +16,7 @@ from oms.messages.link import Replaced
 from oms.node.outputs_fetch import Peer
 from oms.process_log import Log
 from oms.transport import keys, sockets, topics
+from oms.transport.administering_keys import AdministeringKeys
 from oms.transport.connections import Connections
 from oms.transport.keys import ZapHandler
 from oms.transport.process_start import open_files_max, wait_for_name
@@ -46,6 +47,7 @@ class NodeSockets:
         self._made: list[Socket] = []
         self.zap = ZapHandler(self._context, self._keys.allowed())
         self.zap.newcomers = self._keys.newcomers
+        self.administering = AdministeringKeys(Path(settings.keys))
 
     def doors(self) -> Doors:
         """Open them. Raises: SettingsError."""

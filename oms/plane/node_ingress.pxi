@@ -36,14 +36,15 @@ cdef class IngressBase:
         for _ in range(pull_frames_per_turn):
             if not self.has_room():
                 break
-            frame = self._pull.receive()
+            frame = self._pull.receive_and_keep()
             if frame is None:
                 return True
             try:
                 push = self._decode(frame)
-            except (ValueError, RecursionError) as error:
-                self._refuse(str(error), len(frame), now_ns)
-                continue
+            except (ValueError, RecursionError):
+                push = self._decode_with_acts(frame, now_ns)
+                if push is None:
+                    continue
             commands = push.commands
             if len(commands) > push_commands_max:
                 self._refuse(f"{len(commands)} commands in one push", len(frame), now_ns)

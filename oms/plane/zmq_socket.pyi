@@ -23,6 +23,12 @@ class ZmqSocket:
     def receive(self) -> bytes | None:
         """Return the next frame, or None if there is none."""
 
+    def receive_and_keep(self) -> bytes | None:
+        """Like `receive`, but keep the frame's metadata until the next call of this method."""
+
+    def kept_property(self, name: str) -> str | None:
+        """Return a property of the kept frame's connection, or None if there is none."""
+
     def receive_message(self) -> list[bytes] | None:
         """Return all frames of the next message, or None if there is none."""
 

@@ -10,16 +10,10 @@ cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from cpython.object cimport Py_TYPE
 from libc.errno cimport EAGAIN, errno
-from libc.stdint cimport uint64_t
 
 from oms.plane.pyzmq_symbols cimport find, open_pyzmq
 
 import zmq
-
-
-cdef struct Message:  # zmq_msg_t is 64 opaque bytes with the alignment of a pointer.
-    uint64_t opaque[8]
-
 
 ctypedef int (*SendFunction)(void*, const void*, size_t, int) noexcept nogil
 ctypedef int (*OptionFunction)(void*, int, void*, size_t*) noexcept nogil
@@ -27,6 +21,7 @@ ctypedef int (*ReceiveFunction)(Message*, void*, int) noexcept nogil
 ctypedef int (*MessageFunction)(Message*) noexcept nogil
 ctypedef char* (*DataFunction)(Message*) noexcept nogil
 ctypedef size_t (*SizeFunction)(Message*) noexcept nogil
+ctypedef const char* (*PropertyFunction)(Message*, const char*) noexcept nogil
 
 cdef void* library = open_pyzmq()
 cdef SendFunction zmq_send = <SendFunction> find(library, b"zmq_send")
@@ -37,11 +32,12 @@ cdef MessageFunction zmq_msg_close = <MessageFunction> find(library, b"zmq_msg_c
 cdef MessageFunction zmq_msg_more = <MessageFunction> find(library, b"zmq_msg_more")
 cdef DataFunction zmq_msg_data = <DataFunction> find(library, b"zmq_msg_data")
 cdef SizeFunction zmq_msg_size = <SizeFunction> find(library, b"zmq_msg_size")
+cdef PropertyFunction zmq_msg_gets = <PropertyFunction> find(library, b"zmq_msg_gets")
 
 HAS_LIBZMQ = (
     zmq_send != NULL and zmq_getsockopt != NULL and zmq_msg_recv != NULL and zmq_msg_init != NULL
     and zmq_msg_close != NULL and zmq_msg_more != NULL and zmq_msg_data != NULL
-    and zmq_msg_size != NULL
+    and zmq_msg_size != NULL and zmq_msg_gets != NULL
 )
 
 cdef int DONTWAIT = zmq.DONTWAIT
@@ -57,6 +53,10 @@ cdef class ZmqSocket:
     def __init__(self, socket):
         self.socket = socket
         self.is_native = HAS_LIBZMQ and type(socket) is zmq.Socket
+
+    def __dealloc__(self):
+        if self.is_kept:
+            zmq_msg_close(&self.kept)
 
     cdef void* handle(self) except? NULL:
         """Return libzmq's socket, or NULL if the Python object must be used.
@@ -94,6 +94,38 @@ cdef class ZmqSocket:
             return None
         self.has_more = handle != NULL and self.socket.get(zmq.RCVMORE)
         return frame
+
+    cpdef bytes receive_and_keep(self):
+        cdef void* handle = self.handle()
+        self.release()
+        if handle != NULL:
+            zmq_msg_init(&self.kept)
+            if zmq_msg_recv(&self.kept, handle, DONTWAIT) >= 0:
+                self.is_kept = True
+                return PyBytes_FromStringAndSize(zmq_msg_data(&self.kept), zmq_msg_size(&self.kept))
+            if errno == EAGAIN:  # An empty message has nothing to release.
+                return None
+        try:
+            self.kept_frame = self.socket.recv(DONTWAIT, copy=False)
+        except zmq.Again:
+            return None
+        return self.kept_frame.bytes
+
+    cdef void release(self) noexcept:
+        self.kept_frame = None
+        if self.is_kept:
+            self.is_kept = False
+            zmq_msg_close(&self.kept)
+
+    def kept_property(self, str name not None):
+        cdef const char* value
+        if self.is_kept:
+            value = zmq_msg_gets(&self.kept, name.encode())
+            return None if value == NULL else value.decode()
+        try:
+            return None if self.kept_frame is None else self.kept_frame.get(name)
+        except zmq.ZMQError:
+            return None
 
     cpdef list receive_message(self):
         cdef list frames

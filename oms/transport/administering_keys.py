@@ -50,7 +50,7 @@ class AdministeringKeys:
     def own(self, gateway: str) -> KeyPair | None:
         """Return this gateway's key pair, or None if the gateway may not administer.
 
-        A running gateway keeps its pair for as long as the pair is valid, as it does the shared one.
+        During a rotation, a running gateway keeps its pair for as long as the pair is valid.
 
         Raises:
             SettingsError: The public key is published, but the secret key cannot be used.
