@@ -24,6 +24,7 @@ from oms.transport import topics
 
 LOADED_WITHIN_S: Final = 20.0  # the past of an account or instrument; beyond: UNAVAILABLE
 CHANNELS_MAX: Final = 4_096  # beyond: CAPACITY
+ROLE_ACCOUNTS_MAX: Final = 1_024  # accounts that only roles have loaded; the rest is for traders
 
 
 @dataclass(eq=False)
@@ -39,6 +40,14 @@ class ChannelTable:
     # By the name that clients use. `accounts`: the orders of loaded accounts, by account_id.
     _channels: dict[str, asyncio.Task[Channel]] = field(default_factory=dict)
     accounts: dict[int, OrderStates] = field(default_factory=dict)
+    # The accounts that were loaded for a user with only a role, for whom the log lists no orders.
+    _unsurveyed: set[int] = field(default_factory=set)
+    _survey_turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+
+    def is_loaded_for(self, asker: Asker, account_id: int) -> bool:
+        """Whether `accounts` has as much of the account's orders as this user can load."""
+        is_lacking = account_id in self._unsurveyed and asker.is_granted(account_id)
+        return account_id in self.accounts and not is_lacking
 
     async def account(self, asker: Asker, account_id: int) -> Channel:
         name = f"orders:{self._names().accounts[account_id]}"
@@ -47,14 +56,31 @@ class ChannelTable:
         async def learn(channel: Channel) -> None:
             assert isinstance(channel.content, AccountContent)
             states = channel.content.states
-            await self._requests.learn_orders(asker, account_id, states.learn)
-            await self._live_orders.find_owners(states)
+            if asker.is_granted(account_id):
+                await self._survey(asker, states)
+            else:
+                await self._live_orders.find_old_orders(states)
+                self._unsurveyed.add(account_id)
 
+        is_new_for_role = name not in self._channels and not asker.is_granted(account_id)
+        if is_new_for_role and len(self._unsurveyed) >= ROLE_ACCOUNTS_MAX:
+            text = f"the gateway already follows {ROLE_ACCOUNTS_MAX} accounts for users with a role"
+            raise Refusal("CAPACITY", f"{text}; use GET /v1/reports/orders instead")
         content = partial(AccountContent, account_id)
         channel = await self._get(name, topic, content, self._reader.accounts, account_id, learn)
         assert isinstance(channel.content, AccountContent)
         self.accounts[account_id] = channel.content.states
+        if not self.is_loaded_for(asker, account_id):
+            async with self._survey_turn:
+                if account_id in self._unsurveyed:
+                    await self._survey(asker, channel.content.states)
         return channel
+
+    async def _survey(self, asker: Asker, states: OrderStates) -> None:
+        """Have the log list the account's open orders, some of which can have no recent events."""
+        await self._requests.learn_orders(asker, states.account_id, states.learn)
+        await self._live_orders.find_owners(states)
+        self._unsurveyed.discard(states.account_id)
 
     async def market(self, symbol: str, instrument_id: int) -> Channel:
         name, topic = f"market:{symbol}", topics.market_data(symbol)
@@ -102,6 +128,7 @@ class ChannelTable:
         self._channels.pop(channel.name, None)
         if followed is self._reader.accounts:
             self.accounts.pop(number, None)
+            self._unsurveyed.discard(number)
         channel.fail()
 
 

@@ -63,6 +63,7 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
     """An order; `label`: its units, if they are not the instrument's of today."""
     label = label or names.label(state.instrument_id)
     symbol, price_scale, quantity_scale = label
+    has_value = state.traded and state.value  # The value of an old order's fills can be unknown.
     found = c.Order(
         order_id=str(state.order_id), client_order_id=state.client_order_id or None,
         account=names.accounts.get(state.account_id, ""), symbol=symbol,
@@ -72,7 +73,7 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         order_qty=write_decimal(state.order_qty, quantity_scale),
         cum_qty=write_decimal(state.traded, quantity_scale),
         leaves_qty=write_decimal(state.leaves, quantity_scale),
-        avg_price=average(state.value, state.traded, price_scale) if state.traded else None,
+        avg_price=average(state.value, state.traded, price_scale) if has_value else None,
         fee=write_decimal(state.fee, MONEY_DIGITS), ord_status=_STATUSES[state.status],
         reason=state.reason or None, created_at=write_time(state.created_ns),
         updated_at=write_time(state.updated_ns), seq=str(state.event_seq),

@@ -110,13 +110,12 @@ async def _refused(venue: Venue, asker: Asker, request: LinkRequest, outcome: Ou
 
 async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool) -> OrderStates:
     """The orders of the account that has the link. Raises: Refusal."""
-    account_ids = [one for one in asker.rights if has_right(asker, one, reads=reads)]
-    for account_id in account_ids:
-        states = await venue.orders_of(asker, account_id)
+    async for states in venue.search(asker, link_id, reads=reads):
         if states.of_link(link_id):
+            venue.check_target(asker, states, reads=reads)
             return states
     for row in await venue.past_days.recall([link_id]) if reads else ():
-        if row.order.link_id == link_id and row.order.account_id in account_ids:
+        if row.order.link_id == link_id and has_right(asker, row.order.account_id, reads=True):
             return await venue.orders_of(asker, row.order.account_id)
     raise _not_found(link_id)
 

@@ -11,11 +11,14 @@ from typing import Final
 
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
-from oms.gateways.api.questions import Questions
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
 from oms.gateways.api.reader import EventReader
 from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
+
+_POLL_S: Final = 0.005
 
 
 class LiveOrders:
@@ -46,6 +49,38 @@ class LiveOrders:
                 await self._read_live_orders(states, session.session_id)
                 if not _is_owner_missing(states):
                     return
+
+    async def find_old_orders(self, states: OrderStates) -> None:
+        """Read the open orders without recent events from the nodes. Raises: Refusal.
+
+        This replaces the query through the log for a user who has no grant on the account.
+        """
+        directory, _ = await self._questions.ask(GetDirectory(), Directory)
+        users = {one.user_id for one in directory.users if states.account_id in one.entitlements}
+        for session in directory.sessions:
+            if session.live_orders and session.user_id in users:
+                await self._adopt_orders(states, session.session_id)
+        await self.find_owners(states)
+
+    async def _adopt_orders(self, states: OrderStates, session_id: int) -> None:
+        while True:
+            async with self._turn:
+                found, seq = await self._questions.ask(GetOpenOrders(session_id), Orders)
+            await self._wait_for_event(seq)
+            if not any(one.event_seq > seq and not one.first_seq for one in states.by_id.values()):
+                break  # No old order has changed since the node's answer.
+        for view in found.orders:
+            if view.account_id == states.account_id:
+                states.adopt(view, self._reader.time_ns)
+
+    async def _wait_for_event(self, seq: int) -> None:
+        loop = asyncio.get_running_loop()
+        until = loop.time() + NODE_ANSWERS_S
+        while self._reader.event_seq < seq:
+            if loop.time() > until:
+                text = "timed out while loading the account's orders"
+                raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+            await asyncio.sleep(_POLL_S)
 
     async def follow(self, states: OrderStates, orders: Iterable[OrderState]) -> None:
         """Update the prices of the trailing stops among these orders. Raises: Refusal."""

@@ -15,6 +15,7 @@ from oms.messages.views import Directory, InstrumentView, UserView
 _BLANKS: Final = " \0"
 HINTS_MAX: Final = 10  # accounts or instruments that a refusal suggests
 _ANY_RIGHT: Final = ~0
+_READS_ALL: Final = Entitlement.ADMIN | Entitlement.READ  # the roles of administrator and auditor
 
 
 class Label(NamedTuple):
@@ -29,7 +30,10 @@ NO_INSTRUMENT: Final = Label("", 4, 0)
 
 
 class Asker(NamedTuple):
-    """The user of a request. Shape: the user, its session in the log, its rights by account_id."""
+    """The user of a request. Shape: the user, its session in the log, its rights by account_id.
+
+    The rights include READ on the accounts that the user's role covers.
+    """
 
     user: UserView
     session_id: int
@@ -37,6 +41,15 @@ class Asker(NamedTuple):
 
     def may(self, account_id: int, rights: int) -> bool:
         return bool(self.rights.get(account_id, 0) & rights)
+
+    def is_granted(self, account_id: int) -> bool:
+        """Whether the user has a grant on the account. The engine accepts no request without it."""
+        return bool(account_id and self.user.entitlements.get(account_id))
+
+    @property
+    def reads_all(self) -> bool:
+        """Whether the user is an administrator or an auditor."""
+        return self.may(0, _READS_ALL)
 
 
 class Names:
@@ -74,7 +87,7 @@ class Names:
             else:
                 sessions.setdefault(session.user_id, session.session_id)
         self._askers = {
-            view.user_id: Asker(view, sessions[view.user_id], view.entitlements)
+            view.user_id: Asker(view, sessions[view.user_id], _rights_of(view, directory))
             for view in directory.users
             if view.user_id in sessions
         }
@@ -119,10 +132,14 @@ class Names:
         return [number for number in asker.rights if number and asker.may(number, _ANY_RIGHT)]
 
     def own_account(self, asker: Asker) -> int:
-        """The account that the user may enter orders for. Raises: Refusal, if it is not one."""
-        own = [one for one in asker.rights if one and asker.may(one, Entitlement.ENTER)]
+        """The only account that the user may enter orders for, or else the only one that the user
+        may read. Raises: Refusal, if there are several or none.
+        """
+        entered = [one for one in asker.rights if one and asker.may(one, Entitlement.ENTER)]
+        own = entered or self.readable(asker)
         if len(own) != 1:
-            text = f"is required; the user may enter orders for: {self.list_accounts(own)}"
+            verb = "enter orders for" if entered else "only read"
+            text = f"is required; the user may {verb}: {self.list_accounts(own)}"
             raise wrong_field("account", text)
         return own[0]
 
@@ -136,3 +153,15 @@ class Names:
         others = ", ".join(islice(self.symbols, HINTS_MAX))
         hint = f"did you mean {by_capitals[near[0]]}?" if near else f"symbols include {others}"
         return f"symbol {symbol!r} is not listed; {hint}"
+
+
+def _rights_of(user: UserView, directory: Directory) -> dict[int, int]:
+    """A user's grants, with READ added on the accounts that the user's role covers."""
+    role = user.entitlements.get(0, 0)
+    if not role & (_READS_ALL | Entitlement.RISK):
+        return user.entitlements
+    rights = dict(user.entitlements)
+    for account in directory.accounts:
+        if role & _READS_ALL or account.participant_id == user.participant_id:
+            rights[account.account_id] = rights.get(account.account_id, 0) | Entitlement.READ.value
+    return rights

@@ -13,6 +13,7 @@ import msgspec
 from sortedcontainers import SortedDict
 
 from oms.bounds import LINK_ORDERS_MAX
+from oms.messages.enums import OrdStatus
 from oms.messages.event_records import Event
 from oms.messages.order import BUSTED, EXECUTED, Happened, Orders, OrderState, named_order, recall
 from oms.messages.terms import TERMS
@@ -87,6 +88,28 @@ class OrderStates(Orders):
                 self._note_closed(found)
         elif not order.has_terms:
             recall(order, data, offset)
+            if order.session_id and not order.is_over:  # It was adopted without its name.
+                self._older[order.session_id, order.client_order_id] = order
+
+    def adopt(self, view: OrderView, now_ns: int) -> None:
+        """Take an open order whose entry was not seen from a node's answer, which is up to date.
+
+        The answer lacks the client order ID and the value of the fills, which `recall` can add.
+        """
+        order = self.by_id.get(view.order_id) or OrderState(
+            view.order_id, 0, 0, view.account_id, view.instrument_id, view.side,
+            created_ns=now_ns, updated_ns=now_ns,
+        )  # fmt: skip
+        if order.first_seq:
+            return
+        order.ord_type, order.time_in_force = view.ord_type, view.time_in_force
+        order.price, order.leaves, order.is_dormant = view.price, view.leaves_qty, view.is_dormant
+        if order.traded != view.cum_qty:
+            order.traded, order.value = view.cum_qty, 0
+        order.order_qty = order.traded + order.leaves
+        order.status = int(OrdStatus.PARTIALLY_FILLED if order.traded else OrdStatus.NEW)
+        self.by_id[order.order_id] = order
+        self.see(view)
 
     def recall(self, then: OrderState) -> None:
         """Complete an old order from the tables of past days, if it stands there as here."""

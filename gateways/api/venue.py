@@ -6,7 +6,7 @@ account for which it has no right, not even whether it exists.
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Final
 
@@ -36,7 +36,7 @@ from oms.link.events import Clock
 from oms.link.leader_view import LeaderView
 from oms.messages import kept_terms
 from oms.messages.commands import NewOrder, OrderStatusQuery, ReplaceOrder
-from oms.messages.enums import EventKind, OrdStatus, OrdType, Phase
+from oms.messages.enums import Entitlement, EventKind, OrdStatus, OrdType, Phase
 from oms.messages.event_records import pick
 from oms.messages.link import GetAccount, GetBook
 from oms.messages.order import OrderState, StoredOrder
@@ -51,6 +51,7 @@ from oms.transport import topics
 
 TOPS_AT_ONCE: Final = 64  # instruments whose best prices are asked for at the same time
 SEQ_WITHIN_S: Final = 1.0  # for this gateway to reach an event that its client has seen elsewhere
+SEARCHED_ACCOUNTS_MAX: Final = 64  # If a role covers more, not all are loaded to find an order.
 _POLL_S: Final = 0.005
 _NO_TOP: Final = (0, 0)
 _INSTRUMENT: Final = pick("instrument_id")
@@ -241,17 +242,39 @@ class Venue:
 
     async def order(self, asker: Asker, order_id: int, *, reads: bool = True) -> c.Order:
         """An order by its number; `reads` False: of any account that the user has a right for."""
-        for account_id in asker.rights:
-            if not has_right(asker, account_id, reads=reads):
-                continue
-            states = await self.orders_of(asker, account_id)
+        async for states in self.search(asker, order_id, reads=reads):
             state = states.by_id.get(order_id)
             if state is not None:
+                self.check_target(asker, states, reads=reads)
                 return await self._look(states, state, is_target=not reads)
         for row in await self.past_days.recall([order_id]) if reads else ():
             if has_right(asker, row.order.account_id, reads=True):
                 return describe.past_order(row, self.names)
         raise Refusal("NOT_FOUND", f"order {order_id} does not exist, or the user may not read it")
+
+    async def search(
+        self, asker: Asker, order_id: int, *, reads: bool
+    ) -> AsyncIterator[OrderStates]:
+        """The orders of each account in which the user can look for an order or a link.
+
+        Of the many accounts that a role can cover, only those are searched that are already
+        loaded, and the one that the reporting database names.
+        """
+        covered = [one for one in self.names.readable(asker) if not asker.is_granted(one)]
+        for account_id in asker.user.entitlements:
+            if has_right(asker, account_id, reads=reads):
+                yield await self.orders_of(asker, account_id)
+        if len(covered) > SEARCHED_ACCOUNTS_MAX:
+            named = {row.order.account_id for row in await self.past_days.recall([order_id])}
+            covered = [one for one in covered if one in named or one in self._channels.accounts]
+        for account_id in covered:
+            yield await self.orders_of(asker, account_id)
+
+    def check_target(self, asker: Asker, states: OrderStates, *, reads: bool) -> None:
+        """Refuse to change an order of an account that the user may only read. Raises: Refusal."""
+        if not reads and not asker.may(states.account_id, Entitlement.ENTER | Entitlement.CANCEL):
+            account = self.names.accounts[states.account_id]
+            raise Refusal("NOT_ENTITLED", f"the user may only read account {account!r}")
 
     async def order_by_name(self, asker: Asker, name: str, *, is_target: bool = False) -> c.Order:
         """An order by a client order id of the user's; `is_target`: it is to be changed. The log is
@@ -367,7 +390,7 @@ class Venue:
         return await self.orders_of(asker, self.account_id(asker, account))
 
     async def orders_of(self, asker: Asker, account_id: int) -> OrderStates:
-        if account_id not in self._channels.accounts:
+        if not self._channels.is_loaded_for(asker, account_id):
             await self._channels.account(asker, account_id)
         return self._channels.accounts[account_id]
 
@@ -472,5 +495,7 @@ def _more_exactly(outcome: Outcome) -> Measured | None:
 
 
 def has_right(asker: Asker, account_id: int, *, reads: bool) -> bool:
-    rights = asker.rights.get(account_id, 0) if account_id else 0
-    return topics.may_read(rights) if reads else bool(rights)
+    """Whether the user may read the account, or (`reads` False) has any grant on it."""
+    if not reads:
+        return asker.is_granted(account_id)
+    return bool(account_id) and topics.may_read(asker.rights.get(account_id, 0))

@@ -212,7 +212,7 @@ class Trade:
         venue = self._shared.venue
         self._states = [
             await venue.states(self._asker, venue.names.accounts[account_id])
-            for account_id, rights in self._asker.rights.items()
+            for account_id, rights in self._asker.user.entitlements.items()
             if account_id and topics.may_read(rights)
         ]
 

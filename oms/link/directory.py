@@ -126,7 +126,12 @@ def _password(user: UserView, protocol: Protocol) -> CredentialView | None:
 
 
 def _may_log_in(user: UserView, session: SessionView) -> bool:
-    """Whether there is any account the user may enter or cancel for, or this session may read."""
+    """Whether the user has a permission that is of use in this session.
+
+    The API also serves users who only read, and those who have a role and no account.
+    """
+    if session.protocol == Protocol.HTTP:
+        return any(user.entitlements.values())
     wanted = LOGIN_BITS
     if session.options & SessionOption.READS_COPIES:
         wanted |= Entitlement.DROP_COPY

@@ -129,6 +129,7 @@ class LinkVenue:
         self.engine = Engine()
         self.events = b""
         self.log_index = 0
+        self.entries: list[bytes] = []
         self.term = 1
         self.leader: str | None = "n1"
         self.down: set[str] = set()
@@ -155,6 +156,7 @@ class LinkVenue:
 
     def _apply(self, entry: bytes) -> bytes:
         self.log_index += 1
+        self.entries.append(entry)
         self.engine.apply(self.log_index, entry)
         data = self.engine.events()
         self.events += data
