@@ -1,0 +1,83 @@
+"""Sends acts through the gateway's own session, and returns the engine's answer to each.
+
+An act is a user's administrative commands with an idempotency key (oms/reference/acts.py). It stays
+in the session's window until it is answered, also across a failover. This module never sends an act
+that a node could not decode, because the session's later commands would wait for it forever.
+"""
+
+import asyncio
+from collections.abc import Callable
+from typing import Final, NamedTuple
+
+import msgspec
+
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.requests import OUTCOME_GRACE_S, Requests
+from oms.link.asking import Answer
+from oms.messages.commands import Act
+from oms.messages.enums import EventKind
+from oms.messages.event_records import unpack_event
+from oms.messages.records import field_at
+from oms.messages.words import NS_PER_MS
+
+WITHIN_MS: Final = 5_000  # An act takes effect within this time, or never.
+
+
+class ActAnswer(NamedTuple):
+    """The engine's decision about an act."""
+
+    reason: int  # It is 0 if every command was applied.
+    applied: int  # The number of commands that were applied.
+    event_seq: int  # The act's first event. It is 0 if the commands were not looked at.
+    is_repeat: bool
+    bad_field: str  # The rejected command's invalid field, if the events name one.
+
+
+class Acts:
+    """See the module's header."""
+
+    def __init__(self, requests: Requests, reader: EventReader) -> None:
+        self._requests = requests
+        self._reader = reader
+        self._rejected = 0, ""  # The event_seq and the field of the last rejected command.
+        reader.handlers[int(EventKind.ADMIN_REJECTED)] = self._on_rejected
+
+    def deadline_ns(self) -> int:
+        return self._requests.log_ns() + WITHIN_MS * NS_PER_MS
+
+    async def send(
+        self, act: Act, on_answer: Callable[[ActAnswer], None] = lambda _: None
+    ) -> ActAnswer | None:
+        """Return the answer, or None if it is late. `on_answer` also receives a late answer.
+
+        Raises:
+            Refusal: Nothing was sent.
+        """
+        try:
+            msgspec.msgpack.decode(msgspec.msgpack.encode(act), type=Act)
+        except (msgspec.ValidationError, OverflowError) as error:
+            raise Refusal("MALFORMED", f"a value is out of range: {error}") from None
+        answered: asyncio.Future[ActAnswer] = asyncio.get_running_loop().create_future()
+
+        def take(answer: Answer) -> None:
+            event_seq, field = self._rejected
+            is_own = not answer.is_repeat and event_seq >= answer.event_seq > 0
+            found = ActAnswer(
+                answer.reason, answer.order_id, answer.event_seq, answer.is_repeat,
+                field if is_own else "",
+            )  # fmt: skip
+            on_answer(found)
+            if not answered.done():
+                answered.set_result(found)
+
+        self._requests.push(act, take)
+        try:
+            return await asyncio.wait_for(answered, WITHIN_MS / 1000 + OUTCOME_GRACE_S)
+        except TimeoutError:
+            return None
+
+    def _on_rejected(self, data: bytes, offset: int) -> None:
+        event = unpack_event(data, offset)
+        field = field_at(event.qty, event.bad_field) if event.bad_field else ""
+        self._rejected = self._reader.event_seq, field

@@ -1,0 +1,149 @@
+"""The responses of the routes through which users with a role read the venue.
+
+Amounts, prices and quantities are decimal strings. Nothing here contains a credential. The fields
+are described in `gateways/api/descriptions.toml`.
+"""
+
+import msgspec
+
+from oms.gateways.api import contract as c
+
+
+class Me(msgspec.Struct, frozen=True, kw_only=True):
+    """The user of the request."""
+
+    user: str
+    participant: str
+    roles: list[str]
+    accounts: dict[str, list[str]]
+    administration: str | None
+
+
+class DirectoryAccount(msgspec.Struct, frozen=True, kw_only=True):
+    """An account in the directory."""
+
+    account: str
+    code: str
+    participant: str
+
+
+class DirectorySession(msgspec.Struct, frozen=True, kw_only=True):
+    """A user's session for one protocol."""
+
+    session_id: int
+    protocol: str
+    name: str
+    is_logged_in: bool
+    is_killed: bool
+    live_orders: int
+
+
+class DirectoryUser(msgspec.Struct, frozen=True, kw_only=True):
+    """A user in the directory."""
+
+    user: str
+    participant: str
+    roles: list[str]
+    accounts: dict[str, list[str]]
+    sessions: list[DirectorySession]
+
+
+class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):
+    """An instrument's trading state."""
+
+    symbol: str
+    currency: str
+    phase: str
+    is_killed: bool
+    restrictions: list[str]
+
+
+class VenueDirectory(msgspec.Struct, frozen=True, kw_only=True):
+    """The venue's state, instruments, participants, accounts and users."""
+
+    trading_date: str
+    is_day_open: bool
+    is_killed: bool
+    rule_version: int
+    currencies: list[str]
+    instruments: list[DirectoryInstrument]
+    participants: list[str]
+    accounts: list[DirectoryAccount]
+    users: list[DirectoryUser]
+    seq: str
+
+
+class AccountPage(msgspec.Struct, frozen=True, kw_only=True):
+    """A page of accounts."""
+
+    accounts: list[c.Account]
+    next: str | None
+
+
+class AccountLimits(msgspec.Struct, frozen=True, kw_only=True):
+    """The risk limits of an account. A limit that is not set is null."""
+
+    account: str
+    is_killed: bool
+    max_order_qty: str | None
+    max_order_value: str | None
+    long_limit: str | None
+    short_limit: str | None
+    max_open_orders: str | None
+    max_exposure: str | None
+    order_rate: str | None
+    rate_window_ms: str | None
+    cancel_reserve: str | None
+    duplicate_window_ms: str | None
+    max_day_loss: str | None
+    max_day_value: str | None
+    max_day_fills: str | None
+    may_sell_short: bool
+    restrictions: dict[str, list[str]]
+
+
+class LimitsPage(msgspec.Struct, frozen=True, kw_only=True):
+    """A page of the limits of accounts."""
+
+    limits: list[AccountLimits]
+    next: str | None
+
+
+class OpenOrder(msgspec.Struct, frozen=True, kw_only=True):
+    """An open order of any session."""
+
+    order_id: str
+    account: str
+    user: str | None
+    symbol: str
+    side: str
+    ord_type: str
+    time_in_force: str
+    price: str | None
+    stop_price: str | None
+    leaves_qty: str
+    cum_qty: str
+
+
+class OpenOrderPage(msgspec.Struct, frozen=True, kw_only=True):
+    """A page of open orders."""
+
+    orders: list[OpenOrder]
+    next: str | None
+
+
+class Total(msgspec.Struct, frozen=True, kw_only=True):
+    """The amount of one currency or instrument that was deposited, and that accounts have."""
+
+    name: str
+    issued: str
+    held: str
+
+
+class VenueTotals(msgspec.Struct, frozen=True, kw_only=True):
+    """The totals that show that no cash and no shares were lost."""
+
+    is_balanced: bool
+    cash: list[Total]
+    shares: list[Total]
+    seq: str

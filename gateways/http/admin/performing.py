@@ -1,0 +1,247 @@
+"""Performs an administrative operation for a user of the REST API, exactly once for each key.
+
+The log is first asked whether it knows the key. Its answer also proves that the gateway has seen
+every earlier revocation. The operation is then planned with a fresh directory and sent as one act.
+If the directory changes in between, the engine rejects the act and these steps are repeated.
+"""
+
+import asyncio
+import contextlib
+import hashlib
+from collections.abc import AsyncIterator, Callable
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Final, NamedTuple
+
+import msgspec
+
+from oms.admin import fields, refused_commands
+from oms.admin.invalid import InvalidField
+from oms.admin.names import Names as AdminNames
+from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
+from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
+from oms.errors import QuorateError
+from oms.gateways.api.acts import ActAnswer, Acts
+from oms.gateways.api.calls import Call
+from oms.gateways.api.logins import Login
+from oms.gateways.api.names import Asker, Names
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.roles import oversees_all, require_administration, require_role
+from oms.gateways.api.text import write_time
+from oms.gateways.api.venue import Venue
+from oms.gateways.http.admin import refusals
+from oms.gateways.http.admin.scope import ROLES_FOR, visible_directory
+from oms.messages.commands import Act
+from oms.messages.link import GetAccount, GetDirectory
+from oms.messages.passwords import SALT_BYTES, hash_password
+from oms.messages.reasons import NameReject, RejectReason
+from oms.messages.records import RULES_OF_ACTS
+from oms.messages.views import AccountView, Directory
+
+PLANS_MAX: Final = 20  # After this many changes of the directory, the request is given up.
+TURN_WITHIN_S: Final = 15.0  # A request waits this long for the operations before it.
+
+
+class HostFacts(NamedTuple):
+    """The functions that read what some operations need from the gateway's host."""
+
+    time_zone: Callable[[], str] = lambda: "UTC"
+    api_secrets: Callable[[], ApiSecrets | None] = lambda: None
+
+
+class Performed(NamedTuple):
+    """An operation that has been applied. `result` is None if it can no longer be derived."""
+
+    result: Result | None
+    answer: ActAnswer
+
+
+@dataclass(frozen=True, slots=True)
+class _Request:
+    call: Call
+    operation: Operation[Result]
+    key: str
+    probe: Act  # The act without commands, which asks for the key's outcome.
+    prepared: Prepared
+
+
+class Performer:
+    """Performs the operations of one gateway, one at a time."""
+
+    def __init__(self, venue: Venue, host: HostFacts) -> None:
+        self._venue = venue
+        self._host = host
+        self._acts = Acts(venue.requests, venue.reader)
+        self._turn = asyncio.Lock()
+        self._plans: dict[int, tuple[Plan[Result], str]] = {}  # With the bad field, by event_seq.
+
+    async def perform(self, call: Call, operation: Operation[Result], key: str) -> Performed:
+        """Apply the operation unless the user's key is known. Raises: Refusal."""
+        version = self._venue.names.directory.rule_version
+        if version < RULES_OF_ACTS:  # The engine would ignore the act, and never answer it.
+            raise refusals.rules_too_old(version)
+        try:
+            request = await _prepare(call, operation, key)
+            async with self._taking_turn():
+                for _ in range(PLANS_MAX):
+                    if (performed := await self._attempt(request)) is not None:
+                        return performed
+        except QuorateError as error:
+            raise refusals.of_error(type(operation), error) from None
+        text = "other administrators kept changing the venue; nothing was changed"
+        raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+
+    @contextlib.asynccontextmanager
+    async def _taking_turn(self) -> AsyncIterator[None]:
+        try:
+            async with asyncio.timeout(TURN_WITHIN_S):
+                await self._turn.acquire()
+        except TimeoutError:
+            text = "too many operations are pending; nothing was sent"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+        try:
+            yield
+        finally:
+            self._turn.release()
+
+    async def _attempt(self, request: _Request) -> Performed | None:
+        """Return None if the operation must be planned again."""
+        answer = await self._ask_for_key(request)
+        directory, _ = await self._venue.questions.ask(GetDirectory(), Directory)
+        asker = self._authorize(request, directory)
+        if answer.is_repeat or answer.reason != RejectReason.UNKNOWN_ID:
+            return await self._conclude(request, answer, directory)
+        try:
+            plan = await self._plan_for(asker, request, directory)
+        except QuorateError:
+            # Another gateway may have applied the same request since the question above.
+            if (await self._ask_for_key(request)).is_repeat:
+                return None
+            raise
+        if not plan.commands:
+            return Performed(plan.result(0), ActAnswer(0, 0, 0, is_repeat=False, bad_field=""))
+        answer = await self._send(request, plan, directory)
+        if answer.reason == RejectReason.DIRECTORY_CHANGED:
+            return None
+        return await self._conclude(request, answer, directory)
+
+    async def _ask_for_key(self, request: _Request) -> ActAnswer:
+        answer = await self._acts.send(request.probe)
+        if answer is None:
+            text = "the leader did not respond in time; the operation was not sent"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+        return answer
+
+    def _authorize(self, request: _Request, directory: Directory) -> Asker:
+        """Check the login and the role again. The engine does not check them for a repeat."""
+        who, names = request.call.who, Names(directory, self._venue.gateway)
+        assert isinstance(who, Login), "the route requires a login"
+        asker = names.asker_by_id(who.asker.user.user_id)
+        if asker is None or who.credential.is_revoked(names):
+            raise Refusal("UNKNOWN_CREDENTIALS", "the password or key has been revoked")
+        require_administration(request.call)
+        require_role(asker, *ROLES_FOR[request.operation.about.role])
+        return asker
+
+    async def _plan_for(self, asker: Asker, request: _Request, whole: Directory) -> Plan[Result]:
+        """Plan the operation. An error shows a risk officer nothing of other participants."""
+        try:
+            return await self._plan(request, whole)
+        except QuorateError:
+            if oversees_all(asker):
+                raise
+        try:
+            await self._plan(request, visible_directory(asker, whole))
+        except InvalidField as error:
+            if not refusals.is_about_unknown_party(error):
+                raise
+        raise refusals.outside_role()
+
+    async def _plan(self, request: _Request, directory: Directory) -> Plan[Result]:
+        operation, venue = request.operation, self._venue
+        reads = operation.reads(AdminNames(directory))
+        answers = [(await venue.questions.ask(*read))[0] for read in reads]
+        facts = Facts(
+            directory, answers, request.prepared, venue.requests.log_ns(), self._host.time_zone()
+        )
+        if operation.needs_api_secrets:
+            facts = replace(facts, api_secrets=self._host.api_secrets())
+        return operation.plan(facts)
+
+    async def _send(self, request: _Request, plan: Plan[Result], directory: Directory) -> ActAnswer:
+        commands = plan.commands
+        if len(commands) > ACT_COMMANDS_MAX:
+            raise refusals.too_many_commands(len(commands))
+        for command in commands:
+            if field := refused_commands.unfit(command):
+                raise refusals.out_of_range(type(request.operation), field)
+        act = msgspec.structs.replace(
+            request.probe, commands=tuple(commands), enter_before_ns=self._acts.deadline_ns(),
+            directory_version=directory.version,
+        )  # fmt: skip
+        answer = await self._acts.send(act, partial(self._remember, plan))
+        if answer is None:
+            raise refusals.outcome_unknown(request.key, write_time(act.enter_before_ns))
+        return answer
+
+    def _remember(self, plan: Plan[Result], answer: ActAnswer) -> None:
+        if answer.event_seq and not answer.is_repeat:
+            self._plans[answer.event_seq] = plan, answer.bad_field
+            if len(self._plans) > ACT_KEYS_MAX:
+                del self._plans[next(iter(self._plans))]
+
+    async def _conclude(
+        self, request: _Request, answer: ActAnswer, directory: Directory
+    ) -> Performed:
+        """Return the result of an answer, or raise its rejection."""
+        if not answer.event_seq:
+            if answer.reason == NameReject.TOO_LATE:
+                text = "the operation did not reach the log in time; nothing was changed"
+                raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+            raise refusals.not_admitted(answer.reason, self._venue.gateway)
+        plan, bad_field = self._plans.get(answer.event_seq, (None, ""))
+        if answer.reason:
+            answer = answer._replace(bad_field=bad_field)
+            payer = await self._payer(plan, answer)
+            known = None if answer.is_repeat else directory
+            raise refusals.rejected(type(request.operation), answer, plan, known, payer)
+        if plan is not None:
+            return Performed(plan.result(answer.event_seq), answer)
+        return Performed(await self._recall(request, answer), answer)
+
+    async def _payer(self, plan: Plan[Result] | None, answer: ActAnswer) -> AccountView | None:
+        """Read the account that lacks cash or shares, so that the error can state what it has."""
+        if plan is None or answer.is_repeat or answer.reason != RejectReason.AMOUNT_UNAVAILABLE:
+            return None
+        if account_id := refused_commands.payer(plan.commands[answer.applied]):
+            with contextlib.suppress(Refusal):
+                return (await self._venue.questions.ask(GetAccount(account_id), AccountView))[0]
+        return None
+
+    async def _recall(self, request: _Request, answer: ActAnswer) -> Result | None:
+        """Derive the result of an operation that another process has applied."""
+        with contextlib.suppress(QuorateError, Refusal):
+            return (await self._plan(request, self._venue.names.directory)).result(answer.event_seq)
+        return None
+
+
+async def _prepare(call: Call, operation: Operation[Result], key: str) -> _Request:
+    digest = hashlib.sha256(f"{call.venue.venue_id} {call.asker.user.user_id} {key}".encode())
+
+    def work() -> _Request:
+        prepared = operation.prepare()
+        fingerprint = _fingerprint(operation, salt=digest.digest()[-SALT_BYTES:])
+        number = int.from_bytes(digest.digest()[:8]) | 1  # 0 would mean that there is no key.
+        probe = Act(0, 0, 0, 0, (), call.asker.session_id, number, fingerprint, 0)
+        return _Request(call, operation, key, probe, prepared)
+
+    return await asyncio.to_thread(work) if operation.is_slow else work()
+
+
+def _fingerprint(operation: Operation[Result], *, salt: bytes) -> int:
+    """Hash the request. Guessing a secret from this is as slow as from its stored verifier."""
+    found = fields.fingerprint(operation)
+    for field in fields.fields_of(type(operation)):
+        if field.is_secret and (secret := getattr(operation, field.name)):
+            found ^= int.from_bytes(hash_password(secret.encode(), salt, is_exact=True)[:7])
+    return found

@@ -1,0 +1,293 @@
+"""`GET /v1/me`, and the routes through which users with a role read the venue.
+
+Administrators and auditors see everything. A risk officer sees the accounts and users of one
+participant, and cannot tell another participant's account from one that does not exist.
+"""
+
+import heapq
+from collections import defaultdict
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from oms.gateways.api.calls import Answer, Call, NoParameters, Route
+from oms.gateways.api.fields import Name, SeqText
+from oms.gateways.api.names import Asker, Names
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.roles import (
+    Role,
+    overseen_accounts,
+    require_administration,
+    require_role,
+    roles_of,
+)
+from oms.gateways.api.text import write_decimal
+from oms.gateways.http.admin import contract as a
+from oms.gateways.http.admin import refusals
+from oms.gateways.http.admin.scope import visible_directory
+from oms.messages import link, views, words
+from oms.messages.enums import Entitlement, Phase, Protocol, Restriction
+from oms.messages.records import RULES_OF_ACTS
+from oms.messages.words import MONEY_DIGITS
+
+ROWS_MAX: Final = 200
+_BLANKS: Final = " \0"
+_UNBOUND: Final = 1 << 62  # From here on, one of the four basic limits cannot be reached.
+_MS_DIGITS: Final = 6
+_OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
+
+
+class RowsWanted(NoParameters, frozen=True, kw_only=True):
+    """Which page of rows, for one account or for all."""
+
+    account: Name | None = None
+    cursor: SeqText | None = None
+    limit: Annotated[int, Meta(ge=1, le=ROWS_MAX)] = 100
+
+
+async def _me(call: Call) -> Answer:
+    """Get the user's name, participant, roles and permissions."""
+    asker, names = call.asker, call.venue.names
+    obstacle = None
+    try:
+        require_administration(call)
+        if names.directory.rule_version < RULES_OF_ACTS:
+            obstacle = refusals.rules_too_old(names.directory.rule_version).detail
+    except Refusal as refusal:
+        obstacle = refusal.detail
+    return Answer(
+        a.Me(
+            user=_text(asker.user.name),
+            participant=_participants(names.directory)[asker.user.participant_id],
+            roles=list(roles_of(asker)),
+            accounts=_permissions(asker.user, names),
+            administration=obstacle,
+        )
+    )
+
+
+async def _directory(call: Call) -> Answer:
+    """Get the venue's state, instruments, participants, accounts and users."""
+    _admit(call)
+    whole, seq = await call.venue.questions.ask(link.GetDirectory(), views.Directory)
+    directory = visible_directory(call.asker, whole)
+    names, participants = Names(directory, ""), _participants(directory)
+    sessions: dict[int, list[a.DirectorySession]] = defaultdict(list)
+    for one in directory.sessions:
+        sessions[one.user_id].append(_session(one))
+    accounts = [
+        a.DirectoryAccount(
+            account=names.accounts[one.account_id], code=_text(one.firm),
+            participant=participants[one.participant_id],
+        )
+        for one in directory.accounts
+    ]  # fmt: skip
+    users = [
+        a.DirectoryUser(
+            user=_text(one.name), participant=participants[one.participant_id],
+            roles=list(roles_of(Asker(one, 0, one.entitlements))),
+            accounts=_permissions(one, names), sessions=sessions[one.user_id],
+        )
+        for one in directory.users
+    ]  # fmt: skip
+    return Answer(
+        a.VenueDirectory(
+            trading_date=str(directory.trading_date), is_day_open=directory.is_day_open,
+            is_killed=directory.is_killed, rule_version=directory.rule_version,
+            currencies=list(names.currencies.values()),
+            instruments=[_instrument(one, names) for one in directory.instruments],
+            participants=list(participants.values()), accounts=accounts, users=users, seq=str(seq),
+        )
+    )  # fmt: skip
+
+
+async def _accounts(call: Call) -> Answer:
+    """List the cash and positions of the accounts that the user's role covers."""
+    account_ids, cursor = _page_of_accounts(call)
+    rows = [await call.venue.account(number, 0) for number in account_ids]
+    return Answer(a.AccountPage(accounts=rows, next=cursor))
+
+
+async def _limits(call: Call) -> Answer:
+    """List the risk limits of the accounts that the user's role covers."""
+    account_ids, cursor = _page_of_accounts(call)
+    ask = call.venue.questions.ask
+    found = [(await ask(link.GetAccount(number), views.AccountView))[0] for number in account_ids]
+    rows = [_limits_of(one, call.venue.names) for one in found]
+    return Answer(a.LimitsPage(limits=rows, next=cursor))
+
+
+async def _orders(call: Call) -> Answer:
+    """List the open orders of the accounts that the user's role covers."""
+    account_ids, wanted = set(_wanted_accounts(call)), call.expect(RowsWanted)
+    ask, after = call.venue.questions.ask, int(wanted.cursor or 0)
+    directory, _ = await ask(link.GetDirectory(), views.Directory)
+    orders: list[views.OrderView] = []
+    for session in directory.sessions:
+        if session.live_orders:
+            found, _ = await ask(link.GetOpenOrders(session.session_id), link.Orders)
+            orders += (
+                one
+                for one in found.orders
+                if one.account_id in account_ids and one.order_id > after
+            )
+            orders = heapq.nsmallest(wanted.limit + 1, orders, key=lambda one: one.order_id)
+    visible = visible_directory(call.asker, directory)
+    users = {one.user_id: _text(one.name) for one in visible.users}
+    owners = {one.session_id: users[one.user_id] for one in visible.sessions}
+    rows = [
+        _order(one, owners.get(one.session_id), call.venue.names) for one in orders[: wanted.limit]
+    ]
+    cursor = rows[-1].order_id if len(orders) > wanted.limit else None
+    return Answer(a.OpenOrderPage(orders=rows, next=cursor))
+
+
+async def _totals(call: Call) -> Answer:
+    """Compare the cash and shares that were deposited with what all accounts have."""
+    _admit(call, *_OF_VENUE)
+    found, seq = await call.venue.questions.ask(link.GetTotals(), views.Totals)
+    names = call.venue.names
+    cash = [
+        _total(names.currencies.get(one.currency_id, ""), one.cash_issued, one.cash_total)
+        for one in found.currencies
+    ]
+    shares = []
+    for number in names.instruments:
+        symbol, _, scale = names.label(number)
+        issued, held = found.shares_issued.get(number, 0), found.shares_total.get(number, 0)
+        shares.append(_total(symbol, issued, held, scale))
+    is_balanced = all(one.issued == one.held for one in (*cash, *shares)) and all(
+        one.hold_total == one.hold_of_orders for one in found.currencies
+    )
+    return Answer(a.VenueTotals(is_balanced=is_balanced, cash=cash, shares=shares, seq=str(seq)))
+
+
+def _admit(call: Call, *roles: Role) -> None:
+    require_administration(call)
+    require_role(call.asker, *roles)
+
+
+def _wanted_accounts(call: Call) -> list[int]:
+    _admit(call)
+    names, name = call.venue.names, call.expect(RowsWanted).account
+    overseen = overseen_accounts(call.asker, names)
+    if name is None:
+        return overseen
+    if names.account_id(name) not in overseen:
+        raise Refusal("NOT_FOUND", f"account {name!r} does not exist, or the user may not read it")
+    return [names.account_id(name)]
+
+
+def _page_of_accounts(call: Call) -> tuple[list[int], str | None]:
+    wanted = call.expect(RowsWanted)
+    rest = [number for number in _wanted_accounts(call) if number > int(wanted.cursor or 0)]
+    page = rest[: wanted.limit]
+    return page, str(page[-1]) if len(rest) > len(page) else None
+
+
+def _text(padded: str) -> str:
+    return padded.strip(_BLANKS)
+
+
+def _participants(directory: views.Directory) -> dict[int, str]:
+    """Return the names by ID. An older node sends no names, and the ID then takes their place."""
+    numbers = {one.participant_id: str(one.participant_id) for one in directory.users}
+    numbers |= {one.participant_id: str(one.participant_id) for one in directory.accounts}
+    return numbers | {one.participant_id: _text(one.name) for one in directory.participants}
+
+
+def _permissions(user: views.UserView, names: Names) -> dict[str, list[str]]:
+    return {
+        names.accounts[number]: [one.name for one in Entitlement(bits) if one.name]
+        for number, bits in user.entitlements.items()
+        if bits and number in names.accounts
+    }
+
+
+def _restrictions(bits: int) -> list[str]:
+    return [one.name for one in Restriction(bits) if one.name]
+
+
+def _session(view: views.SessionView) -> a.DirectorySession:
+    return a.DirectorySession(
+        session_id=view.session_id, protocol=Protocol(view.protocol).name, name=_text(view.name),
+        is_logged_in=view.is_logged_in, is_killed=view.is_killed, live_orders=view.live_orders,
+    )  # fmt: skip
+
+
+def _instrument(view: views.InstrumentView, names: Names) -> a.DirectoryInstrument:
+    return a.DirectoryInstrument(
+        symbol=_text(view.symbol), currency=names.currencies.get(view.currency_id, ""),
+        phase=Phase(view.phase).name, is_killed=view.is_killed,
+        restrictions=_restrictions(view.restriction),
+    )  # fmt: skip
+
+
+def _limits_of(view: views.AccountView, names: Names) -> a.AccountLimits:
+    def basic(units: int, digits: int = 0) -> str | None:
+        return write_decimal(units, digits) if units < _UNBOUND else None
+
+    limits, day = view.limits or views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0), view.day_limits
+    return a.AccountLimits(
+        account=names.accounts[view.account_id],
+        is_killed=view.is_killed,
+        max_order_qty=basic(view.max_order_qty),
+        max_order_value=basic(view.max_order_value, MONEY_DIGITS),
+        long_limit=basic(view.long_limit),
+        short_limit=basic(view.short_limit),
+        max_open_orders=_unless_0(limits.max_open_orders),
+        max_exposure=_unless_0(limits.max_exposure, MONEY_DIGITS),
+        order_rate=_unless_0(limits.order_rate),
+        rate_window_ms=_unless_0(limits.order_rate and limits.rate_window_ns, _MS_DIGITS),
+        cancel_reserve=_unless_0(limits.cancel_reserve),
+        duplicate_window_ms=_unless_0(limits.duplicate_window_ns, _MS_DIGITS),
+        max_day_loss=_unless_0(day.max_day_loss, MONEY_DIGITS),
+        max_day_value=_unless_0(day.max_day_value, MONEY_DIGITS),
+        max_day_fills=_unless_0(day.max_day_fills),
+        may_sell_short=not limits.short_sale,
+        restrictions={
+            names.label(one.instrument_id).symbol: _restrictions(one.restriction)
+            for one in view.positions
+            if one.restriction
+        },
+    )
+
+
+def _order(view: views.OrderView, user: str | None, names: Names) -> a.OpenOrder:
+    symbol, price_scale, quantity_scale = names.label(view.instrument_id)
+    return a.OpenOrder(
+        order_id=str(view.order_id), account=names.accounts[view.account_id], user=user,
+        symbol=symbol, side=words.SIDES[view.side], ord_type=words.ORD_TYPES[view.ord_type],
+        time_in_force=words.TIMES_IN_FORCE[view.time_in_force],
+        price=_unless_0(view.price, price_scale), stop_price=_unless_0(view.stop_price, price_scale),
+        leaves_qty=write_decimal(view.leaves_qty, quantity_scale),
+        cum_qty=write_decimal(view.cum_qty, quantity_scale),
+    )  # fmt: skip
+
+
+def _unless_0(units: int, digits: int = 0) -> str | None:
+    return write_decimal(units, digits) if units else None
+
+
+def _total(name: str, issued: int, held: int, digits: int = MONEY_DIGITS) -> a.Total:
+    return a.Total(name=name, issued=write_decimal(issued, digits), held=write_decimal(held, digits))
+
+
+_DENIED: Final = ("FORBIDDEN", "ADMINISTRATION_OFF")
+_ANY: Final = tuple(Role)
+READ_ROUTES: Final = (
+    Route("GET", "/v1/me", _me, a.Me),
+    Route("GET", "/v1/admin/directory", _directory, a.VenueDirectory, problems=_DENIED, roles=_ANY),
+    *(
+        Route(
+            "GET", f"/v1/admin/{name}", handle, answers, parameters=RowsWanted,
+            problems=(*_DENIED, "NOT_FOUND"), roles=_ANY,
+        )
+        for name, handle, answers in (
+            ("accounts", _accounts, a.AccountPage),
+            ("limits", _limits, a.LimitsPage),
+            ("orders", _orders, a.OpenOrderPage),
+        )
+    ),
+    Route("GET", "/v1/admin/totals", _totals, a.VenueTotals, problems=_DENIED, roles=_OF_VENUE),
+)  # fmt: skip

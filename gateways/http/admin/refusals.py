@@ -1,0 +1,143 @@
+"""Converts the failures of an administrative operation to errors of the REST API. Pure."""
+
+from typing import Final
+
+from oms.admin import fields, refused_commands
+from oms.admin.invalid import InvalidField
+from oms.admin.operation import Definition, Plan, Result
+from oms.bounds import ACT_COMMANDS_MAX
+from oms.errors import QuorateError
+from oms.gateways.api.acts import ActAnswer
+from oms.gateways.api.contract import Fault
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.messages.reasons import RejectReason
+from oms.messages.records import RULES_OF_ACTS
+from oms.messages.views import AccountView, Directory
+
+PROBLEMS: Final = (
+    "FORBIDDEN", "ADMINISTRATION_OFF", "IDEMPOTENCY_KEY_USED", "OPERATION_REJECTED",
+    "OPERATION_TOO_LARGE", "OUTCOME_UNKNOWN",
+)  # fmt: skip
+_OUTSIDE_ROLE: Final = (
+    "the user's role does not allow this; only the venue's owner can change roles and other users"
+    " who have a role, and a risk officer can only act on the accounts of one participant"
+)
+_NOT_TIGHTER: Final = "a risk officer can only tighten a control, and cannot loosen it"
+
+
+def of_error(kind: type[Definition], error: QuorateError) -> Refusal:
+    """Convert an error that was raised before anything was sent."""
+    detail = fields.with_field_names(kind, f"{error.what}: {error.why}")
+    if not isinstance(error, InvalidField):
+        return Refusal("OPERATION_REJECTED", detail, applied=0)
+    pointer = f"/{error.field}" if error.field else ""
+    return Refusal("MALFORMED", detail, errors=(Fault(pointer, detail),))
+
+
+def is_about_unknown_party(error: InvalidField) -> bool:
+    return error.what.startswith(tuple(f"there is no {one} " for one in ("account", "user")))
+
+
+def outside_role() -> Refusal:
+    return Refusal("FORBIDDEN", _OUTSIDE_ROLE, reason=RejectReason.NOT_ADMIN.name, applied=0)
+
+
+def out_of_range(kind: type[Definition], command_field: str) -> Refusal:
+    if field := _field_for(kind, command_field):
+        return wrong_field(field, "is out of range")
+    return Refusal("MALFORMED", f"the {command_field.replace('_', ' ')} is out of range")
+
+
+def rules_too_old(version: int) -> Refusal:
+    return Refusal(
+        "ADMINISTRATION_OFF",
+        f"administration requires rule version {RULES_OF_ACTS}, but the venue has version"
+        f" {version}; the venue's owner can raise it, starting with `oms admin rules {version + 1}`",
+    )
+
+
+def too_many_commands(count: int) -> Refusal:
+    return Refusal(
+        "OPERATION_TOO_LARGE",
+        f"the operation needs {count} commands, but at most {ACT_COMMANDS_MAX} can be applied"
+        " together; nothing was changed, so divide the request or use `oms admin`",
+    )
+
+
+def outcome_unknown(key: str, certain_at: str) -> Refusal:
+    text = f"the operation was not acknowledged in time; repeat it with the idempotency key {key}"
+    return Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
+
+
+def not_admitted(reason: int, gateway: str) -> Refusal:
+    """The error for an act whose commands the engine did not look at."""
+    if reason == RejectReason.WRONG_KEY:
+        text = "the idempotency key was already used for another request; use a new key"
+        return Refusal("IDEMPOTENCY_KEY_USED", text)
+    return Refusal(
+        "ADMINISTRATION_OFF",
+        f"the leader does not accept administration from gateway {gateway}; the venue's owner can"
+        f" enable it with `oms gateway administration {gateway} on`, and must copy cluster.toml to"
+        " every host",
+    )
+
+
+def rejected(
+    kind: type[Definition],
+    answer: ActAnswer,
+    plan: Plan[Result] | None,
+    directory: Directory | None,
+    payer: AccountView | None,
+) -> Refusal:
+    """The error for a rejected command. `plan` is None if another process sent the act."""
+    reason = RejectReason(answer.reason)
+    if reason in {RejectReason.NOT_ADMIN, RejectReason.NOT_TIGHTER}:
+        code = "FORBIDDEN"
+        detail = _OUTSIDE_ROLE if reason is RejectReason.NOT_ADMIN else _NOT_TIGHTER
+    elif plan is None:
+        code, detail = "OPERATION_REJECTED", f"{reason.name}: the first request was rejected"
+    else:
+        command = plan.commands[answer.applied]
+        why = refused_commands.explain(command, reason, directory, payer, answer.bad_field)
+        code, detail = "OPERATION_REJECTED", fields.with_field_names(kind, why)
+    field = _field_for(kind, answer.bad_field)
+    errors = (Fault(f"/{field}", detail),) if field else ()
+    if answer.applied:
+        detail += f"; the {answer.applied} commands before it were applied{_done(plan, answer)}"
+    return Refusal(
+        code, detail, errors=errors, reason=reason.name, applied=answer.applied,
+        is_replayed=answer.is_repeat,
+    )  # fmt: skip
+
+
+def _done(plan: Plan[Result] | None, answer: ActAnswer) -> str:
+    """List the steps whose commands were all applied."""
+    left, done = answer.applied, []
+    for step in () if plan is None else plan.steps:
+        left -= len(step.commands)
+        if left >= 0:
+            done.append(step.sentence)
+    return f" ({'; '.join(done)})" if done else ""
+
+
+# A command's field is named like the operation's field, or else like one of these.
+_OTHER_NAMES: Final = {
+    "amount": ("quantity",),
+    "to_account_id": ("target",),
+    "call_ns": ("seconds",),
+    "new_shares": ("ratio",),
+    "old_shares": ("ratio",),
+    "firm": ("code", "account", "name"),
+    "last_price": ("reference_price",),
+    "tick_size": ("tick",),
+    "lot_size": ("lot",),
+    "instrument_id": ("symbol",),
+    "trading_date": ("date",),
+    "static_bps": ("static",),
+    "dynamic_bps": ("dynamic",),
+}
+
+
+def _field_for(kind: type[Definition], command_field: str) -> str:
+    names = command_field, *_OTHER_NAMES.get(command_field, ())
+    return next((name for name in names if name in kind.__struct_fields__), "")
