@@ -15,11 +15,15 @@ from weakref import WeakSet
 import msgspec
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
-from oms.faults import Passed, Reply, Way, Wish, Wishes
+from oms.faults import FAULTS, PROTOCOL_NAMES, Passed, Reply, Way, Wish, Wishes
 from oms.link.directory import DirectoryIndex
+from oms.messages.enums import Entitlement, Protocol, SessionOption
 from oms.process_log import Log
 from oms.system import short_socket_path
 
+DIRECTORY_WITHIN_S: Final = 1.0  # to learn of a user whom another gateway has just added
+_POLL_S: Final = 0.005
+_PROTOCOLS: Final = {"binary": Protocol.OUCH, "fix": Protocol.FIX, "http": Protocol.HTTP}
 _BLANKS: Final = "\0 "
 UserOf = Callable[[], str]  # the user that is logged in
 SendOwn = Callable[[bytes], None]  # makes the session send a FIX message of its own
@@ -33,6 +37,8 @@ class Provoked(Wishes):
         self._log = log
         self._path = path  # of the socket
         self._names: frozenset[str] = frozenset()
+        self._may_enter: dict[str, bool] = {}  # for the names that can log in with this protocol
+        self._directory_version = 0
         self._outlets: WeakSet[Outlet] = WeakSet()
         self._server: asyncio.AbstractServer | None = None  # until the process ends
 
@@ -46,27 +52,56 @@ class Provoked(Wishes):
 
     async def _serve_test(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, ValueError):  # the test has gone, or sends no line
-            answer = self._answer(await reader.readline())
+            answer = await self._answer(await reader.readline())
             writer.write(msgspec.json.encode(answer) + b"\n")
             await writer.drain()
         writer.close()
 
-    def _answer(self, line: bytes) -> Reply:
+    async def _answer(self, line: bytes) -> Reply:
         try:
             wish = msgspec.json.decode(line, type=Wish)
         except msgspec.DecodeError as error:
             return Reply(why_not=str(error))
+        if wish.is_for_all:
+            self.cancel_all()
+            return Reply(does=FAULTS["none"].does)
+        for _ in range(int(DIRECTORY_WITHIN_S / _POLL_S)):
+            if self._directory_version >= wish.directory_version:
+                break
+            await asyncio.sleep(_POLL_S)
         name = wish.user.strip().upper()
-        if name not in self._names:
-            return Reply(why_not=f"unknown user or session {name}")
+        if why_not := self._why_impossible(name, wish.fault):
+            return Reply(why_not=why_not, field="user")
         if not wish.is_question:
             self._log.info("provoked", user=name, fault=wish.fault)
         return self.hear(wish, list(self._outlets))
 
+    def _why_impossible(self, name: str, fault: str) -> str:
+        """Why the fault could never happen to this user at this gateway, or an empty string."""
+        if name not in self._names:
+            return f"unknown user or session {name}"
+        if fault == "none" or fault not in FAULTS:
+            return ""
+        if name not in self._may_enter:
+            return f"{name} cannot log in by {PROTOCOL_NAMES[self._protocol]}"
+        if FAULTS[fault].when == "order" and not self._may_enter[name]:
+            return f"the fault {fault} affects an order, but {name} may not enter orders"
+        return ""
+
     def use_directory(self, directory: DirectoryIndex) -> None:
         views = directory.views
         names = [view.name for view in views.users] + [view.name for view in views.sessions]
-        self._names = frozenset(name.strip(_BLANKS).upper() for name in names if name)
+        self._names = frozenset(_plain(name) for name in names if name)
+        self._directory_version = views.version
+        users = {view.user_id: view for view in views.users}
+        self._may_enter = {}
+        for session in views.sessions:
+            is_of_gateway = session.options & SessionOption.ASKS_FOR_OTHERS
+            if session.protocol == _PROTOCOLS[self._protocol] and not is_of_gateway:
+                user = users[session.user_id]
+                may_enter = any(bits & Entitlement.ENTER for bits in user.entitlements.values())
+                self._may_enter[_plain(user.name)] = may_enter
+                self._may_enter[_plain(session.name)] = may_enter
 
     def outlet(
         self, transport: asyncio.Transport, user_of: UserOf, say: SendOwn = lambda _type: None
@@ -74,6 +109,10 @@ class Provoked(Wishes):
         outlet = Outlet(self, transport, user_of, say)
         self._outlets.add(outlet)
         return cast("asyncio.Transport", outlet)
+
+
+def _plain(name: str) -> str:
+    return name.strip(_BLANKS).upper()
 
 
 class Outlet(Way):

@@ -32,6 +32,8 @@ class Wish(msgspec.Struct, frozen=True):
     ms: int = 0
     reason: str = ""
     is_question: bool = False
+    is_for_all: bool = False  # Only for "none": the pending faults of all users are canceled.
+    directory_version: int = 0  # The gateway first waits until it knows this version.
 
 
 class Reply(msgspec.Struct, frozen=True):
@@ -40,6 +42,16 @@ class Reply(msgspec.Struct, frozen=True):
     does: str = ""
     why_not: str = ""
     is_here: bool = False  # the login is connected
+    field: str = "fault"  # the argument that `why_not` is about
+    is_temporary: bool = False  # The same request can succeed later.
+
+
+class InvalidWish(ValueError):
+    """A request for a fault has an invalid argument."""
+
+    def __init__(self, field: str, text: str) -> None:
+        super().__init__(text)
+        self.field = field
 
 
 class Fault(NamedTuple):
@@ -97,7 +109,7 @@ def _half(answer: bytes) -> bytes:
     return answer[: len(answer) // 2]
 
 
-_PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST"}
+PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST"}
 _FIX: Final = ("fix",)
 FAULTS: Final = {
     "late": Fault("answer", "the next response and all after it will be delayed by {ms:,} ms"),
@@ -124,23 +136,27 @@ FAULTS: Final = {
 
 
 def read_wish(wish: Wish, protocol: str, reasons: Iterable[str]) -> Wish:
-    """Check a request and add its defaults. Raises: ValueError."""
+    """Check a request and add its defaults. Raises: InvalidWish."""
     if wish.fault not in FAULTS:
-        raise ValueError(f"unknown fault {wish.fault!r}; the faults are {', '.join(FAULTS)}")
+        raise InvalidWish(
+            "fault", f"unknown fault {wish.fault!r}; the faults are {', '.join(FAULTS)}"
+        )
     fault = FAULTS[wish.fault]
     if protocol not in fault.protocols:
-        protocols = ", ".join(_PROTOCOL_NAMES[one] for one in fault.protocols)
-        raise ValueError(f"the fault {wish.fault} is available only for {protocols}")
+        protocols = ", ".join(PROTOCOL_NAMES[one] for one in fault.protocols)
+        raise InvalidWish("fault", f"the fault {wish.fault} is available only for {protocols}")
     takes_ms, takes_reason = "{ms" in fault.does, "{reason" in fault.does
     if wish.ms and not takes_ms:
-        raise ValueError(f"ms applies only to the faults late and stall, not to {wish.fault}")
+        raise InvalidWish(
+            "ms", f"ms applies only to the faults late and stall, not to {wish.fault}"
+        )
     if not 0 <= wish.ms <= MS_MAX:
-        raise ValueError(f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
+        raise InvalidWish("ms", f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
     reason = wish.reason.upper()
     if reason and not takes_reason:
-        raise ValueError(f"reason applies only to the fault refuse, not to {wish.fault}")
+        raise InvalidWish("reason", f"reason applies only to the fault refuse, not to {wish.fault}")
     if takes_reason and reason not in reasons:
-        raise ValueError(f"reason must be one of {', '.join(reasons)}, not {reason!r}")
+        raise InvalidWish("reason", f"reason must be one of {', '.join(reasons)}, not {reason!r}")
     ms = wish.ms or SECOND_MS * takes_ms
     return Wish(wish.user.strip().upper(), wish.fault, ms, reason, wish.is_question)
 
@@ -265,14 +281,18 @@ class Wishes:
         """Accept or refuse a request. `ways`: all connections."""
         try:
             wish = read_wish(asked, self._protocol, self.reasons)
-        except ValueError as error:
-            return Reply(why_not=str(error))
+        except InvalidWish as error:
+            return Reply(why_not=str(error), field=error.field)
         fault, theirs = FAULTS[wish.fault], [way for way in ways if way.user == wish.user]
         if not wish.is_question:
             if fault.when == "now" and not theirs and wish.fault != "none":
-                return Reply(why_not=f"user {wish.user} is not connected")
+                why_not = f"user {wish.user} is not connected"
+                return Reply(why_not=why_not, field="user", is_temporary=True)
             self._begin_or_keep(wish, theirs)
         return Reply(does=fault.does.format(ms=wish.ms, reason=wish.reason), is_here=bool(theirs))
+
+    def cancel_all(self) -> None:
+        self._waiting.clear()
 
     def _begin_or_keep(self, wish: Wish, ways: list[Way]) -> None:
         fault = FAULTS[wish.fault]

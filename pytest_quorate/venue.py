@@ -112,9 +112,9 @@ def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
 def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
     """A running three-node test venue, shared by all tests of the run.
 
-    It has two OUCH gateways and one gateway for each other protocol. After each test, killed
-    processes are restarted and pending faults are canceled. Call `venue.reset()` to also reset
-    orders and balances.
+    It has two OUCH gateways and one gateway for each other protocol. A user who has a role can
+    administer it by REST. After each test, killed processes are restarted and pending faults are
+    canceled. Call `venue.reset()` to also reset orders and balances.
 
     Yields:
         The `oms.local.LocalVenue`, which is removed after the last test.
@@ -124,7 +124,7 @@ def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
     from oms.local.venue import LocalVenue
 
     with LocalVenue.temporary(
-        _read_config(request), gateway_count=GATEWAYS, others=new_venues_others()
+        _read_config(request), gateway_count=GATEWAYS, others=new_venues_others(), administers=True
     ) as running:
         request.config.stash[_RUNNING] = running
         yield running
@@ -137,11 +137,16 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     running = item.config.stash.get(_RUNNING, None)
     if running is None:
         return
+    from oms.local import provoke
+    from oms.local.processes import CONTROL
+
     are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
     if not all(are_alive):
         running.start()
     while running.provoked:
         running.provoke(running.provoked.pop(), "none")
+    if running.log_file(CONTROL).exists():  # Faults may have been injected by REST.
+        provoke.cancel_all(running.folder)
 
 
 @pytest.fixture(scope="session")

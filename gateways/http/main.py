@@ -4,14 +4,18 @@ Run as `python -m oms.gateways.http.main --settings <gateway.toml>`.
 """
 
 import sys
+from functools import partial
 from pathlib import Path
 
 from oms.config import GatewaySettings
+from oms.controls import SOCKET
 from oms.gateways import process
-from oms.gateways.api.process import ApiProcess
 from oms.gateways.api.own_key import OwnKey
+from oms.gateways.api.process import ApiProcess
+from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
+from oms.local import control_on_demand
 from oms.process_log import Log
 
 
@@ -33,9 +37,16 @@ class Gateway(ApiProcess):
         service.shared.logins.identity.seal_keys = self._own_key.seal_keys
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
-            demo=self.data / "run" / "demo.sock", tls=self.certificate, provoked=self.provoked,
+            controls=self._controls(), tls=self.certificate, provoked=self.provoked,
             secret_of=self.secret_of,
         )  # fmt: skip
+
+    def _controls(self) -> ControlClient | None:
+        if not control_on_demand.is_offered(self.data):
+            return None
+        return ControlClient(
+            self.data / "run" / SOCKET, partial(control_on_demand.start, self.data)
+        )
 
 
 if __name__ == "__main__":

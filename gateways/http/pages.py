@@ -12,6 +12,7 @@ import msgspec
 
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
+from oms.gateways.http.control_routes import ControlRoutes
 
 _FOLDER: Final = Path(__file__).with_name("web")
 _TYPES: Final = {
@@ -46,7 +47,7 @@ PAGES: Final = {
 @cache
 def openapi_json() -> bytes:
     """The body of `/openapi.json`."""
-    return msgspec.json.encode(openapi.describe(ROUTES))
+    return msgspec.json.encode(openapi.describe((*ROUTES, *ControlRoutes(None).routes)))
 
 
 @cache

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable
 from email.utils import formatdate
 from functools import partial
-from pathlib import Path
 from typing import Final
 from urllib.parse import quote, unquote_to_bytes
 
@@ -34,6 +33,8 @@ from oms.gateways.dialects.alpaca_stream import AlpacaTalk
 from oms.gateways.dialects.binance import BINANCE
 from oms.gateways.dialects.binance_stream import BinanceTalk
 from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
+from oms.gateways.http.control_client import ControlClient
+from oms.gateways.http.control_routes import NO_TEST_VENUE, ControlRoutes
 from oms.gateways.http.demo import answer_of_demo
 from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
@@ -51,17 +52,17 @@ STOP_WITHIN_S: Final = 2.0
 STREAM_MESSAGE_BYTES_MAX: Final = 64 << 10  # from a client
 KEEP_ALIVE_S: Final = 75
 BACKLOG: Final = 512
-NO_DEMO: Final = Path("/nowhere")
 TEXT: Final = (b"content-type", b"text/plain; charset=utf-8")
 _NS: Final = 1_000_000_000
 _COUNTED: Final = (200, 401, 422, 429, 500, 503)  # these are 0 from the start; others come later
 _LIKELY: Final = others_words("paths")
+_CONTROL_PATHS: Final = frozenset(route.path for route in ControlRoutes(None).routes)
 _encode = msgspec.json.Encoder().encode
 Headers = Callable[[], dict[bytes, bytes]]
 
 
 class HttpServer:
-    """See the module's header. `demo`: the socket of a demo's own process, if this is one."""
+    """See the module's header. Only a test venue has `controls`."""
 
     def __init__(
         self,
@@ -69,7 +70,7 @@ class HttpServer:
         log: Log,
         *,
         hosts: Iterable[str] = (),
-        demo: Path = NO_DEMO,
+        controls: ControlClient | None = None,
         tls: Certificate | None = None,
         provoked: Provoked | None = None,
         secret_of: SecretOf,
@@ -85,7 +86,7 @@ class HttpServer:
         shared = service.shared
         paths: dict[str, _Methods] = {}  # the router finds the first, most frequent ones soonest
         routes = ROUTES if provoked is None else [with_faults(one, provoked) for one in ROUTES]
-        for route in routes:
+        for route in (*routes, *(() if controls is None else ControlRoutes(controls).routes)):
             paths.setdefault(route.path, _Methods()).does[route.method] = Endpoint(route, shared)
         self._plain = {  # paths without variables, which need no router
             (method.encode(), path.encode()): endpoint.answer
@@ -93,16 +94,17 @@ class HttpServer:
             for method, endpoint in methods.does.items()
             if "{" not in path and isinstance(endpoint, Endpoint)
         }
-        asked_of_demo = partial(answer_of_demo, shared, demo)
+        asked_of_demo = partial(answer_of_demo, shared, controls)
         paths |= {
             **{path: _Methods(GET=partial(_serve_page, *page)) for path, page in PAGES.items()},
             "/openapi.json": _Methods(GET=partial(_serve_generated, openapi_json, [JSON])),
             "/docs": _Methods(GET=partial(_serve_generated, reference_html, HTML_HEADERS)),
             "/problems/{code}": _Methods(GET=_explain_code),
             "/readyz": _Methods(GET=self._serve_readiness),
-            "/v1/demo": _Methods(GET=partial(asked_of_demo, b"look\n")),
+            "/v1/demo": _Methods(GET=partial(asked_of_demo, "demo-audit")),
             "/v1/demo/kill": _Methods(
-                GET=partial(asked_of_demo, b"killed\n"), POST=partial(asked_of_demo, b"kill\n")
+                GET=partial(asked_of_demo, "demo-last-kill"),
+                POST=partial(asked_of_demo, "demo-kill"),
             ),
         }
         binance, alpaca = (
@@ -305,4 +307,6 @@ async def _not_found(scope: Scope, receive: Receive, send: Send) -> None:
     words = reversed(path.lower().replace("_", "").split("/"))
     likely = next((_LIKELY[word] for word in words if word in _LIKELY), "")
     hint = f"did you mean {likely}?" if likely else "see /docs or /openapi.json for all paths"
+    if path in _CONTROL_PATHS:
+        hint = NO_TEST_VENUE
     await respond_problem(send, Refusal("NOT_FOUND", f"unknown path {path!r}; {hint}"))

@@ -120,7 +120,7 @@ async def _run_demo(
     keyboard = Keyboard({"k": run.kill_leader, "q": end_or_hurry})
     try:
         keyboard.open(loop)
-        async with remote(run, venue.folder.run):
+        async with remote(run, venue.folder):
             ending = await run.run(stop, screen.show)
     finally:
         interrupts.redirect(lambda: None)  # the loop for its action is about to end

@@ -30,6 +30,7 @@ from oms.release import installed_version
 TIMETABLE: Final = "timetable"
 HISTORY: Final = "history"
 ROBOTS: Final = "robots"
+CONTROL: Final = "control"  # It runs only on demand: control_on_demand.py.
 # Processes besides nodes and gateways. Each runs if the folder has its settings, NAME.toml.
 COMPANIONS: Final = {
     TIMETABLE: "oms.timetable.main",

@@ -22,7 +22,7 @@ from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
-from oms.local.processes import COMPANIONS, HISTORY, ROBOTS, Program
+from oms.local.processes import COMPANIONS, CONTROL, HISTORY, ROBOTS, Program
 from oms.local.venue_layout import VenueLayout
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
@@ -206,6 +206,8 @@ class LocalVenue(VenueLayout):
             VenueError: A name is unknown. Nothing was stopped.
         """
         self._check_names(names)
+        control = [] if names else [CONTROL]
+        self._processes.stop(control, 0.0 if is_killed else grace_s)  # It may need the lock.
         with self.locked():
             wanted = [name for name in self.names if not names or name in names]
             pids = self.pids()
@@ -214,6 +216,7 @@ class LocalVenue(VenueLayout):
                 self._processes.kill(ran)
             node_ids = {node.node_id for node in self.nodes}
             self._processes.stop([name for name in wanted if name not in node_ids], grace_s)
+            self._processes.stop(control, 0.0)  # A gateway may have started it again.
             self._processes.stop([name for name in wanted if name in node_ids], grace_s)
         if not names:
             self.close()

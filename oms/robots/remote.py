@@ -1,25 +1,27 @@
-"""Lets the venue's HTTP gateway read the demo's audit, and kill a leader.
+"""Makes the demo its venue's control process, so that the console can read the demo's audit.
 
-Called by `oms demo`. The interface is a Unix socket in the venue's own folder, which only its owner
-may enter. One line of JSON each way.
+Called by `oms demo`. The console can also have the leader killed. The demo offers the test controls
+that leave its audit intact, which are the list of processes and fault injection.
 """
 
-import asyncio
-import contextlib
 import time
-from collections.abc import AsyncIterator
-from pathlib import Path
+from contextlib import AbstractAsyncContextManager
 from typing import Final
 
 import msgspec
 
+from oms.local.control_server import ControlServer
+from oms.local.controls import Controls
+from oms.local.folder import DataFolder
 from oms.robots.demo import Demo
-from oms.system import short_socket_path
 
-SOCKET: Final = "demo.sock"  # in the folder of the processes' pid files
-_KILL: Final = b"kill\n"
-_KILLED: Final = b"killed\n"
 LATELY_NS: Final = 250_000_000
+_OWN_KILLS: Final = "the demo kills and restarts its nodes itself; use POST /v1/demo/kill"
+_WITHHELD: Final = {
+    "reset": "the demo cannot be reset, because its simulated traders never pause",
+    "kill": _OWN_KILLS,
+    "restart": _OWN_KILLS,
+}
 
 
 class Audit(msgspec.Struct, frozen=True):
@@ -49,25 +51,19 @@ def _audit(demo: Demo) -> Audit:
     )
 
 
-@contextlib.asynccontextmanager
-async def remote(demo: Demo, folder: Path) -> AsyncIterator[None]:
-    """Answer at the socket until the end of the block."""
+def remote(demo: Demo, folder: DataFolder) -> AbstractAsyncContextManager[None]:
+    """Serve the venue's control socket until the end of the block."""
 
-    async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.suppress(OSError):
-            word = await reader.readline()
-            if word == _KILL:
-                demo.kill_leader()
-            said = demo.killer.kills.last if word == _KILLED else _audit(demo)
-            writer.write(msgspec.json.encode(said) + b"\n")
-            await writer.drain()
-            writer.close()
+    def kill() -> Audit:
+        demo.kill_leader()
+        return _audit(demo)
 
-    path = folder / SOCKET
-    with short_socket_path(path) as name:
-        server = await asyncio.start_unix_server(answer, name)
-        try:
-            yield
-        finally:
-            server.close()
-            path.unlink(missing_ok=True)
+    server = ControlServer(
+        Controls(folder.path, _WITHHELD),
+        demo={
+            "demo-audit": lambda: _audit(demo),
+            "demo-kill": kill,
+            "demo-last-kill": lambda: demo.killer.kills.last,
+        },
+    )
+    return server.listening(folder.run)

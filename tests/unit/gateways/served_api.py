@@ -9,7 +9,6 @@ import io
 import itertools
 import json
 from collections.abc import Awaitable, Callable
-from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
@@ -20,7 +19,8 @@ import websockets.asyncio.client as ws
 from oms.admin.genesis import ADMIN_USER_ID
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
-from oms.gateways.http.server import NO_DEMO, HttpServer
+from oms.gateways.http.control_client import ControlClient
+from oms.gateways.http.server import HttpServer
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption
@@ -184,7 +184,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
 
 async def serve(
     venue: LinkVenue, log: io.StringIO, *, rates: dict[str, int] = RATES,
-    tls: Certificate | None = None, demo: Path = NO_DEMO,
+    tls: Certificate | None = None, controls: ControlClient | None = None,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
     service = make_service(venue, log, rates)
@@ -193,7 +193,7 @@ async def serve(
         service,
         Log("h1", log),
         tls=tls,
-        demo=demo,
+        controls=controls,
         secret_of=lambda _, user_id, key_id: secret_of(user_id, key_id),
     )
     venue.link.open(server)
@@ -203,7 +203,7 @@ async def serve(
 
 def play(
     scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None,
-    demo: Path = NO_DEMO,
+    controls: ControlClient | None = None,
 ) -> None:  # fmt: skip
     """Run a scenario on uvloop."""
 
@@ -214,7 +214,7 @@ def play(
         venue.run()
         venue.statuses()
         log = io.StringIO()
-        server = await serve(venue, log, rates=rates, tls=tls, demo=demo)
+        server = await serve(venue, log, rates=rates, tls=tls, controls=controls)
         stepping = asyncio.ensure_future(_step(venue))
         served = ServedApi(venue, server, log)
         try:

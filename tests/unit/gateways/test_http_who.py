@@ -1,6 +1,5 @@
 """Logins over HTTP: passwords, tokens, signatures, and rights that change."""
 
-import asyncio
 import base64
 import itertools
 from collections.abc import Iterator
@@ -9,6 +8,10 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from oms.controls import SOCKET
+from oms.gateways.http.control_client import ControlClient
+from oms.local.control_server import ControlServer
+from oms.local.controls import Controls
 from oms.messages.admin_commands import Grant, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
@@ -147,17 +150,15 @@ def test_who_signs_a_login_hears_why_that_was_not_enough() -> None:
 
 def test_a_demo_is_shown_to_who_is_known(tmp_path: Path) -> None:
     async def scenario(api: ServedApi) -> None:
-        async def answer(_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            writer.write(b'{"lost": "0"}\n')
-            writer.close()
-
-        async with await asyncio.start_unix_server(answer, tmp_path / "demo"):
+        assert (await api.call("GET", "/v1/demo")).status == 200  # The body is null.
+        demo = ControlServer(Controls(tmp_path, {}), demo={"demo-audit": lambda: {"lost": "0"}})
+        async with demo.listening(tmp_path):
             assert (await api.call("GET", "/v1/demo")).status == 401
             await api.log_in()
             said = await api.call("GET", "/v1/demo")
             assert (said.status, said.body) == (200, {"lost": "0"})
 
-    play(scenario, demo=tmp_path / "demo")
+    play(scenario, controls=ControlClient(tmp_path / SOCKET, start=pytest.fail))
 
 
 def test_a_token_is_renewed_for_twelve_hours() -> None:
