@@ -165,14 +165,17 @@ class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         protocol: The protocol of the user's session. With OUCH, the user also gets a session for
             the protocol of each other gateway.
         cancel_on_disconnect: Whether the session's orders are canceled when it is logged out.
+        role: The user's role in remote administration: admin, risk (the risk officer of the user's
+            participant) or read (an auditor). A user with a role needs no account.
     """
 
     name: Annotated[str, Meta(min_length=1, max_length=6)]
     participant: str
     password: Annotated[str, Meta(min_length=1, max_length=10)]
-    accounts: list[str]
+    accounts: list[str] = []
     protocol: str = "OUCH"
     cancel_on_disconnect: bool = False
+    role: str = ""
 
 
 class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -1,6 +1,6 @@
 """Decimal text to the venue's integers (10^-4 of a unit) and back; nothing is rounded. Pure."""
 
-from decimal import Decimal, InvalidOperation
+from decimal import Context, Decimal, Inexact, InvalidOperation
 from typing import Final
 
 from oms.bounds import MONEY_MAX
@@ -8,6 +8,8 @@ from oms.bounds import MONEY_MAX
 SCALE: Final = 4
 RATE_SCALE: Final = 8
 UNIT: Final = 10**SCALE
+_DIGITS_MAX: Final = 40  # No field holds as much, and a huge exponent would take long to convert.
+_EXACT: Final = Context(prec=2 * _DIGITS_MAX, traps=[Inexact, InvalidOperation])
 
 
 def to_units(text: str, what: str) -> int:
@@ -39,9 +41,14 @@ def to_currency_rate(text: str, what: str) -> int:
 
 def _scaled(text: str, what: str, scale: int) -> int:
     try:
-        scaled = Decimal(text).scaleb(scale)
+        number = Decimal(text)
+        if number and number.adjusted() > _DIGITS_MAX:
+            raise ValueError(f"{what}: the number is out of range")
+        scaled = number.scaleb(scale, _EXACT)
     except InvalidOperation:
         raise ValueError(f"{what}: {text!r} is not a decimal number") from None
+    except Inexact:
+        scaled = Decimal("NaN")
     if not scaled.is_finite() or scaled != scaled.to_integral_value():
         raise ValueError(f"{what}: {text!r} is not a multiple of {Decimal(1).scaleb(-scale):f}")
     return int(scaled)

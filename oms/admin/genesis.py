@@ -55,6 +55,7 @@ ADMIN_SESSION_ID: Final = 1
 OWN_ACCOUNT: Final = (
     Entitlement.ENTER | Entitlement.CANCEL | Entitlement.DROP_COPY | Entitlement.READ
 )
+ROLES: Final = {"admin": Entitlement.ADMIN, "risk": Entitlement.RISK, "read": Entitlement.READ}
 Hashed = Callable[[str], tuple[bytes, bytes]]  # makes a password's salt and hash
 
 
@@ -281,7 +282,20 @@ def _user_commands(
             )
         )
         grants += [ac.Grant(*UNSIGNED, number, firm, OWN_ACCOUNT) for firm in firms]
+        if user.role:
+            grants.append(ac.Grant(*UNSIGNED, number, 0, _role_of(user)))
     return [*added, *sessions, *grants]
+
+
+def _role_of(user: UserConfig) -> Entitlement:
+    if user.role not in ROLES:
+        raise ValueError(f"user {user.name}, role: {user.role!r} is not one of {', '.join(ROLES)}")
+    if Protocol[user.protocol] not in {Protocol.OUCH, Protocol.HTTP}:
+        raise ValueError(
+            f"user {user.name}, role: a role requires an HTTP session, so the protocol must be"
+            " OUCH or HTTP"
+        )
+    return ROLES[user.role]
 
 
 def sessions_for(

@@ -30,6 +30,11 @@ def wrong(what: str, why: str, field: str = "") -> InvalidField:
     return error
 
 
+def nothing_named(words: str) -> InvalidField:
+    why = f"at least one option is required; `oms admin {words} --help` lists the options"
+    return wrong("no change was specified", why)
+
+
 @contextlib.contextmanager
 def usable(what: str, field: str = "") -> Iterator[None]:
     """Convert a ValueError about a field to an InvalidField."""

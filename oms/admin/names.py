@@ -54,14 +54,25 @@ class Names:
 
     def participants(self) -> dict[int, str]:
         """Return the participants' names by number."""
+        if not self.directory.participants:
+            raise CommandRejected(
+                what="the venue does not report the names of its participants",
+                why="the leader runs an older release than this command",
+                do="complete the upgrade with `oms cluster restart`, and repeat the command",
+                read="docs/upgrades.md",
+            )
         return {one.participant_id: one.name.strip(BLANKS) for one in self.directory.participants}
 
     def participant_id(self, text: str) -> int:
         """Find a participant by its name or number."""
-        known = self.participants()
-        if text.isascii() and text.isdigit():
+        is_number = text.isascii() and text.isdigit()
+        if is_number and not self.directory.participants:
             return int(text)
-        found = [number for number, name in known.items() if name == text]
+        known = self.participants()
+        if is_number and int(text) not in known:
+            why = f"the participants have the numbers 1 to {max(known)}"
+            raise wrong(f"there is no participant {text}", why, "participant")
+        found = [int(text)] if is_number else [one for one in known if known[one] == text]
         if len(found) > 1:
             why = f"specify the participant by its number, one of {found}"
             raise wrong(f"{len(found)} participants are named {text}", why, "participant")
@@ -99,7 +110,10 @@ def units(text: str, field: str) -> int:
 
 def quantity_of(text: str, instrument: views.InstrumentView, field: str) -> int:
     with usable("invalid quantity", field):
-        return to_quantity(text, "quantity", instrument.quantity_scale)
+        quantity = to_quantity(text, "quantity", instrument.quantity_scale)
+        if abs(quantity) >> 63:
+            raise ValueError("quantity: the number is out of range")
+        return quantity
 
 
 def price_of(text: str, instrument: views.InstrumentView, field: str) -> int:

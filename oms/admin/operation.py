@@ -20,7 +20,9 @@ from typing import Annotated, ClassVar, Generic, NamedTuple, TypeVar
 import msgspec
 from msgspec import Meta
 
+from oms.admin.invalid import wrong
 from oms.admin.names import Names
+from oms.admin.refused_commands import field_of, unfit
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
 
@@ -94,6 +96,16 @@ class Plan(Generic[_R_co]):
 
     steps: Sequence[Step]
     details: _R_co  # The result without its message.
+
+    def __post_init__(self) -> None:
+        """Reject a number that does not fit its command, before any command is sent."""
+        for command in self.commands:
+            if name := unfit(command):
+                raise wrong(
+                    f"cannot send the command {type(command).__name__}",
+                    f"{name.replace('_', ' ')}: the number is out of range",
+                    field_of(name),
+                )
 
     @property
     def commands(self) -> list[AdminCommand]:

@@ -87,6 +87,13 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "cost": "must be in range, and is not allowed for a withdrawal",
     "to_account_id": "must differ from the source account, and is only allowed for a transfer",
 }
+_OPERATION_FIELDS: Final = {
+    "call_ns": "seconds", "client_order_ids_max": "client_order_ids", "defaults": "follow",
+    "duplicate_window_ns": "duplicate_window_ms", "dynamic_bps": "dynamic", "firm": "account",
+    "last_price": "price", "maker_rate": "maker", "new_shares": "ratio", "old_shares": "ratio",
+    "quantity_scale": "decimals", "rate_window_ns": "rate_window_ms", "schedule_id": "schedule",
+    "static_bps": "static", "taker_rate": "taker", "to_account_id": "target",
+}  # fmt: skip
 
 _BLANKS: Final = "\0 "
 _U64_MAX: Final = (1 << 64) - 1
@@ -119,6 +126,11 @@ def explain(
     elif directory is not None:
         said = list(_other_complaints(command, reason, directory))
     return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'no further detail')}"
+
+
+def field_of(command_field: str) -> str:
+    """Return the usual name that operations have for a field of a command."""
+    return _OPERATION_FIELDS.get(command_field, command_field)
 
 
 def unfit(command: ac.AdminCommand) -> str:
@@ -188,6 +200,8 @@ def _other_complaints(
         yield "trades from before a stock split or a change of scales cannot be busted"
         if directory.restored_ns:
             yield "trades from before a restore cannot be busted"
+    elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.UNKNOWN_ID:
+        yield f"there is no open order {command.order_id}; it may have been filled or canceled"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:
         name = command.name.decode("latin-1").strip(_BLANKS)
         yield f"another session of this protocol is already named {name}"

@@ -426,6 +426,17 @@ class Totals(msgspec.Struct, frozen=True, array_like=True):
     applied_index: int = 0  # where they were read
     currencies: list[CurrencyTotals] = []  # by currency_id, from 1
 
+    @property
+    def is_balanced(self) -> bool:
+        """Whether the accounts hold exactly what was issued, and the holds match the orders."""
+        return all(
+            (one.cash_issued, one.hold_total) == (one.cash_total, one.hold_of_orders)
+            for one in self.currencies
+        ) and all(
+            self.shares_issued.get(number, 0) == self.shares_total.get(number, 0)
+            for number in self.shares_issued.keys() | self.shares_total.keys()
+        )
+
 
 def print_with_scale(view: LevelView | PositionView, quantity_scale: int) -> None:
     """Make a view print with its instrument's decimals.

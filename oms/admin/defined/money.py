@@ -30,9 +30,10 @@ class Posted(Result, frozen=True, kw_only=True):
 
     Attributes:
         is_repeat: Whether it had no effect, because it had already been applied with its key.
+            REST does not determine this, and returns null.
     """
 
-    is_repeat: Annotated[bool, Meta(description="Whether it had already been applied.")] = False
+    is_repeat: Annotated[bool | None, Meta(description="It is always null in REST.")] = None
 
 
 class Deposit(Operation[Posted], frozen=True, kw_only=True):

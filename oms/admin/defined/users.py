@@ -8,7 +8,7 @@ from msgspec import Meta
 
 from oms.admin.common_fields import User
 from oms.admin.fields import described
-from oms.admin.genesis import ADMIN_USER_ID, OWN_ACCOUNT, client_session
+from oms.admin.genesis import ADMIN_USER_ID, OWN_ACCOUNT, ROLES, client_session
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS, Names
@@ -19,7 +19,6 @@ from oms.messages import views
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.records import RULES_OF_ACTS
 
-ROLES: Final = {"admin": Entitlement.ADMIN, "risk": Entitlement.RISK, "read": Entitlement.READ}
 _OPERATOR_ID: Final = 1
 
 NewName = Annotated[
@@ -139,6 +138,20 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
         return owners.pop() if owners else _OPERATOR_ID
 
 
+def _other_protocols(directory: views.Directory) -> list[Protocol]:
+    spoken = {view.protocol for view in directory.sessions}
+    return [one for one in (Protocol.FIX, Protocol.HTTP) if one in spoken]
+
+
+def check_new_user(facts: Facts, name: str) -> bool:
+    """Check a new user's name and password, and return whether they fit OUCH."""
+    has_others = bool(_other_protocols(facts.directory))
+    by_ouch = check_login(name, facts.prepared.secret, has_others=has_others)
+    if any(user.name.strip(BLANKS) == name.upper() for user in facts.directory.users):
+        raise wrong("cannot add the user", f"user {name.upper()} already exists", "name")
+    return by_ouch
+
+
 def user_steps(
     facts: Facts,
     name: str,
@@ -149,12 +162,8 @@ def user_steps(
 ) -> list[Step]:
     """Return the steps that add a user, with a session for each protocol of the venue."""
     directory, prepared = facts.directory, facts.prepared
-    spoken = {view.protocol for view in directory.sessions}
-    others = [one for one in (Protocol.FIX, Protocol.HTTP) if one in spoken]
-    by_ouch = check_login(name, prepared.secret, has_others=bool(others))
+    by_ouch, others = check_new_user(facts, name), _other_protocols(directory)
     name, user_id = name.upper(), len(directory.users) + 1
-    if any(user.name.strip(BLANKS) == name for user in directory.users):
-        raise wrong("cannot add the user", f"user {name} already exists", "name")
     first = views.CredentialView(0, CredentialKind.OUCH_PASSWORD, *prepared.ouch_hash)
     commands = [
         ac.AddUser(*UNSIGNED, user_id, participant_id, name.encode(), *prepared.ouch_hash),

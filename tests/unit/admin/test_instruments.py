@@ -8,7 +8,7 @@ from oms.admin.genesis import build_genesis
 from oms.bounds import TICK_ROWS_MAX, TICK_TABLES_MAX
 from oms.config import InstrumentConfig, SettingsError, TickTableConfig, VenueConfig, load
 from oms.reference.engine import Engine
-from tests.unit.local.test_genesis import CLUSTER_ID, NOW_NS, applied, small_config
+from tests.unit.admin.test_genesis import CLUSTER_ID, NOW_NS, applied, small_config
 
 LONG = [f"{10 * n}:0.05" for n in range(TICK_ROWS_MAX)]
 KEYS = f"""

@@ -9,7 +9,7 @@ from oms.bounds import FEE_SCHEDULES_MAX
 from oms.config import FeesConfig, SettingsError, VenueConfig, load
 from oms.messages.views import FeeView
 from oms.reference.engine import Engine
-from tests.unit.local.test_genesis import CLUSTER_ID, NOW_NS, applied, small_config
+from tests.unit.admin.test_genesis import CLUSTER_ID, NOW_NS, applied, small_config
 
 KEYS = """
 participants = ["NORTH"]

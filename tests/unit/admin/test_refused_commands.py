@@ -10,7 +10,7 @@ from oms.bounds import COLLAR_TICKS_MAX, FEE_RATE_MAX, MONEY_MAX, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
-from tests.unit.local.test_admin import FakeVenue, session
+from tests.unit.admin.test_session import FakeVenue, session
 
 U = (0, 0, 0, 0)
 _BLANKS = "\0 "

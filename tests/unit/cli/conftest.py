@@ -7,7 +7,7 @@ import pytest
 
 from oms.cli.admin import administrator
 from oms.messages.admin_commands import AddParticipant
-from tests.unit.local.test_admin import FakeVenue, session
+from tests.unit.admin.test_session import FakeVenue, session
 
 FIRST = {1: "VENUE", 2: "ONE", 3: "TWO", 4: "THREE", 5: "FOUR", 6: "FIVE"}
 

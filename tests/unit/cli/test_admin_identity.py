@@ -12,8 +12,8 @@ from oms.messages.admin_commands import AddUser, SetCredential
 from oms.messages.enums import CredentialKind, FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.passwords import is_right_password
 from oms.messages.views import UserView
+from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin, refused
-from tests.unit.local.test_admin import FakeVenue, session
 
 FIX = Gateway("fix", "f1")
 

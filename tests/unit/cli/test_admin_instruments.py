@@ -4,8 +4,8 @@ import pytest
 
 from oms.messages.admin_commands import EndDay, SetPhase
 from oms.messages.enums import Phase
+from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin
-from tests.unit.local.test_admin import FakeVenue, session
 
 ADD = ("instrument", "add", "YEW", "--reference-price", "25")
 

@@ -11,8 +11,8 @@ from oms.link.directory import DirectoryIndex
 from oms.local.gateway_kinds import Gateway
 from oms.messages.admin_commands import AddUser, AdminMassCancel, SetKill, SetRisk, StartDay
 from oms.messages.enums import Protocol, SessionOption
+from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin, refused
-from tests.unit.local.test_admin import FakeVenue, session
 
 FIX = Gateway("fix", "f1")
 

@@ -13,8 +13,8 @@ from oms.local.folder import DataFolder, GatewayAddress, VenueFile
 from oms.local.processes import Release
 from oms.messages import link
 from oms.messages.records import RULES_KNOWN
-from tests.unit.local import test_admin
-from tests.unit.local.test_admin import FakeVenue
+from tests.unit.admin import test_session
+from tests.unit.admin.test_session import FakeVenue
 from tests.unit.local.test_health import status
 
 NEW = Release("1.0.0", 99)
@@ -64,7 +64,7 @@ class Venue(FakeVenue):
 def venue(monkeypatch: pytest.MonkeyPatch) -> Venue:
     """A venue with rule version 4."""
     monkeypatch.setattr(genesis, "RULE_VERSION", 4)
-    monkeypatch.setattr(test_admin, "genesis", test_admin.genesis.__wrapped__)
+    monkeypatch.setattr(test_session, "genesis", test_session.genesis.__wrapped__)
     made = Venue()
     monkeypatch.setattr(work, "check_majority", lambda _: None)
     monkeypatch.setattr(work, "silent_gateways", lambda _: made.silent)

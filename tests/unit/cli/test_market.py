@@ -13,7 +13,7 @@ from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import Phase
 from oms.timetable.timetable_file import suspension
 from tests.support.timetables import EXCHANGE, at, written
-from tests.unit.local.test_admin import FakeVenue, session
+from tests.unit.admin.test_session import FakeVenue, session
 
 MONDAY = (2026, 9, 21)  # the venue's first day, which is open and CONTINUOUS
 

@@ -5,8 +5,8 @@ from typer.testing import CliRunner
 
 from oms.admin.suggestions import there_are
 from oms.cli.main import app
+from tests.unit.admin.test_session import FakeVenue
 from tests.unit.cli.typed import refused
-from tests.unit.local.test_admin import FakeVenue
 
 
 @pytest.mark.parametrize(

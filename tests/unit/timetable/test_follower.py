@@ -26,8 +26,8 @@ from oms.timetable.timetable_file import suspension
 from tests.support.crash_load import new_seed
 from tests.support.prometheus import values
 from tests.support.timetables import EXCHANGE, NIGHT, at, timetable, written
-from tests.unit.local import test_admin as admin
-from tests.unit.local.test_admin import FakeVenue
+from tests.unit.admin import test_session as admin
+from tests.unit.admin.test_session import FakeVenue
 
 MONDAY = (2026, 9, 21)  # the first day of the venue, which is open and CONTINUOUS
 DAY = ["PRE_OPEN", "OPENING_AUCTION", "CONTINUOUS", "CLOSING_AUCTION", "CLOSED", "END"]

@@ -1,0 +1,360 @@
+"""The operations that add and change instruments and their tick sizes."""
+
+import re
+from collections import Counter
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from oms.admin.common_fields import Currency, Symbol
+from oms.admin.decimals import SCALE
+from oms.admin.defined.trading import PHASES, phase_named
+from oms.admin.fields import U32_MAX, described
+from oms.admin.instruments import UNSIGNED, add_instrument, set_table
+from oms.admin.invalid import nothing_named, usable, wrong
+from oms.admin.limits_and_fees import smallest_units
+from oms.admin.names import BLANKS, price_of, quantity_of
+from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
+from oms.config import InstrumentConfig
+from oms.messages import admin_commands as ac
+from oms.messages.enums import Phase
+from oms.messages.views import Directory
+
+_GROUP: Final = "Instruments"
+_BPS_MAX: Final = 10_000
+_EXAMPLE_LIMIT: Final = 100
+_FIELD_IN_MESSAGE: Final = re.compile(
+    r", (lot_size|tick_size|reference_price|price collar|market collar):"
+)
+
+ReferencePrice = Annotated[
+    str,
+    described(
+        "The price from which collars are measured until the first trade, in currency units (new"
+        " instrument: 0, which means none).",
+        is_decimal=True,
+    ),
+]
+TickSize = Annotated[
+    str,
+    described("The price increment, in currency units (new instrument: 0.01).", is_decimal=True),
+]
+LotSize = Annotated[
+    str, described("The quantity increment, in shares (new instrument: 1).", is_decimal=True)
+]
+PriceCollarBps = Annotated[
+    int,
+    described(
+        "Reject limit orders priced more than this many basis points from the last price (new"
+        " instrument: 0, which means no collar).",
+        ge=0,
+        le=_BPS_MAX,
+    ),
+]
+PriceCollarTicks = Annotated[
+    int,
+    described(
+        "The collar for limit orders in ticks, instead of --price-collar-bps.", ge=0, le=U32_MAX
+    ),
+]
+MarketCollarBps = Annotated[
+    int,
+    described(
+        "Let market orders trade at most this many basis points from the last price (new"
+        " instrument: 500).",
+        ge=0,
+        le=_BPS_MAX,
+    ),
+]
+MarketCollarTicks = Annotated[
+    int,
+    described(
+        "The collar for market orders in ticks, instead of --market-collar-bps.", ge=0, le=U32_MAX
+    ),
+]
+Decimals = Annotated[
+    int,
+    described(
+        "The number of decimal places of quantities. Prices have 4 minus this number.",
+        ge=0,
+        le=SCALE,
+    ),
+]
+TableName = Annotated[str, described("The tick table's name, up to 8 characters.")]
+
+
+class _Parameters(Definition, frozen=True, kw_only=True):
+    """The trading parameters of an instrument. None means that one was not given."""
+
+    reference_price: ReferencePrice | None = None
+    tick_size: TickSize | None = None
+    lot_size: LotSize | None = None
+    price_collar_bps: PriceCollarBps | None = None
+    price_collar_ticks: PriceCollarTicks | None = None
+    market_collar_bps: MarketCollarBps | None = None
+    market_collar_ticks: MarketCollarTicks | None = None
+
+
+class InstrumentAdded(Result, frozen=True, kw_only=True):
+    """The result of adding an instrument.
+
+    Attributes:
+        instrument_id: The instrument's number.
+    """
+
+    instrument_id: Annotated[int, Meta(description="The instrument's number.")]
+
+
+class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_only=True):
+    """Add an instrument.
+
+    Example: oms admin instrument add YEW --reference-price 25.00 --tick-size 0.01
+    """
+
+    about = About(
+        name="add-instrument", words="instrument add", group=_GROUP, arguments=("symbol",)
+    )
+
+    symbol: Symbol
+    phase: (
+        Annotated[
+            str,
+            described(
+                "The initial phase (default: the phase of most other instruments, or CLOSED between"
+                " trading days).",
+                choices=PHASES,
+            ),
+        ]
+        | None
+    ) = None
+    currency: Currency | None = None
+    decimals: Decimals = 0
+
+    def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
+        directory, defaults = facts.directory, InstrumentConfig(self.symbol)
+        phase = _market_phase(directory) if self.phase is None else phase_named(self.phase)
+        config = InstrumentConfig(
+            symbol=self.symbol,
+            reference_price=self.reference_price or defaults.reference_price,
+            tick_size=self.tick_size or defaults.tick_size,
+            lot_size=self.lot_size or defaults.lot_size,
+            price_collar_bps=self.price_collar_bps or 0,
+            price_collar_ticks=self.price_collar_ticks or 0,
+            market_collar_bps=self.market_collar_bps,
+            market_collar_ticks=self.market_collar_ticks or 0,
+            quantity_scale=self.decimals,
+            phase=phase.name,
+        )
+        number = len(directory.instruments) + 1
+        currency_id = facts.names.currency(self.currency).currency_id
+        try:
+            command = add_instrument(config, number, currency_id=currency_id)
+        except ValueError as error:
+            match = _FIELD_IN_MESSAGE.search(str(error))
+            field = "symbol" if match is None else match[1].replace(" collar", "_collar_ticks")
+            raise wrong("cannot add the instrument", str(error), field) from error
+        state = f"its phase is {phase.name}"
+        if phase is Phase.CONTINUOUS:
+            is_open = directory.is_day_open
+            state = "trading is open" if is_open else "trading opens when a trading day starts"
+        return Plan(
+            [Step([command], f"added instrument {number} {self.symbol}: {state}")],
+            InstrumentAdded(instrument_id=number, notes=_unit_notes(self.symbol, self.decimals)),
+        )
+
+
+def _market_phase(directory: Directory) -> Phase:
+    """Return the phase of most instruments, or CLOSED while no day is open."""
+    if not directory.is_day_open:
+        return Phase.CLOSED
+    phases = Counter(one.phase for one in directory.instruments)
+    return Phase(max(phases, key=phases.__getitem__, default=Phase.CONTINUOUS))
+
+
+def _unit_notes(symbol: str, decimals: int) -> tuple[str, ...]:
+    note = smallest_units(_EXAMPLE_LIMIT, [InstrumentConfig(symbol, quantity_scale=decimals)])
+    return (note,) if note else ()
+
+
+class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
+    """Change an instrument's tick size, lot size or collars.
+
+    This command also sets the reference price. Omitted options keep their values, and open
+    orders are not affected. --tick-size replaces the instrument's tick table.
+
+    Example: oms admin instrument set ALDER --lot-size 10
+    """
+
+    about = About(
+        name="set-instrument", words="instrument set", group=_GROUP, arguments=("symbol",)
+    )
+
+    symbol: Symbol
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        if self == SetInstrument(symbol=self.symbol):
+            raise nothing_named(self.about.words)
+        now = facts.names.instrument(self.symbol)
+        steps, tick = [], now.tick_size
+        if self.tick_size is not None:
+            tick = price_of(self.tick_size, now, "tick_size")
+            sentence = f"{self.symbol} has a tick size of {self.tick_size}"
+            steps.append(Step([ac.SetTicks(*UNSIGNED, 0, now.instrument_id, tick)], sentence))
+        if self == SetInstrument(symbol=self.symbol, tick_size=self.tick_size):
+            return Plan(steps, Result())
+        price_bps, price_ticks = _collar(
+            (self.price_collar_bps, self.price_collar_ticks),
+            (now.price_collar_bps, now.price_collar_ticks),
+        )
+        market_bps, market_ticks = _collar(
+            (self.market_collar_bps, self.market_collar_ticks),
+            (now.market_collar_bps, now.market_collar_ticks),
+        )
+        lot, reference = self.lot_size, self.reference_price
+        command = ac.SetInstrument(
+            *UNSIGNED,
+            now.instrument_id,
+            lot_size=quantity_of(lot, now, "lot_size") if lot else now.lot_size,
+            tick_size=tick,
+            reference_price=(
+                now.reference_price
+                if reference is None
+                else price_of(reference, now, "reference_price")
+            ),
+            price_collar_bps=price_bps,
+            market_collar_bps=market_bps,
+            price_collar_ticks=price_ticks,
+            market_collar_ticks=market_ticks,
+        )
+        return Plan([*steps, Step([command], f"changed instrument {self.symbol}")], Result())
+
+
+def _collar(given: tuple[int | None, int | None], now: tuple[int, int]) -> tuple[int, int]:
+    """Return the given collar as basis points and ticks, or else the present one."""
+    return now if given == (None, None) else (given[0] or 0, given[1] or 0)
+
+
+class SetDecimals(Operation[Result], frozen=True, kw_only=True):
+    """Set the number of decimal places of quantities.
+
+    Prices then have 4 minus this number of decimal places. The instrument must be halted or
+    closed, and must have no open orders and no tick table. Positions and prices keep their
+    value. Quantity limits are not converted and count the new smallest unit, so set them again.
+
+    Example: oms admin instrument scales ALDER 2
+    """
+
+    about = About(
+        name="set-decimals",
+        words="instrument scales",
+        group=_GROUP,
+        arguments=("symbol", "decimals"),
+        is_destructive=True,
+    )
+
+    symbol: Symbol
+    decimals: Decimals
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        one, decimals = facts.names.instrument(self.symbol).instrument_id, self.decimals
+        return one_step(
+            f"{self.symbol}: quantities have {decimals} decimal places, and prices have"
+            f" {SCALE - decimals}",
+            ac.SetScales(*UNSIGNED, one, SCALE - decimals, decimals),
+            notes=_unit_notes(self.symbol, decimals),
+        )
+
+
+class SetLastPrice(Operation[Result], frozen=True, kw_only=True):
+    """Set an instrument's last trade price.
+
+    Collars and price bands are measured from this price. It can be set while orders are open.
+
+    Example: oms admin instrument price ALDER 28.60
+    """
+
+    about = About(
+        name="set-last-price", words="instrument price", group=_GROUP, arguments=("symbol", "price")
+    )
+
+    symbol: Symbol
+    price: Annotated[
+        str, described("The price, in currency units (0: no trade yet).", is_decimal=True)
+    ]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        now = facts.names.instrument(self.symbol)
+        facts.names.require_rules(ac.RULES_OF_LAST_PRICE)
+        command = ac.SetLastPrice(*UNSIGNED, now.instrument_id, price_of(self.price, now, "price"))
+        return one_step(f"{self.symbol}: the last price is {self.price}", command)
+
+
+class SetTickTable(Operation[Result], frozen=True, kw_only=True):
+    """Add or replace a tick table.
+
+    The rows 0:0.01 1:0.05 mean a tick size of 0.01 below a price of 1.00, and of 0.05 from
+    1.00. The table applies immediately to every instrument that uses it. Open orders are not
+    affected.
+
+    Example: oms admin ticks table SMALL 0:0.01 1:0.05
+    """
+
+    about = About(
+        name="set-tick-table", words="ticks table", group=_GROUP, arguments=("name", "rows")
+    )
+
+    name: TableName
+    rows: Annotated[
+        list[str],
+        described("Rows of the form PRICE:TICK, in ascending order. The first price must be 0."),
+    ]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        tables = facts.directory.tick_tables
+        known = {table.name.strip(BLANKS): table.table_id for table in tables}
+        number = known.get(self.name, len(tables) + 1)
+        with usable("invalid tick table", "name"):
+            set_table(number, self.name, ["0:1"])
+        with usable("invalid tick table", "rows"):
+            commands = set_table(number, self.name, self.rows)
+        steps = []
+        for command in commands:
+            so_far = ", ".join(self.rows[: command.first_row + len(command.rows)])
+            steps.append(Step([command], f"tick table {number} {self.name}: {so_far}"))
+        return Plan(steps, Result())
+
+
+class AssignTickTable(Operation[Result], frozen=True, kw_only=True):
+    """Assign a tick table to an instrument.
+
+    Example: oms admin ticks follow ALDER SMALL
+    """
+
+    about = About(
+        name="assign-tick-table", words="ticks follow", group=_GROUP, arguments=("symbol", "name")
+    )
+
+    symbol: Symbol
+    name: TableName
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        number = facts.names.tick_table(self.name).table_id
+        command = ac.SetTicks(*UNSIGNED, number, facts.names.instrument(self.symbol).instrument_id)
+        return one_step(f"{self.symbol} uses tick table {self.name}", command)
+
+
+class SetTickSize(Operation[Result], frozen=True, kw_only=True):
+    """Set one tick size for all prices of an instrument.
+
+    Example: oms admin ticks single ALDER 0.05
+    """
+
+    about = About(
+        name="set-tick-size", words="ticks single", group=_GROUP, arguments=("symbol", "tick_size")
+    )
+
+    symbol: Symbol
+    tick_size: Annotated[str, described("The tick size, in currency units.", is_decimal=True)]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        return SetInstrument(symbol=self.symbol, tick_size=self.tick_size).plan(facts)

@@ -1,0 +1,330 @@
+"""The operations that set the risk limits of accounts and sessions."""
+
+from collections.abc import Iterable, Sequence
+from typing import Annotated, Final
+
+from oms.admin.common_fields import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
+from oms.admin.decimals import quantity_text, to_money
+from oms.admin.fields import I64_MAX, U32_MAX, described
+from oms.admin.instruments import UNSIGNED
+from oms.admin.invalid import nothing_named, usable, wrong
+from oms.admin.limits_and_fees import smallest_units
+from oms.admin.names import BLANKS, Names, units
+from oms.admin.operation import (
+    About,
+    Definition,
+    Facts,
+    Operation,
+    Plan,
+    Read,
+    Result,
+    Role,
+    one_step,
+)
+from oms.messages import admin_commands as ac
+from oms.messages import link, views
+from oms.messages.enums import DayLimit, LimitOption, RiskField, RiskScope, ShortSale
+from oms.messages.records import RULES_OF_LINKS
+from oms.messages.trips import trip_of
+
+_DEFAULT: Final = "default"
+_RATE_WINDOW_MS: Final = 1_000
+_MS_NS: Final = 1_000_000
+_MS_MAX: Final = I64_MAX // _MS_NS
+FIELDS: Final = {
+    "max-order-qty": RiskField.MAX_ORDER_QTY,
+    "max-order-value": RiskField.MAX_ORDER_VALUE,
+    "long-limit": RiskField.LONG_LIMIT,
+    "short-limit": RiskField.SHORT_LIMIT,
+    "order-rate": RiskField.ORDER_RATE,
+    "duplicate-window": RiskField.DUPLICATES,
+    "max-open-orders": RiskField.OPEN_ORDERS,
+    "max-exposure": RiskField.EXPOSURE,
+    "short-sale": RiskField.SHORT_SALE,
+}
+_DAY_FIELDS: Final = {
+    "max-day-loss": DayLimit.LOSS,
+    "max-day-value": DayLimit.VALUE,
+    "max-day-fills": DayLimit.FILLS,
+}
+
+RiskAccount = Annotated[
+    str, described("The account to change, or `default` for the defaults of all accounts.")
+]
+RiskUser = Annotated[
+    str,
+    described("The user whose sessions to change, or `default` for the defaults of all sessions."),
+]
+OpenOrders = Annotated[
+    int, described("The maximum number of open orders (0: no limit).", ge=0, le=U32_MAX)
+]
+Exposure = Annotated[
+    str,
+    described(
+        "The maximum total value of open orders, in the venue's first currency (0: no limit).",
+        is_decimal=True,
+    ),
+]
+OrderRate = Annotated[
+    int, described("The rate limit, in requests per rate window (0: no limit).", ge=0, le=U32_MAX)
+]
+CancelReserve = Annotated[
+    int,
+    described(
+        "With --order-rate: how many of its requests are reserved for cancels (default: 0).",
+        ge=0,
+        le=U32_MAX,
+    ),
+]
+RateWindow = Annotated[
+    int,
+    described(
+        "With --order-rate: the length of the rate window in milliseconds (default:"
+        f" {_RATE_WINDOW_MS}).",
+        ge=1,
+        le=_MS_MAX,
+    ),
+]
+DuplicateWindow = Annotated[
+    int,
+    described(
+        "Reject an order that repeats another within this many milliseconds (0: no check).",
+        ge=0,
+        le=_MS_MAX,
+    ),
+]
+AllowsShortSale = Annotated[
+    bool, described("Whether short sales are allowed.", flags=("--short-sale/--no-short-sale",))
+]
+DayLoss = Annotated[
+    str,
+    described(
+        "The daily limit on realized loss plus fees, in the venue's first currency (0: no limit).",
+        is_decimal=True,
+    ),
+]
+DayValue = Annotated[
+    str,
+    described(
+        "The daily limit on the value of all fills, in the venue's first currency (0: no limit).",
+        is_decimal=True,
+    ),
+]
+DayFills = Annotated[
+    int, described("The daily limit on the number of fills (0: no limit).", ge=0, le=I64_MAX)
+]
+Follow = Annotated[
+    str,
+    described("Reset these limits to the venue's defaults, for example order-rate,max-exposure."),
+]
+
+
+class _Sizes(Definition, frozen=True, kw_only=True):
+    """The order size and position limits. None keeps the present value."""
+
+    max_order_qty: OrderQty | None = None
+    max_order_value: OrderValue | None = None
+    long_limit: LongLimit | None = None
+    short_limit: ShortLimit | None = None
+
+    def _unit_notes(self, directory: views.Directory) -> tuple[str, ...]:
+        return unit_notes((self.max_order_qty, self.long_limit, self.short_limit), directory)
+
+
+class SetLimits(_Sizes, Operation[Result], frozen=True, kw_only=True):
+    """Set an account's order size and position limits.
+
+    Omitted options keep their values. Open orders are not affected.
+
+    Example: oms admin limits GST --max-order-qty 10000
+    """
+
+    about = About(
+        name="set-limits",
+        words="limits",
+        group="Risk controls",
+        arguments=("account",),
+        role=Role.RISK,
+    )
+
+    account: Account
+
+    def reads(self, names: Names) -> Sequence[Read]:
+        return [account_read(names, names.account(self.account).account_id)]
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        if self == SetLimits(account=self.account):
+            raise nothing_named(self.about.words)
+        (now,), value = facts.views(views.AccountView), self.max_order_value
+        command = ac.SetLimits(
+            *UNSIGNED,
+            now.account_id,
+            now.max_order_qty if self.max_order_qty is None else self.max_order_qty,
+            now.max_order_value if value is None else units(value, "max_order_value"),
+            now.long_limit if self.long_limit is None else self.long_limit,
+            now.short_limit if self.short_limit is None else self.short_limit,
+        )
+        sentence = f"changed the limits of account {self.account}"
+        return one_step(sentence, command, notes=self._unit_notes(facts.directory))
+
+
+class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
+    """Set rate limits, daily limits and other risk limits.
+
+    Specify either --account or --user. Sessions only have --order-rate, with its reserve and
+    window, and --max-open-orders. Omitted limits keep their values. An account that reaches a
+    daily limit can only reduce its positions.
+
+    Example: oms admin set-risk --account GST --order-rate 100
+    """
+
+    about = About(name="set-risk", words="set-risk", group="Risk controls", role=Role.RISK)
+
+    account: RiskAccount | None = None
+    user: RiskUser | None = None
+    max_open_orders: OpenOrders | None = None
+    max_exposure: Exposure | None = None
+    order_rate: OrderRate | None = None
+    cancel_reserve: CancelReserve | None = None
+    rate_window_ms: RateWindow | None = None
+    duplicate_window_ms: DuplicateWindow | None = None
+    short_sale: AllowsShortSale | None = None
+    max_day_loss: DayLoss | None = None
+    max_day_value: DayValue | None = None
+    max_day_fills: DayFills | None = None
+    follow: Follow = ""
+    cancel: Cancel = False
+
+    def plan(self, facts: Facts) -> Plan[Result]:
+        if (self.account is None) == (self.user is None):
+            raise wrong(
+                "exactly one of --account and --user is required",
+                "the command changes the limits of either an account or a user",
+                "account",
+            )
+        kind, name = (
+            ("user", self.user or "") if self.account is None else ("account", self.account)
+        )
+        scope = RiskScope.SESSION if kind == "user" else RiskScope.ACCOUNT
+        if name == _DEFAULT:
+            ids = [0]
+        elif kind == "user":
+            ids = [one.session_id for one in facts.names.sessions(name)]
+        else:
+            ids = [facts.names.account(name).account_id]
+        commands: list[ac.SetRisk | ac.SetDayLimits] = [self.command(scope, one) for one in ids]
+        daily = self._day_command(ids[0])
+        if daily.fields or daily.defaults:
+            if kind == "user":
+                raise wrong("daily limits require --account", "a user has no daily limits", "user")
+            facts.names.require_rules(RULES_OF_LINKS)
+        commands = [one for one in (*commands, daily) if one.fields or one.defaults]
+        if not commands:
+            raise nothing_named(self.about.words)
+        whose = f"all {kind}s that use the defaults" if name == _DEFAULT else f"{kind} {name}"
+        notes = self._unit_notes(facts.directory)
+        return one_step(f"changed the limits of {whose}", *commands, notes=notes)
+
+    def command(self, scope: RiskScope, scope_id: int) -> ac.SetRisk:
+        """Return the command for all but the daily limits. An omitted limit is 0 in it."""
+        named = (
+            (self.max_order_qty, RiskField.MAX_ORDER_QTY),
+            (self.max_order_value, RiskField.MAX_ORDER_VALUE),
+            (self.long_limit, RiskField.LONG_LIMIT),
+            (self.short_limit, RiskField.SHORT_LIMIT),
+            (self.max_open_orders, RiskField.OPEN_ORDERS),
+            (self.max_exposure, RiskField.EXPOSURE),
+            (self.order_rate, RiskField.ORDER_RATE),
+            (self.duplicate_window_ms, RiskField.DUPLICATES),
+            (self.short_sale, RiskField.SHORT_SALE),
+        )
+        rate = self.order_rate or 0
+        if self.order_rate is None and (self.cancel_reserve, self.rate_window_ms) != (None, None):
+            raise wrong(
+                "--cancel-reserve and --rate-window-ms require --order-rate",
+                "the three values of a rate limit are always set together",
+                "order_rate",
+            )
+        return ac.SetRisk(
+            *UNSIGNED,
+            scope,
+            scope_id,
+            fields=sum(bit for value, bit in named if value is not None),
+            defaults=sum(FIELDS.get(name, 0) for name in self._names_to_follow()),
+            options=LimitOption.CANCEL_BREACHES if self.cancel else 0,
+            short_sale=ShortSale.FORBIDDEN if self.short_sale is False else ShortSale.ALLOWED,
+            max_open_orders=self.max_open_orders or 0,
+            order_rate=rate,
+            cancel_reserve=(self.cancel_reserve or 0) if rate else 0,
+            rate_window_ns=(self.rate_window_ms or _RATE_WINDOW_MS) * _MS_NS if rate else 0,
+            duplicate_window_ns=(self.duplicate_window_ms or 0) * _MS_NS,
+            max_exposure=units(self.max_exposure or "0", "max_exposure"),
+            max_order_qty=self.max_order_qty or 0,
+            max_order_value=units(self.max_order_value or "0", "max_order_value"),
+            long_limit=self.long_limit or 0,
+            short_limit=self.short_limit or 0,
+        )
+
+    def _day_command(self, account_id: int) -> ac.SetDayLimits:
+        """Return the command for the daily limits.
+
+        It is checked here, because the operation must not apply its other limits and then fail.
+        """
+        given = (self.max_day_loss, self.max_day_value, self.max_day_fills)
+        command = ac.SetDayLimits(
+            *UNSIGNED,
+            account_id,
+            fields=sum(bit for bit, one in zip(DayLimit, given, strict=True) if one is not None),
+            defaults=sum(_DAY_FIELDS.get(name, 0) for name in self._names_to_follow()),
+            max_day_loss=_daily_money(self.max_day_loss, "max_day_loss"),
+            max_day_value=_daily_money(self.max_day_value, "max_day_value"),
+            max_day_fills=self.max_day_fills or 0,
+        )
+        if command.defaults & (command.fields if account_id else ~0):
+            raise wrong(
+                "--follow cannot be used here",
+                "it does not apply to a limit that is also being set, or to the defaults"
+                " themselves",
+                "follow",
+            )
+        return command
+
+    def _names_to_follow(self) -> list[str]:
+        names = [name.strip() for name in self.follow.split(",") if name.strip()]
+        known = [*FIELDS, *_DAY_FIELDS]
+        for name in names:
+            if name not in known:
+                why = f"the limits are {', '.join(known)}"
+                raise wrong(f"{name!r} is not a valid limit", why, "follow")
+        return list(dict.fromkeys(names))
+
+
+def _daily_money(text: str | None, field: str) -> int:
+    with usable("invalid daily limit", field):
+        return 0 if text is None else to_money(text, "--" + field.replace("_", "-"))
+
+
+def account_read(names: Names, account_id: int) -> Read:
+    """Return the request for an account's state, which is no older than the directory."""
+    return Read(link.GetAccount(account_id, names.directory.applied_index), views.AccountView)
+
+
+def trip_line(account: views.AccountView) -> str:
+    """Describe the account's trip with its figures. The text is empty if there is no trip."""
+    trip = trip_of(account)
+    return "" if trip is None else f"tripped to close-only by a daily limit: {trip.figures}"
+
+
+def unit_notes(limits: Iterable[int | None], directory: views.Directory) -> tuple[str, ...]:
+    """Explain what the first given quantity limit allows where quantities are not plain shares."""
+    limit = next((limit for limit in limits if limit), None)
+    if limit is None:
+        return ()
+    notes = [smallest_units(limit, directory.instruments)]
+    for one in [one for one in directory.instruments if one.new_shares != one.old_shares][:1]:
+        allowed = quantity_text(one.in_shares(limit), one.quantity_scale)
+        notes.append(
+            f"quantity limits count shares as they were before all splits: {limit:,} allows"
+            f" {allowed} {one.symbol.strip(BLANKS)}"
+        )
+    return tuple(filter(None, notes))
