@@ -85,6 +85,7 @@ class Call(msgspec.Struct, frozen=True):
     signed: bytes  # the signed text; empty: the request has no signature
     peer: str
     within_ms: int = ENTER_WITHIN_MS  # the request takes effect within this time or never
+    headers: Mapping[bytes, bytes] = {}  # HTTP's, by names in lower case
 
     @property
     def asker(self) -> Asker:
@@ -122,6 +123,9 @@ class Route(msgspec.Struct, frozen=True):
     counts_as: str = "reads"  # the user's limit that it counts against; empty: none
     statuses: tuple[int, ...] = (200,)
     problems: tuple[str, ...] = ()
+    roles: tuple[str, ...] = ()  # `handle` requires one of these roles
+    headers: tuple[Mapping[str, object], ...] = ()  # OpenAPI's parameter objects
+    extensions: Mapping[str, object] = {}  # further fields of OpenAPI's operation object
 
     @property
     def summary(self) -> str:

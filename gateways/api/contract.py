@@ -474,3 +474,4 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     needed: str | None = None  # this, `had` and `limit`: the figures behind the refusal, if any
     had: str | None = None
     limit: str | None = None
+    applied: int | None = None  # the commands of a rejected operation that took effect

@@ -33,6 +33,9 @@ CODES: Final[dict[str, Code]] = {
     "NOT_FOUND": Code(404, "The resource was not found"),
     "METHOD_NOT_ALLOWED": Code(405, "The method is not allowed for this path"),
     "WRONG_STATE": Code(409, "The test control is not possible in the venue's present state"),
+    "IDEMPOTENCY_KEY_USED": Code(409, "The idempotency key was used for another request"),
+    "OPERATION_REJECTED": Code(422, "The venue rejected the administrative operation"),
+    "OPERATION_TOO_LARGE": Code(422, "The administrative operation needs too many commands"),
     "NOT_YET": Code(412, "The gateway has not yet received the requested event"),
     "CODED_BODY": Code(415, "The request's Content-Encoding is not supported"),
     "HEADERS_TOO_LARGE": Code(431, "The request's headers are too large"),
@@ -68,6 +71,8 @@ class Refusal(Exception):
     skew_ms: int | None = None
     retry_after_s: int | None = None
     is_replayed: bool = False
+    reason: str | None = None  # the venue's reason, where there are no figures
+    applied: int | None = None  # the commands of an administrative operation that took effect
 
     def __str__(self) -> str:
         return self.detail
@@ -76,6 +81,7 @@ class Refusal(Exception):
         """The exact reason; what was needed, what there was, the limit, where there are such."""
         names = ("reason", "needed", "had", "limit")
         found = {name: getattr(self.measured, name, None) for name in names}
+        found["reason"] = found["reason"] or self.reason
         return {name: value for name, value in found.items() if value is not None}
 
 

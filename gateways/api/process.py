@@ -60,6 +60,21 @@ class ApiProcess(process.GatewayProcess):
         service.venue.past_days.start_writer = lambda: history_on_demand.start_if_allowed(self.data)
         return service
 
+    def newest_api_keys(self) -> bytes | None:
+        """The number of the secret for new API keys, or None if this host has none.
+
+        Only a host with the owner's key creates the first secret, so that all hosts agree on it.
+        """
+        folder = Path(self.settings.keys)
+        is_owners = (folder / keys.secret_file(keys.Role.ADMIN)).exists()
+        has_one = any(one.suffix[1:].isdecimal() for one in folder.glob(f"{keys.API_KEYS}*"))
+        try:
+            return keys.newest_api_keys(folder) if is_owners or has_one else None
+        except OSError:  # A service may not write into its directory of keys.
+            return None
+
+    def time_zone(self) -> str:
+        return read_venue(self.data / VENUE_FILE).time_zone
+
     def _timetable(self) -> Timetable | None:
-        time_zone = read_venue(self.data / VENUE_FILE).time_zone
-        return followed(self.data / f"{TIMETABLE}.toml", time_zone)
+        return followed(self.data / f"{TIMETABLE}.toml", self.time_zone())

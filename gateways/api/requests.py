@@ -136,21 +136,25 @@ class Requests:
     def _deadline_ns(self, within_ms: int) -> int:
         return self.log_ns() + within_ms * NS_PER_MS
 
-    async def _ask(self, named: c.Named | c.NewLink, within_ms: int) -> Outcome:
+    def push(self, request: c.Named | c.NewLink | c.Act, take: Callable[[Answer], None]) -> None:
+        """Send a request, whose answer `take` receives. Raises: Refusal, if nothing was sent."""
         asking = self._asking
         if asking is None or self._link.events.leader.leader_id is None:
             raise Refusal("UNAVAILABLE", "there is no leader; nothing was sent", retry_after_s=1)
+        try:
+            asking.ask(request, take)
+        except NoRoom:
+            text = "too many requests are pending; nothing was sent"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+
+    async def _ask(self, named: c.Named | c.NewLink, within_ms: int) -> Outcome:
         outcome: asyncio.Future[Outcome | None] = self._loop.create_future()
 
         def take(answer: Answer) -> None:
             if not outcome.done():
                 outcome.set_result(self._outcome(answer))
 
-        try:
-            asking.ask(named, take)
-        except NoRoom:
-            text = "too many requests are pending; nothing was sent"
-            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+        self.push(named, take)
         # This costs half as much as asyncio.wait_for, and returns a turn of the loop earlier.
         timer = self._loop.call_later(within_ms / 1000 + OUTCOME_GRACE_S, _end_unanswered, outcome)
         try:

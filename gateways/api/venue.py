@@ -78,16 +78,16 @@ class Venue:
         self.names = Names(directory.views, gateway)
         self.gateway = gateway
         self._link = link
-        self._questions = Questions(link, self.reader)
-        self._live_orders = LiveOrders(self._questions, self.reader, self.past_days)
+        self.questions = Questions(link, self.reader)
+        self._live_orders = LiveOrders(self.questions, self.reader, self.past_days)
         self._channels = ChannelTable(
-            self.reader, self.requests, self._questions, self._live_orders, lambda: self.names, log
+            self.reader, self.requests, self.questions, self._live_orders, lambda: self.names, log
         )
         self._minutes: dict[str, Minutes] = {}  # by symbol
         self.repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
         self.reader.handlers[int(EventKind.DAY_STARTED)] = self._day_started
         self.reader.event_seq = link.events.event_seq
-        self._books = Books(link.events, self._questions, log)
+        self._books = Books(link.events, self.questions, log)
         link.read_events(self._take_events)
         self.directory_changed(directory)
 
@@ -199,7 +199,7 @@ class Venue:
         lot = view.lot_size
         may_be_odd = changed is not None and bool(changed.order_qty % lot or changed.traded % lot)
         if request.order_qty % lot and not may_be_odd:
-            account, _ = await self._questions.ask(GetAccount(account_id), AccountView, self.seq)
+            account, _ = await self.questions.ask(GetAccount(account_id), AccountView, self.seq)
             held = {one.instrument_id: one.qty for one in account.positions}
             may_be_odd = held.get(view.instrument_id, 0) % lot != 0
         return ticks.check(request, view, self.names, may_be_odd=may_be_odd)
@@ -399,7 +399,7 @@ class Venue:
 
     async def account(self, account_id: int, min_seq: int) -> c.Account:
         request = GetAccount(account_id)
-        found, seq = await self._questions.ask(request, AccountView, min_seq)
+        found, seq = await self.questions.ask(request, AccountView, min_seq)
         return describe.account(found, self.names, seq)
 
     def account_id(self, asker: Asker, name: str | None, *, reads: bool = True) -> int:
@@ -454,14 +454,14 @@ class Venue:
         ]
 
     async def _learn_top(self, instrument_id: int) -> None:
-        found, _ = await self._questions.ask(GetBook(instrument_id, 1), BookView)
+        found, _ = await self.questions.ask(GetBook(instrument_id, 1), BookView)
         bid, ask = (side[0].price if side else 0 for side in (found.bids, found.asks))
         self.reader.tops.setdefault(instrument_id, (bid, ask))
 
     async def book(self, symbol: str, depth: int, min_seq: int) -> c.Book:
         """The best levels of a book, from a node."""
         request = GetBook(self.instrument(symbol).instrument_id, depth)
-        found, seq = await self._questions.ask(request, BookView, min_seq)
+        found, seq = await self.questions.ask(request, BookView, min_seq)
         return describe.book(found, self.names, seq)
 
     async def shown_book(self, symbol: str, levels: int) -> c.Book:

@@ -80,7 +80,7 @@ class Endpoint:
             parameters = convert(read_query(asked.query), route.parameters, strict=False)
         call = Call(
             shared.venue, shared.logins, who, asked.path, parameters, self._read_body(asked),
-            signed, asked.peer,
+            signed, asked.peer, headers=asked.headers,
         )  # fmt: skip
         if parameters.min_seq > shared.venue.seq:
             await shared.venue.wait_for_seq(parameters.min_seq)
@@ -144,7 +144,8 @@ def reply_problem(refusal: Refusal, headers: Iterable[Header] = ()) -> Reply:
     problem = c.Problem(
         type=f"/problems/{refusal.code}", title=code.title, status=code.status, code=refusal.code,
         detail=refusal.detail, errors=list(refusal.errors), order=refusal.order,
-        certain_at=refusal.certain_at, skew_ms=refusal.skew_ms, **refusal.figures(),
+        certain_at=refusal.certain_at, skew_ms=refusal.skew_ms, applied=refusal.applied,
+        **refusal.figures(),
     )  # fmt: skip
     more = [PROBLEM, *headers]
     retry_after_s = refusal.retry_after_s or (1 if code.status == 429 else None)

@@ -7,11 +7,13 @@ import sys
 from functools import partial
 from pathlib import Path
 
+from oms.admin.operation import ApiSecrets
 from oms.config import GatewaySettings
 from oms.controls import SOCKET
 from oms.gateways import process
 from oms.gateways.api.own_key import OwnKey
 from oms.gateways.api.process import ApiProcess
+from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
@@ -38,7 +40,7 @@ class Gateway(ApiProcess):
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
             controls=self._controls(), tls=self.certificate, provoked=self.provoked,
-            secret_of=self.secret_of,
+            secret_of=self.secret_of, host=HostFacts(self.time_zone, self._api_secrets),
         )  # fmt: skip
 
     def _controls(self) -> ControlClient | None:
@@ -47,6 +49,10 @@ class Gateway(ApiProcess):
         return ControlClient(
             self.data / "run" / SOCKET, partial(control_on_demand.start, self.data)
         )
+
+    def _api_secrets(self) -> ApiSecrets | None:
+        number = self.newest_api_keys()
+        return None if number is None else ApiSecrets(number, partial(self.secret_of, number))
 
 
 if __name__ == "__main__":

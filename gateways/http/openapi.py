@@ -56,7 +56,7 @@ def describe(routes: tuple[Route, ...]) -> Json:
         inherited = texts.schemas.get(_BASES.get(name, ""), {})
         own = texts.common | inherited | texts.schemas.get(name, {})
         for field, of in schema["properties"].items():
-            of["description"] = own.get(field, "")
+            of["description"] = _declared_description(of) or own.get(field, "")
     asked = {route.takes for route in routes}
     parameters = {route.parameters.__name__ for route in routes}
     for kind in kinds:
@@ -85,13 +85,21 @@ def describe(routes: tuple[Route, ...]) -> Json:
     }
 
 
+def _declared_description(schema: Json) -> str:
+    """The description in a field's annotation, if it is a sentence and not only a format's name."""
+    choices = schema.get("anyOf", [schema])
+    assert isinstance(choices, list)
+    texts = (one.get("description", "") for one in choices)
+    return next((text for text in texts if text.endswith(".")), "")
+
+
 def _describe_defaults(schema: Json) -> None:
     """Move defaults into descriptions: code generators take such fields for always there."""
     properties = schema["properties"]
     assert isinstance(properties, dict)
     for of in properties.values():
         default = of.pop("default", None)
-        if default not in (None, []):
+        if default not in (None, [], {}, ""):
             of["description"] += f" The default is `{json.dumps(default)}`."
 
 
@@ -101,8 +109,13 @@ def _operation(route: Route, schemas: dict[str, Json], texts: Descriptions) -> J
         "summary": route.summary,
         "description": f"{route.description} {_access(route)}".lstrip(),
         "operationId": "_".join((route.method.lower(), *words)),
-        "parameters": [*_path_parameters(route, texts), *_query_parameters(route, schemas)],
+        "parameters": [
+            *_path_parameters(route, texts),
+            *_query_parameters(route, schemas),
+            *route.headers,
+        ],
         "responses": _responses(route),
+        **route.extensions,
     }
     if route.is_open:
         operation["security"] = [{}, {"token": []}]
@@ -115,6 +128,8 @@ def _operation(route: Route, schemas: dict[str, Json], texts: Descriptions) -> J
 
 
 def _access(route: Route) -> str:
+    if route.roles:
+        return f"Requires the role {' or '.join(f'`{role}`' for role in route.roles)}."
     if route.needs is not None:
         return f"Requires the `{route.needs.name}` permission on the account."
     return "Requires no token." if route.is_open else "Requires authentication."

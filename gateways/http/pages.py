@@ -12,6 +12,8 @@ import msgspec
 
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
+from oms.gateways.http.admin.operation_routes import operation_routes
+from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.control_routes import ControlRoutes
 
 _FOLDER: Final = Path(__file__).with_name("web")
@@ -47,7 +49,8 @@ PAGES: Final = {
 @cache
 def openapi_json() -> bytes:
     """The body of `/openapi.json`."""
-    return msgspec.json.encode(openapi.describe((*ROUTES, *ControlRoutes(None).routes)))
+    routes = (*ROUTES, *READ_ROUTES, *operation_routes(None), *ControlRoutes(None).routes)
+    return msgspec.json.encode(openapi.describe(routes))
 
 
 @cache

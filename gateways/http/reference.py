@@ -62,8 +62,8 @@ class _Schema(msgspec.Struct, rename="camel"):
     properties: "dict[str, _Schema]" = {}
     additional_properties: "_Schema | bool" = False
     required: list[str] = []
-    minimum: int | None = None
-    maximum: int | None = None
+    minimum: int | float | None = None
+    maximum: int | float | None = None
     max_length: int | None = None
     default: object = None
 

@@ -33,6 +33,9 @@ from oms.gateways.dialects.alpaca_stream import AlpacaTalk
 from oms.gateways.dialects.binance import BINANCE
 from oms.gateways.dialects.binance_stream import BinanceTalk
 from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
+from oms.gateways.http.admin.operation_routes import operation_routes, why_not_offered
+from oms.gateways.http.admin.performing import NO_HOST, HostFacts, Performer
+from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.control_routes import NO_TEST_VENUE, ControlRoutes
 from oms.gateways.http.demo import answer_of_demo
@@ -74,6 +77,7 @@ class HttpServer:
         tls: Certificate | None = None,
         provoked: Provoked | None = None,
         secret_of: SecretOf,
+        host: HostFacts = NO_HOST,
     ) -> None:
         self.port = 0
         self._service = service
@@ -88,6 +92,9 @@ class HttpServer:
         routes = ROUTES if provoked is None else [with_faults(one, provoked) for one in ROUTES]
         for route in (*routes, *(() if controls is None else ControlRoutes(controls).routes)):
             paths.setdefault(route.path, _Methods()).does[route.method] = Endpoint(route, shared)
+        performer = Performer(service.venue, host)
+        for route in (*READ_ROUTES, *operation_routes(performer)):
+            paths[route.path] = _Methods(**{route.method: Endpoint(route, shared)})
         self._plain = {  # paths without variables, which need no router
             (method.encode(), path.encode()): endpoint.answer
             for path, methods in paths.items()
@@ -309,4 +316,5 @@ async def _not_found(scope: Scope, receive: Receive, send: Send) -> None:
     hint = f"did you mean {likely}?" if likely else "see /docs or /openapi.json for all paths"
     if path in _CONTROL_PATHS:
         hint = NO_TEST_VENUE
+    hint = why_not_offered(path) or hint
     await respond_problem(send, Refusal("NOT_FOUND", f"unknown path {path!r}; {hint}"))

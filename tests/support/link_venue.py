@@ -68,7 +68,7 @@ CONFIG = VenueConfig(
         participants_max=16,
         accounts_max=16,
         users_max=16,
-        sessions_max=16,
+        sessions_max=64,
         positions_max=256,
     ),
 )

@@ -8,7 +8,6 @@ import functools
 import hashlib
 import re
 import secrets
-from collections.abc import Callable
 from typing import Annotated, Final
 
 import msgspec
@@ -58,14 +57,15 @@ class KeyInQuery(NoParameters, frozen=True, kw_only=True):
             str,
             Meta(
                 description="Replaces the header `Idempotency-Key` in a signed request, because a"
-                " signature does not cover headers.",
+                " signature does not cover headers."
             ),
         ]
         | None
     ) = None
 
 
-def operation_routes(performer: Callable[[], Performer]) -> list[Route]:
+def operation_routes(performer: Performer | None) -> list[Route]:
+    """Without a performer, the routes can only be described."""
     return [_route(kind, performer) for kind in OFFERED.values()]
 
 
@@ -77,7 +77,7 @@ def why_not_offered(path: str) -> str:
     return f"only the venue's owner can do this, with `oms admin {kind.about.words}`"
 
 
-def _route(kind: type[Operation[Result]], performer: Callable[[], Performer]) -> Route:
+def _route(kind: type[Operation[Result]], performer: Performer | None) -> Route:
     about, roles = kind.about, ROLES_FOR[kind.about.role]
     takes, answers = _request_type(kind), _response_type(fields.result_type(kind))
 
@@ -89,7 +89,8 @@ def _route(kind: type[Operation[Result]], performer: Callable[[], Performer]) ->
             operation = fields.parse(kind, msgspec.structs.asdict(call.expect(takes)))
         except QuorateError as error:
             raise refusals.of_error(kind, error) from None
-        performed = await performer().perform(call, operation, key)
+        assert performer is not None
+        performed = await performer.perform(call, operation, key)
         return Answer(_response(answers, performed, key), is_repeat=performed.answer.is_repeat)
 
     handle.__doc__ = fields.description(kind)
@@ -146,7 +147,9 @@ def _response_type(result: type[Result]) -> type[msgspec.Struct]:
     declared: list[tuple[str, object, object]] = []
     for field in msgspec.structs.fields(result):
         if field.name not in _OF_EVERY_RESULT:
-            hint, default = (field.type | None, None) if field.required else (field.type, field.default)
+            hint, default = (
+                (field.type | None, None) if field.required else (field.type, field.default)
+            )
             declared.append((field.name, hint, default))
     for name, (kind, text) in _OF_EVERY_RESULT.items():
         declared.append((name, Annotated[kind, Meta(description=text)], msgspec.NODEFAULT))

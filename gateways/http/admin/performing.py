@@ -49,6 +49,9 @@ class HostFacts(NamedTuple):
     api_secrets: Callable[[], ApiSecrets | None] = lambda: None
 
 
+NO_HOST: Final = HostFacts()
+
+
 class Performed(NamedTuple):
     """An operation that has been applied. `result` is None if it can no longer be derived."""
 
@@ -164,7 +167,7 @@ class Performer:
         facts = Facts(
             directory, answers, request.prepared, venue.requests.log_ns(), self._host.time_zone()
         )
-        if operation.needs_api_secrets:
+        if operation.about.name == "add-api-key":
             facts = replace(facts, api_secrets=self._host.api_secrets())
         return operation.plan(facts)
 
@@ -220,8 +223,11 @@ class Performer:
 
     async def _recall(self, request: _Request, answer: ActAnswer) -> Result | None:
         """Derive the result of an operation that another process has applied."""
-        with contextlib.suppress(QuorateError, Refusal):
-            return (await self._plan(request, self._venue.names.directory)).result(answer.event_seq)
+        kind = fields.result_type(type(request.operation))
+        if set(kind.__struct_fields__) <= {*Result.__struct_fields__, "is_repeat"}:
+            with contextlib.suppress(QuorateError, Refusal):
+                plan = await self._plan(request, self._venue.names.directory)
+                return plan.result(answer.event_seq)
         return None
 
 

@@ -32,7 +32,7 @@ from oms.messages.words import MONEY_DIGITS
 
 ROWS_MAX: Final = 200
 _BLANKS: Final = " \0"
-_UNBOUND: Final = 1 << 62  # From here on, one of the four basic limits cannot be reached.
+_UNBOUND: Final = 1 << 40  # A basic limit from here on, in shares or currency units, is no limit.
 _MS_DIGITS: Final = 6
 _OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
 
@@ -225,7 +225,7 @@ def _instrument(view: views.InstrumentView, names: Names) -> a.DirectoryInstrume
 
 def _limits_of(view: views.AccountView, names: Names) -> a.AccountLimits:
     def basic(units: int, digits: int = 0) -> str | None:
-        return write_decimal(units, digits) if units < _UNBOUND else None
+        return write_decimal(units, digits) if units < _UNBOUND * 10**digits else None
 
     limits, day = view.limits or views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0), view.day_limits
     return a.AccountLimits(
@@ -270,7 +270,9 @@ def _unless_0(units: int, digits: int = 0) -> str | None:
 
 
 def _total(name: str, issued: int, held: int, digits: int = MONEY_DIGITS) -> a.Total:
-    return a.Total(name=name, issued=write_decimal(issued, digits), held=write_decimal(held, digits))
+    return a.Total(
+        name=name, issued=write_decimal(issued, digits), held=write_decimal(held, digits)
+    )
 
 
 _DENIED: Final = ("FORBIDDEN", "ADMINISTRATION_OFF")

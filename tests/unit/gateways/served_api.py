@@ -17,15 +17,17 @@ import uvloop
 import websockets.asyncio.client as ws
 
 from oms.admin.genesis import ADMIN_USER_ID
+from oms.admin.operation import ApiSecrets
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
+from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption
 from oms.messages.event_dtype import EVENT_DTYPE
-from oms.messages.link import GetOpenOrders, Orders, Request
+from oms.messages.link import GetOpenOrders, GetTotals, Orders, Request
 from oms.process_log import Log
 from tests.support.link_venue import LinkVenue
 
@@ -51,6 +53,8 @@ class ApiVenue(LinkVenue):
         if isinstance(request, GetOpenOrders) and node_id not in self.refusing:
             orders = self.engine.session_orders(request.session_id)
             return [b"1", msgspec.msgpack.encode(Orders(self.log_index, orders))]
+        if isinstance(request, GetTotals):
+            return [b"1", msgspec.msgpack.encode(self.engine.totals())]
         return super()._answer(node_id, request)
 
 
@@ -195,6 +199,7 @@ async def serve(
         tls=tls,
         controls=controls,
         secret_of=lambda _, user_id, key_id: secret_of(user_id, key_id),
+        host=HostFacts(api_secrets=lambda: ApiSecrets(b"1", secret_of)),
     )
     venue.link.open(server)
     await server.listen("127.0.0.1", 0)

@@ -10,6 +10,7 @@ import msgspec
 from oms.gateways.api.problems import CODES
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
+from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.pages import PAGES, openapi_json
 from tests.unit.gateways.served_api import ServedApi, play
 
@@ -36,7 +37,8 @@ def test_everything_is_described_by_a_sentence() -> None:
 
 def test_every_description_belongs_to_a_field() -> None:
     texts = openapi.descriptions()
-    kinds = [kind for route in ROUTES for kind in (route.answers, route.parameters, route.takes)]
+    routes = (*ROUTES, *READ_ROUTES)
+    kinds = [kind for route in routes for kind in (route.answers, route.parameters, route.takes)]
     _, schemas = msgspec.json.schema_components(filter(None, kinds))
     schemas |= json.loads(openapi_json())["components"]["schemas"]
     for name, fields in texts.schemas.items():
