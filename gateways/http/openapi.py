@@ -87,9 +87,9 @@ def describe(routes: tuple[Route, ...]) -> Json:
 
 def _declared_description(schema: Json) -> str:
     """The description in a field's annotation, if it is a sentence and not only a format's name."""
-    choices = schema.get("anyOf", [schema])
+    choices = schema.get("anyOf", [])
     assert isinstance(choices, list)
-    texts = (one.get("description", "") for one in choices)
+    texts = (one.get("description", "") for one in (schema, *choices))
     return next((text for text in texts if text.endswith(".")), "")
 
 

@@ -73,6 +73,20 @@ class VenueDirectory(msgspec.Struct, frozen=True, kw_only=True):
     seq: str
 
 
+class UserCredential(msgspec.Struct, frozen=True, kw_only=True):
+    """A password or key of a user, without its verifier."""
+
+    number: int
+    kind: str
+    key_id: str | None
+
+
+class UserCredentials(msgspec.Struct, frozen=True, kw_only=True):
+    """The passwords and keys of a user."""
+
+    credentials: list[UserCredential]
+
+
 class AccountPage(msgspec.Struct, frozen=True, kw_only=True):
     """A page of accounts."""
 

@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.admin import fields, refused_commands
+from oms.admin.defined.keys import AddApiKey
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
@@ -30,6 +31,7 @@ from oms.gateways.api.roles import oversees_all, require_administration, require
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.gateways.http.admin import refusals
+from oms.gateways.http.admin.earlier import directories_before
 from oms.gateways.http.admin.scope import ROLES_FOR, visible_directory
 from oms.messages.commands import Act
 from oms.messages.link import GetAccount, GetDirectory
@@ -124,8 +126,8 @@ class Performer:
         if not plan.commands:
             return Performed(plan.result(0), ActAnswer(0, 0, 0, is_repeat=False, bad_field=""))
         answer = await self._send(request, plan, directory)
-        if answer.reason == RejectReason.DIRECTORY_CHANGED:
-            return None
+        if answer.reason == RejectReason.DIRECTORY_CHANGED or answer.is_repeat:
+            return None  # For a repeat, the next attempt reads the directory that it has changed.
         return await self._conclude(request, answer, directory)
 
     async def _ask_for_key(self, request: _Request) -> ActAnswer:
@@ -167,7 +169,7 @@ class Performer:
         facts = Facts(
             directory, answers, request.prepared, venue.requests.log_ns(), self._host.time_zone()
         )
-        if operation.about.name == "add-api-key":
+        if isinstance(operation, AddApiKey):
             facts = replace(facts, api_secrets=self._host.api_secrets())
         return operation.plan(facts)
 
@@ -210,7 +212,7 @@ class Performer:
             raise refusals.rejected(type(request.operation), answer, plan, known, payer)
         if plan is not None:
             return Performed(plan.result(answer.event_seq), answer)
-        return Performed(await self._recall(request, answer), answer)
+        return Performed(await self._recall(request, answer, directory), answer)
 
     async def _payer(self, plan: Plan[Result] | None, answer: ActAnswer) -> AccountView | None:
         """Read the account that lacks cash or shares, so that the error can state what it has."""
@@ -221,13 +223,18 @@ class Performer:
                 return (await self._venue.questions.ask(GetAccount(account_id), AccountView))[0]
         return None
 
-    async def _recall(self, request: _Request, answer: ActAnswer) -> Result | None:
+    async def _recall(
+        self, request: _Request, answer: ActAnswer, directory: Directory
+    ) -> Result | None:
         """Derive the result of an operation that another process has applied."""
-        kind = fields.result_type(type(request.operation))
-        if set(kind.__struct_fields__) <= {*Result.__struct_fields__, "is_repeat"}:
-            with contextlib.suppress(QuorateError, Refusal):
-                plan = await self._plan(request, self._venue.names.directory)
-                return plan.result(answer.event_seq)
+        with contextlib.suppress(QuorateError, Refusal):
+            for before in directories_before(request.operation, directory):
+                plan = await self._plan(request, before)
+                if len(plan.commands) == answer.applied:
+                    result = plan.result(answer.event_seq)
+                    if hasattr(result, "password"):  # This plan has generated another password.
+                        return msgspec.structs.replace(result, password=None)
+                    return result
         return None
 
 

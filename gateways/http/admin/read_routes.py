@@ -10,6 +10,7 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from oms.admin.credentials import public_text
 from oms.gateways.api.calls import Answer, Call, NoParameters, Route
 from oms.gateways.api.fields import Name, SeqText
 from oms.gateways.api.names import Asker, Names
@@ -26,7 +27,7 @@ from oms.gateways.http.admin import contract as a
 from oms.gateways.http.admin import refusals
 from oms.gateways.http.admin.scope import visible_directory
 from oms.messages import link, views, words
-from oms.messages.enums import Entitlement, Phase, Protocol, Restriction
+from oms.messages.enums import CredentialKind, Entitlement, Phase, Protocol, Restriction
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.words import MONEY_DIGITS
 
@@ -43,6 +44,12 @@ class RowsWanted(NoParameters, frozen=True, kw_only=True):
     account: Name | None = None
     cursor: SeqText | None = None
     limit: Annotated[int, Meta(ge=1, le=ROWS_MAX)] = 100
+
+
+class UserWanted(NoParameters, frozen=True, kw_only=True):
+    """Which user."""
+
+    user: Name
 
 
 async def _me(call: Call) -> Answer:
@@ -99,6 +106,24 @@ async def _directory(call: Call) -> Answer:
             participants=list(participants.values()), accounts=accounts, users=users, seq=str(seq),
         )
     )  # fmt: skip
+
+
+async def _credentials(call: Call) -> Answer:
+    """List the numbers and kinds of a user's passwords and keys, so that one can be revoked."""
+    _admit(call, Role.ADMINISTRATOR)
+    name = call.expect(UserWanted).user
+    users = call.venue.names.directory.users
+    user = next((one for one in users if _text(one.name) == name.upper()), None)
+    if user is None:
+        raise Refusal("NOT_FOUND", f"user {name!r} does not exist")
+    rows = [
+        a.UserCredential(
+            number=one.place, kind=CredentialKind(one.kind).name,
+            key_id=public_text(one) if one.kind == CredentialKind.API_KEY else None,
+        )
+        for one in user.credentials
+    ]  # fmt: skip
+    return Answer(a.UserCredentials(credentials=rows))
 
 
 async def _accounts(call: Call) -> Answer:
@@ -280,6 +305,10 @@ _ANY: Final = tuple(Role)
 READ_ROUTES: Final = (
     Route("GET", "/v1/me", _me, a.Me),
     Route("GET", "/v1/admin/directory", _directory, a.VenueDirectory, problems=_DENIED, roles=_ANY),
+    Route(
+        "GET", "/v1/admin/credentials", _credentials, a.UserCredentials, parameters=UserWanted,
+        problems=(*_DENIED, "NOT_FOUND"), roles=(Role.ADMINISTRATOR,),
+    ),
     *(
         Route(
             "GET", f"/v1/admin/{name}", handle, answers, parameters=RowsWanted,

@@ -12,14 +12,14 @@ from msgspec.structs import replace
 from oms.admin import fields
 from oms.admin.instruments import UNSIGNED
 from oms.admin.names import Names
-from oms.admin.operation import Facts
+from oms.admin.operation import ApiSecrets, Facts
 from oms.admin.operations import OPERATIONS
 from oms.admin.passwords import prepare_password
 from oms.bounds import EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
-from tests.unit.gateways.served_api import play
+from tests.unit.gateways.served_api import play, secret_of
 
 PASSWORD = "secret"
 ROLES = {"ADA": "admin", "RITA": "risk", "AUDI": "read"}
@@ -50,8 +50,12 @@ class Administered:
     def own(self, operation, /, **values):
         """Perform an operation as the owner. Every new password is PASSWORD."""
         parsed = fields.parse(OPERATIONS[operation], values)
-        facts = Facts(self.venue.engine.directory(), prepared=_prepared())
-        self.send(*parsed.plan(facts).commands)
+        prepared = _prepared() if parsed.is_slow else parsed.prepare()
+        secrets = ApiSecrets(b"1", secret_of)
+        facts = Facts(self.venue.engine.directory(), prepared=prepared, api_secrets=secrets)
+        plan = parsed.plan(facts)
+        self.send(*plan.commands)
+        return plan.details
 
     def revoke_password(self, user):
         view = self.names.user(user)
@@ -93,10 +97,8 @@ class Administered:
 async def administered(api):
     api.venue.allow_administration()
     world = Administered(api)
-    south = len(world.names.participants()) + 1
-    world.send(
-        ac.AddParticipant(*UNSIGNED, south, b"SOUTH"), ac.AddAccount(*UNSIGNED, 3, south, b"B1", *[1 << 40] * 4)
-    )
+    world.own("add-participant", name="SOUTH")
+    world.own("add-account", account="B1", participant="SOUTH")
     world.own("deposit", account="B1", amount="1000000")
     world.own("deposit-shares", account="B1", symbol="OAK", quantity="1000")
     world.own("add-user", name="SAM", accounts=["B1"])

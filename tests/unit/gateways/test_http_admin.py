@@ -9,12 +9,12 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from msgspec.structs import replace
 
 from oms.admin.instruments import UNSIGNED
-from oms.bounds import ACT_COMMANDS_MAX
+from oms.bounds import ACT_COMMANDS_MAX, COMMAND_BYTES
 from oms.gateways.api import acts
 from oms.gateways.api.identity import signed_text
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Act
-from oms.messages.enums import CredentialKind
+from oms.messages.enums import CredentialKind, LaterKind
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
 from tests.unit.gateways.served_api import order
@@ -80,9 +80,7 @@ def test_a_new_user_is_added_once_and_the_password_is_part_of_the_request():
         assert first.body["password"] not in world.api.log.getvalue()
         await world.api.restart()
         again = (await world.post("ADA", "add-user", "k", **body)).body
-        kept = ("user_id", "user", "event_seq", "applied")
-        assert [again[name] for name in kept] == [first.body[name] for name in kept]
-        assert (again["is_repeat"], again["password"]) == (True, None)
+        assert again == first.body | {"is_repeat": True, "password": None}
         body = {"name": "otto", "accounts": ["A1"]}
         statuses = [
             (await world.post("ADA", "add-user", "k2", **body, password=password)).status
@@ -239,7 +237,7 @@ def test_a_rejection_is_explained_and_remembered():
         body = {"account": "B1", "amount": "-2000000"}
         first = await world.post("ADA", "deposit", "k", **body)
         assert (first.status, first.body["reason"]) == (422, "AMOUNT_UNAVAILABLE")
-        assert ("B1 has 1000000" in first.body["detail"], first.body["applied"]) == (True, 0)
+        assert ("B1 has 1,000,000" in first.body["detail"], first.body["applied"]) == (True, 0)
         world.own("deposit", account="B1", amount="2000000")
         again = await world.post("ADA", "deposit", "k", **body)
         assert (again.status, again.headers["idempotent-replayed"]) == (422, "true")
@@ -267,7 +265,7 @@ def test_an_operation_may_have_32_commands_and_no_more():
 
 def test_administration_is_off_until_it_is_allowed_and_the_rules_support_it(monkeypatch):
     async def scenario(world):
-        before = world.venue.engine.event_seq
+        before = len(world.venue.entries)
         world.venue.seal_keys = ()
         for refused in (
             await world.post("ADA", "deposit", **DEPOSIT),
@@ -283,7 +281,9 @@ def test_administration_is_off_until_it_is_allowed_and_the_rules_support_it(monk
         monkeypatch.setattr(names, "directory", replace(names.directory, rule_version=8))
         refused = await world.post("ADA", "deposit", **DEPOSIT)
         assert (refused.status, "`oms admin rules 9`" in refused.body["detail"]) == (403, True)
-        assert world.venue.engine.event_seq == before
+        assert not any(
+            entry[-COMMAND_BYTES] == LaterKind.ACT for entry in world.venue.entries[before:]
+        )
 
     play_administered(scenario)
 
