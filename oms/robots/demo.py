@@ -92,6 +92,7 @@ class Demo:
         self._killing: asyncio.Task[None] | None = None  # kills a leader now and then
         self._kill_task: asyncio.Task[None] | None = None  # the current kill
         self._telling: asyncio.Task[None] | None = None  # finds out the result of the last kill
+        self._has_begun = asyncio.Event()  # A kill that is requested earlier waits for the robots.
         self._last_kill = ""
         self._ending = ""
         self._judging_since = 0.0  # monotonic; 0: not yet
@@ -102,6 +103,7 @@ class Demo:
         leader = await self._blocking(self._venue.leader)
         await self._blocking(lambda: self._auditor.learn(leader or self._venue.nodes[0].node_id))
         self.killer.midnight_ns = self._auditor.midnight_ns
+        self._has_begun.set()
         reading = asyncio.create_task(self.crowd.read())
         stop_trading = asyncio.Event()
         trading = asyncio.create_task(self.crowd.trade(stop_trading))
@@ -250,6 +252,7 @@ class Demo:
 
     async def _kill_one(self) -> None:
         """Kill the leader when all nodes run and are close to each other."""
+        await self._has_begun.wait()
         while True:
             statuses = list((await self._blocking(self._venue.statuses)).values())
             known = [item for item in statuses if item is not None]

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -10,6 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from oms.cli.admin.administrator import typed
+from oms.controls import SOCKET
+from oms.local import administering
+from oms.local.processes import CONTROL
+from oms.local.venue import LocalVenue
+from tests.support.controlled import Caller, until
+from tests.support.demo import demo as running_demo
 from tests.support.leftovers import processes_of, wait_for_nothing
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
@@ -80,3 +88,30 @@ def test_a_killed_demo_leaves_no_process_and_no_file(tmp_path, moment):
     run.kill()
     run.communicate(timeout=60)  # returns when nobody has its output open any more
     wait_for_nothing(tmp_path)
+
+
+@pytest.mark.before_merge
+def test_the_demo_is_its_own_control_process(tmp_path, monkeypatch):
+    """It offers the controls that leave its audit intact."""
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    with running_demo("--rate", "20") as (_, running):
+        (data,) = tmp_path.glob("quorate-*/venue")
+        venue = LocalVenue.open(data)
+        administering.turn_on(venue.folder, "h1")
+        typed(data, "grant", "GUEST", "venue", "admin")
+        password = re.search(r"(?m)^password (\S+)", typed(data, "user", "password", "GUEST"))[1]
+        root = Caller(venue.addresses_of("http")[0]).log_in("GUEST", password)
+        until((data / "run" / SOCKET).exists)
+        assert root.get("/v1/demo").body["lost"] == "0"
+        assert root.get("/v1/demo/kill") == (200, None)
+        assert len(root.get("/v1/test/processes").body["processes"]) == len(venue.names)
+        fault = {"user": "GUEST", "fault": "late", "gateway": "g1"}
+        assert root.post("/v1/test/provoke", fault).status == 200
+        assert root.post("/v1/test/reset").problem == (422, "NOT_OFFERED")
+        for path in ("/v1/test/kill", "/v1/test/restart"):
+            assert root.post(path, {"process": "n1"}).problem == (422, "NOT_OFFERED")
+        assert root.post("/v1/demo/kill").status == 200
+        assert until(lambda: root.get("/v1/demo/kill").body)["killed"] in venue.names
+        assert not venue.log_file(CONTROL).exists()
+        running.terminate()
+        assert running.wait(60) == 0, running.stdout.read() + running.stderr.read()
