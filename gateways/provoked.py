@@ -160,7 +160,7 @@ class Outlet(Way):
 
     def _write_held(self) -> None:
         held, self._held = self._held, None
-        if held:
+        if held and not self._transport.is_closing():  # The client may have given up.
             self._transport.write(bytes(held))
         if self._is_over:
             self._transport.close()
