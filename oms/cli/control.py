@@ -24,6 +24,7 @@ from oms.metrics.companion import become
 from oms.process_log import Log
 
 IDLE_S: Final = 60.0
+_LOOK_S: Final = 0.5
 _OF_SYSTEMD: Final = "systemd runs this venue's processes; use `oms down` and `oms up` on its host"
 
 
@@ -37,7 +38,7 @@ async def serve(data: Path, log: Log) -> None:
         log.info("started", pid=os.getpid())
         while not stop.is_set() and server.idle_s < IDLE_S:
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(stop.wait(), IDLE_S - server.idle_s)
+                await asyncio.wait_for(stop.wait(), _LOOK_S)
     log.info("stopped")
 
 

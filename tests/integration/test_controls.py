@@ -2,6 +2,7 @@
 
 import http.client
 import signal
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import get_args
 
@@ -15,7 +16,11 @@ from oms.gateways.http.control_routes import ControlRoutes
 from oms.local import administering
 from oms.local.processes import CONTROL, Processes
 from oms.messages.enums import Entitlement
+from pytest_quorate.venue import pytest_runtest_teardown as tear_down
+from tests.integration.test_http_schema import CHECKS
+from tests.integration.test_http_schema import TOOL as SCHEMATHESIS
 from tests.support.controlled import Caller, add_user, until
+from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 
 pytestmark = pytest.mark.integration
@@ -228,6 +233,30 @@ def test_faults_reach_clients_of_rest_and_ouch(root, guest, venue_client):
     with pytest.raises(OrderRejected) as rejection:
         client.enter("ALDER", "BUY", 10, PRICE).outcome(timeout=30)
     assert rejection.value.reason == RejectCode.HALTED
+
+
+def test_the_fixture_cancels_a_fault_that_was_injected_by_rest(root, guest, request):
+    assert root.post("/v1/test/provoke", REFUSE).status == 200
+    tear_down(request.node)
+    assert guest.post("/v1/orders", ORDER).status == 201
+
+
+@pytest.mark.before_merge
+@pytest.mark.skipif(SCHEMATHESIS is None, reason="schemathesis is not installed")
+def test_every_answer_of_a_test_venue_is_documented(root, tmp_path):
+    host, port = root.address
+    run = subprocess.run(
+        [
+            SCHEMATHESIS, "run", f"http://{host}:{port}/openapi.json",
+            "--include-path-regex", "^/v1/test/", "--header", f"Authorization: Bearer {root.token}",
+            "--checks", ",".join(CHECKS), "--max-examples", "10", "--seed", seed_of_this_run(),
+            "--phases", "coverage,fuzzing", "--no-color",
+        ],
+        cwd=tmp_path, capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    assert run.returncode == 0, run.stdout + run.stderr
+    assert f"Tested: {len(REQUESTS)}\n" in run.stdout, run.stdout
+    assert root.post("/v1/test/reset").status == 200
 
 
 def test_an_invalid_request_names_its_field_and_changes_nothing(venue, root, guest):
