@@ -13,7 +13,6 @@ test may kill its processes, which are started again when the test ends.
 
 import contextlib
 import signal
-import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
@@ -30,7 +29,6 @@ if TYPE_CHECKING:
 
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
-NAMES_HEARD_S = 0.05  # until the gateways know a new name: they ask the nodes
 _RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
 
 
@@ -153,6 +151,8 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 def venue_admin(venue: "LocalVenue") -> Administrator:
     """A function that runs ``oms admin``, as in ``venue_admin("phase", "all", "HALTED")``.
 
+    `venue.administrator` has the same operations as typed methods.
+
     Returns:
         An `Administrator`, which returns the command's output or raises `AdminFailed`.
     """
@@ -161,12 +161,9 @@ def venue_admin(venue: "LocalVenue") -> Administrator:
 
     def run(*words: object) -> str:
         try:
-            said = typed(venue.folder.path, *words)
+            return typed(venue.folder.path, *words)
         except SettingsError as refusal:
             raise AdminFailed(f"oms admin {' '.join(map(str, words))}\n{refusal}") from refusal
-        if "add" in words:
-            time.sleep(NAMES_HEARD_S)
-        return said
 
     return run
 

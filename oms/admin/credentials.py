@@ -2,7 +2,6 @@
 
 import base64
 import binascii
-import os
 import re
 from collections.abc import Sequence
 from typing import Final
@@ -12,7 +11,7 @@ from zmq.utils import z85
 from oms.admin.instruments import UNSIGNED
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
-from oms.messages.passwords import KEY_BYTES, SALT_BYTES, hash_password
+from oms.messages.passwords import KEY_BYTES
 from oms.messages.views import CredentialView
 
 PLACES: Final = 8  # for credentials of one user
@@ -26,23 +25,6 @@ _DER: Final = bytes.fromhex("302a300506032b6570032100")  # RFC 8410: precedes ev
 
 def free_places(has: Sequence[CredentialView]) -> list[int]:
     return [place for place in range(PLACES) if place not in {view.place for view in has}]
-
-
-def set_password(
-    user_id: int, password: str, has: Sequence[CredentialView], *, by_ouch: bool
-) -> list[SetCredential]:
-    kinds = PASSWORDS if by_ouch else PASSWORDS[1:]
-    old = [view.place for view in has if view.kind in PASSWORDS]
-    places = [*old, *free_places(has)]
-    if len(places) < len(kinds):
-        raise ValueError(f"a user can have at most {PLACES} passwords and keys")
-    commands = []
-    for kind, place in zip(kinds, places, strict=False):
-        salt = os.urandom(SALT_BYTES)
-        is_exact = kind is CredentialKind.PASSWORD
-        verifier = hash_password(password.encode(), salt, is_exact=is_exact)
-        commands.append(SetCredential(*UNSIGNED, user_id, place, kind, salt, verifier))
-    return commands + [remove(user_id, place) for place in old[len(kinds) :]]
 
 
 def remove(user_id: int, place: int) -> SetCredential:

@@ -143,7 +143,8 @@ def parse(kind: type[_D], values: Mapping[str, object], *, is_text: bool = False
         why = str(error).partition(" - at `")[0]
         raise wrong(f"invalid {name or 'input'}", why[0].lower() + why[1:], name) from None
     for field in fields_of(kind):
-        _check_texts(field.name, getattr(parsed, field.name))
+        if not field.is_secret:  # `prepare` checks a secret more strictly.
+            _check_texts(field.name, getattr(parsed, field.name))
     return parsed
 
 

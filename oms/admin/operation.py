@@ -188,6 +188,10 @@ class Definition(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
 
     about: ClassVar[About]
 
+    def __repr__(self) -> str:
+        """Show the fields without their values, one of which may be a secret."""
+        return f"<{type(self).__name__} with {', '.join(self.__struct_fields__) or 'no fields'}>"
+
     def reads(self, names: Names) -> Sequence[Read]:
         """Return the requests that are needed besides the directory. Raises: InvalidField."""
         del names

@@ -200,7 +200,7 @@ def _other_complaints(
         yield "trades from before a stock split or a change of scales cannot be busted"
         if directory.restored_ns:
             yield "trades from before a restore cannot be busted"
-    elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.UNKNOWN_ID:
+    elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.ORDER_NOT_CANCELABLE:
         yield f"there is no open order {command.order_id}; it may have been filled or canceled"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:
         name = command.name.decode("latin-1").strip(_BLANKS)

@@ -40,7 +40,11 @@ _T = TypeVar("_T", bound=msgspec.Struct)
 
 
 class AdminRejected(CommandRejected):
-    """The venue has refused the command, which had no effect."""
+    """The venue rejected an administrative command, which had no effect.
+
+    Attributes:
+        reason: The venue's `RejectReason`. It is NONE if the command did not reach the engine.
+    """
 
     reason = RejectReason.NONE  # the venue's code, if it came
 

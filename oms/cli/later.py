@@ -2,7 +2,7 @@
 
 Called by the files that list the verbs of a group: `main.py`, and `verbs.py` of each folder. To
 import a verb takes longer than to print a help text, and the help of a group only needs names and
-summaries. A module with verbs has them in a Typer `app`.
+summaries. A module with verbs has them in a Typer `app`, or builds one in `app_of(name)`.
 """
 
 from collections.abc import Callable, Iterable
@@ -56,7 +56,8 @@ def add_later(
 def _loader(name: str, module: str) -> Callable[[], object]:
     @cache  # for programs that call several verbs
     def load() -> object:
-        app: typer.Typer = import_module(module).app
+        found = import_module(module)
+        app: typer.Typer = found.app_of(name) if hasattr(found, "app_of") else found.app
         app.rich_markup_mode = None  # importing rich takes longer than printing a help text
         group = get_group(app)
         return group.commands.get(name, group)

@@ -1,14 +1,11 @@
-"""Refuses verbs that one machine of several, or a venue without a majority, cannot carry out."""
+"""Refuses verbs that one machine of several cannot carry out."""
 
 from pathlib import Path
 from typing import Final
 
-from oms.admin.session import AdminUnavailable
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
-from oms.local import listening
 from oms.local.folder import is_of_several, is_operators
-from oms.local.ports import answered
 from oms.local.venue import LocalVenue
 from oms.transport.published_keys import READ
 
@@ -52,27 +49,3 @@ def check_gateway_add(data: Path, at: str | None) -> None:
 
 def _refused(what: str, why: str, do: str) -> SettingsError:
     return InvalidArgument(what=what, why=why, do=do, read=READ)
-
-
-def check_majority(venue: LocalVenue) -> None:
-    """Raises: AdminUnavailable at once when less than a majority runs or can be reached."""
-    majority = len(venue.nodes) // 2 + 1
-    if venue.folder.is_operators:
-        places = {node.node_id: listening.split(node.router) for node in venue.nodes}
-        running = answered(places, majority)
-        does, do = "responding", "run `oms cluster health` to find the host to check first"
-    else:
-        running = venue.asked()
-        does, do = "running", "start the venue with `oms up`, and repeat the command"
-    if len(running) < majority:
-        who = (
-            f"only {', '.join(running)} {'is' if len(running) == 1 else 'are'}"
-            if running
-            else "no node is"
-        )
-        raise AdminUnavailable(
-            what=f"the venue in {venue.folder.path} is unavailable",
-            why=f"{who} {does}, but a majority requires {majority}",
-            do=f"{do}; nothing was changed",
-            read="docs/trouble.md, No node accepts orders",
-        )

@@ -51,9 +51,9 @@ def own_key(data: Path, login: str) -> tuple[str, str]:
 
     for pause_s in PAUSES_S:
         try:
-            return api_key(data, login, is_new=False)
+            return api_key(data, login)
         except AdminRejected as error:
             if error.reason:  # else another administrator has logged in meanwhile
                 raise
         time.sleep(random.uniform(0, pause_s))  # noqa: S311 - not a secret
-    return api_key(data, login, is_new=False)
+    return api_key(data, login)

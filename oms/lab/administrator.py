@@ -1,4 +1,4 @@
-"""Runs the product's own verbs of `oms admin` on a market in memory."""
+"""Connects `oms.admin.Administrator`, and the words of `oms admin`, to a market in memory."""
 
 from typing import Final, TypeVar
 
@@ -6,8 +6,8 @@ import msgspec
 
 from oms.admin.requests import RequestRefused
 from oms.admin.session import AdminSession
+from oms.errors import CommandRejected
 from oms.lab.venue import NODE_ID, Venue
-from oms.local.participants import named
 from oms.messages import link
 from oms.messages.commands import Login
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
@@ -52,20 +52,36 @@ class InMemory:
         return link.Outcome(record)
 
 
-class Administrator:
-    """One session for all administrative commands of a market; the verbs' `VenueHere`."""
+class MarketHost:
+    """The `oms.admin.performer.Host` of a market, with one session for all of its commands."""
 
     def __init__(self, venue: Venue, time_zone: str) -> None:
-        self._venue = venue
-        self.time_zone = time_zone
-        self.session = AdminSession(
+        self._time_zone = time_zone
+        self._session = AdminSession(
             InMemory(venue),
             monotonic_ns=lambda: venue.now_ns,
             sleep=lambda seconds: venue.wait(round(seconds * 1e9)),
         )
 
-    def participants(self) -> dict[int, str]:
-        return dict(named(b"".join((self._venue.before, self._venue.log))))
+    def session(self) -> AdminSession:
+        return self._session
+
+    def time_zone(self) -> str:
+        return self._time_zone
+
+    def api_secrets(self) -> None:
+        """A market has no API keys, because it has no HTTP gateway."""
+
+    def await_new_names(self) -> None:
+        """A market's gateway receives a new name immediately."""
+
+    def reset(self) -> None:
+        raise CommandRejected(
+            what="an in-process market cannot be reset",
+            why="only a test venue with a data directory has a stored initial state",
+            do="create a new Market, which takes a few milliseconds",
+            read="docs/lab.md",
+        )
 
     def run(self, *words: object) -> str:
         """Run a verb of `oms admin`; returns what it prints. Raises: SettingsError."""

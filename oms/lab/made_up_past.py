@@ -20,7 +20,7 @@ from oms.admin.session import AdminSession
 from oms.admin.trading_day import trading_day
 from oms.config import AccountConfig, SettingsError, VenueConfig
 from oms.errors import InvalidArgument
-from oms.lab.administrator import Administrator
+from oms.lab.administrator import MarketHost
 from oms.lab.past import FOREVER_NS
 from oms.lab.venue import GATEWAY_ID, Venue
 from oms.local.folder import DataFolder, Options
@@ -101,7 +101,7 @@ def trade(genesis: bytes, config: VenueConfig, moments_ns: range) -> list[bytes]
         trend_bps=config.robots_trend_bps, rate=config.robots or SAMPLE_RATE,
     )  # fmt: skip
     traded = [pair for pair in zip(views, market.instruments, strict=True) if _is_traded(pair[0])]
-    operator, trader = Administrator(venue, config.time_zone).session, _Trader(venue)
+    operator, trader = MarketHost(venue, config.time_zone).session(), _Trader(venue)
     for now_ns in moments_ns:
         venue.wait(now_ns - venue.now_ns)
         date, midnight_ns = trading_day(now_ns, config.time_zone)

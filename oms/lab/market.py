@@ -19,7 +19,7 @@ from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
 from oms.faults import Wish, Wishes
 from oms.lab import saving
-from oms.lab.administrator import Administrator
+from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
 from oms.lab.feed import Feed, ItchFeed
 from oms.lab.robots import make_a_market
@@ -37,6 +37,7 @@ _NS: Final = 1_000_000_000
 _READ: Final = "docs/lab.md"
 
 if TYPE_CHECKING:
+    from oms.admin.administrator import Administrator
     from oms.lab.recorded import RecordedDay
     from oms.lab.why import Why
 
@@ -92,7 +93,7 @@ class Market:
 
     def _use_venue(self, venue: Venue) -> None:
         self._venue = venue
-        self._administrator = Administrator(venue, self.config.time_zone)
+        self._host = MarketHost(venue, self.config.time_zone)
         self._wires: WeakSet[Wire] = WeakSet()
         self._wishes = Wishes("binary")
 
@@ -188,6 +189,13 @@ class Market:
             )
         return told.does
 
+    @property
+    def administrator(self) -> "Administrator":
+        """The `oms.admin.Administrator`, which has a method for each administrative operation."""
+        from oms.admin.administrator import Administrator  # noqa: PLC0415 - few callers need it
+
+        return Administrator(self._host)
+
     def admin(self, *words: object) -> str:
         """Run an `oms admin` command on this market.
 
@@ -200,7 +208,7 @@ class Market:
         Raises:
             QuorateError: The command is invalid, was rejected, or requires a data directory.
         """
-        return self._administrator.run(*words)
+        return self._host.run(*words)
 
     async def async_client(self, user: str = GUEST, *, from_seq: int = 1) -> AsyncClient:
         """Log in and return an asyncio client. Call this in a coroutine that `run_async` runs.

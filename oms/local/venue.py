@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Final, Self, Unpack
+from typing import TYPE_CHECKING, Final, Self, Unpack
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import VenueConfig
@@ -28,6 +28,9 @@ from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
 from oms.messages.views import BookView, Directory
 from oms.system import is_listening
+
+if TYPE_CHECKING:
+    from oms.admin.administrator import Administrator
 
 START_TIMEOUT_S: Final = 30.0
 GRACE_S: Final = 10.0
@@ -230,6 +233,14 @@ class LocalVenue(VenueLayout):
         """
         self.close()
         self.folder = open_folder(self.folder.path)
+
+    @property
+    def administrator(self) -> "Administrator":
+        """The `oms.admin.Administrator`, which has a method for each administrative operation."""
+        from oms.admin.administrator import Administrator  # noqa: PLC0415 - few callers need it
+        from oms.local.venue_host import VenueHost  # noqa: PLC0415
+
+        return Administrator(VenueHost(self))
 
     def reset(self) -> None:
         """Reset a test venue to its configuration, so that tests do not affect each other.

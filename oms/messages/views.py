@@ -207,7 +207,20 @@ class CurrencyView(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Directory(msgspec.Struct, frozen=True, array_like=True):
-    """All instruments, parties, sessions and settings, at `applied_index`."""
+    """All instruments, parties, sessions and settings at one moment.
+
+    Attributes:
+        applied_index: The index of the last log entry that this state includes.
+        trading_date: The current or last trading day, as the number yyyymmdd.
+        is_day_open: Whether that day is open.
+        instruments: The instruments, each with `symbol`, `phase`, `last_price` and its parameters.
+        participants: The participants, each with `participant_id` and `name`.
+        accounts: The accounts, each with `account_id`, `participant_id`, `firm` and `name`.
+        users: The users, each with `user_id`, `participant_id`, `name` and `entitlements`.
+        sessions: The sessions, each with `session_id`, `user_id`, `protocol` and its settings.
+        is_killed: Whether the venue's kill switch is on.
+        rule_version: The venue's rule version.
+    """
 
     applied_index: int
     cluster_id: int
@@ -414,7 +427,15 @@ class CurrencyTotals(msgspec.Struct, frozen=True, array_like=True):
 class Totals(msgspec.Struct, frozen=True, array_like=True):
     """What was deposited, and what accounts have, in the same units; the differences must be zero.
 
-    Cash and holds are those of the venue's first currency; `currencies` has all of them.
+    Attributes:
+        cash_issued: The cash that was deposited in the first currency, in units of 0.0001.
+        cash_total: The cash that the accounts have in that currency.
+        shares_issued: The shares that were deposited, by instrument number.
+        shares_total: The shares that the accounts have, by instrument number.
+        hold_total: The cash that the accounts have reserved in the first currency.
+        hold_of_orders: The cash that the open orders require in that currency.
+        applied_index: The index of the last log entry that this state includes.
+        currencies: The cash and holds of every currency, ordered by currency number.
     """
 
     cash_issued: int

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from scripts.reference import cli, configuration_keys, python_api, rest
+from scripts.reference import administrator, cli, configuration_keys, python_api, rest
 
 DIRECTORY: Final = Path(__file__).resolve().parents[2] / "docs" / "reference"
 PAGES: Final[dict[str, Callable[[], str]]] = {
@@ -15,5 +15,6 @@ PAGES: Final[dict[str, Callable[[], str]]] = {
 }
 
 if __name__ == "__main__":
+    administrator.PATH.write_text(administrator.source(), encoding="utf-8")
     for name, generate in PAGES.items():
         (DIRECTORY / name).write_text(generate(), encoding="utf-8")

@@ -12,7 +12,6 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.cli.admin.day import day_end, day_start
 from oms.cli.log import entries
 from oms.messages import link
 from oms.messages.enums import EventKind
@@ -70,8 +69,8 @@ def trade(rig, leader, epoch, first, pushes):
 
 def roll(venue, date):
     """What the administrator does between two days."""
-    day_end(venue.folder.path)
-    day_start(venue.folder.path, str(date))
+    venue.administrator.end_day()
+    venue.administrator.start_day(date=str(date))
 
 
 def status(venue, node_id):

@@ -3,21 +3,20 @@
 import time
 
 from oms.admin.session import AdminRejected
-from oms.cli.admin import day, trading
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import RejectReason
 
 
 def roll(venue: LocalVenue) -> str:
     """What the administrator does between two days; returns the new one's name."""
-    day.day_end(venue.folder.path)
+    venue.administrator.end_day()
     while True:
         try:
-            day.day_start(venue.folder.path)
+            venue.administrator.start_day()
             break
         except AdminRejected as refused:  # the last orders go
             if refused.reason != RejectReason.WRONG_DAY:
                 raise
             time.sleep(0.05)
-    trading.phase("all", "CONTINUOUS", venue.folder.path)
+    venue.administrator.set_phase("all", "CONTINUOUS")
     return str(venue.wait_equal()[0].trading_date)

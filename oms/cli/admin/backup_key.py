@@ -12,15 +12,10 @@ import typer
 
 from oms.admin import credentials
 from oms.admin.genesis import ADMIN_NAME
+from oms.admin.instruments import UNSIGNED
+from oms.admin.invalid import wrong
 from oms.backup.backup_key import Nodes, create_key
-from oms.cli.admin.administrator import (
-    UNSIGNED,
-    administrator,
-    applied,
-    names_of,
-    needs_rules,
-    wrong,
-)
+from oms.cli.admin.administrator import administrator, applied, names_of
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.local.venue import LocalVenue
@@ -44,7 +39,7 @@ def backup_key(
     venue = LocalVenue.open(data)
     with administrator(data) as session:
         names = names_of(session)
-        needs_rules(names, ac.RULES_OF_BACKUP_KEYS)
+        names.require_rules(ac.RULES_OF_BACKUP_KEYS)
         admin = names.user(ADMIN_NAME)
         free = credentials.free_places(admin.credentials)
         if not free:
@@ -64,5 +59,5 @@ def backup_key(
         except SettingsError:
             shutil.rmtree(out)  # `create_key` has created this directory.
             raise
-    applied(event, f"created a backup key in {out}")
+    applied(event.event_seq, f"created a backup key in {out}")
     print(f"to revoke it: oms admin user keys {ADMIN_NAME} --remove {free[0]}")

@@ -10,8 +10,10 @@ from typing import Annotated
 
 import typer
 
-from oms.admin import credentials
-from oms.cli.admin.administrator import UNSIGNED, administrator, applied, names_of, wrong
+from oms.admin.defined.keys import free_place
+from oms.admin.instruments import UNSIGNED
+from oms.admin.invalid import wrong
+from oms.cli.admin.administrator import administrator, applied, names_of
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.local.venue import LocalVenue
@@ -63,7 +65,7 @@ def feed_key(
         except SettingsError:
             shutil.rmtree(out)
             raise
-    applied(event, f"created a feed key for user {login.name} in {out}")
+    applied(event.event_seq, f"created a feed key for user {login.name} in {out}")
     print(f"permitted topics: {', '.join(['md.<symbol>| of every instrument', *readable])}")
 
 
@@ -78,13 +80,5 @@ def _make_key_folder(out: Path, venue: LocalVenue) -> bytes:
 
 def _place_of_credential(user: UserView, *, is_beside: bool) -> int:
     """The place of the login's present key, or else a free one. Raises: SettingsError."""
-    has = user.credentials
-    places = [view.place for view in has if view.kind == CredentialKind.FEED_KEY and not is_beside]
-    places += credentials.free_places(has)
-    if not places:
-        why = f"{user.name} already has {credentials.PLACES} passwords and keys"
-        raise wrong(
-            "the user has the maximum number of credentials",
-            f"{why}; revoke one with `oms admin user keys NAME --remove NUMBER`",
-        )
-    return places[0]
+    feed_keys = [view.place for view in user.credentials if view.kind == CredentialKind.FEED_KEY]
+    return feed_keys[0] if feed_keys and not is_beside else free_place(user)

@@ -5,13 +5,14 @@ from collections.abc import Iterator, Sequence
 from rich.table import Table
 
 from oms.admin.decimals import to_text
-from oms.cli.admin.day_limits import day_limit_rows, trip_line
-from oms.cli.admin.limits import limits_rows
-from oms.cli.admin.risk import restriction_names
+from oms.admin.defined.controls import restriction_names
+from oms.admin.defined.limits import trip_line
 from oms.cli.tables import table
 from oms.messages import views
+from oms.messages.enums import DayLimit, RiskField, ShortSale
 
 _BLANKS = "\0 "
+_MS_NS = 1_000_000
 _UNSET = frozenset(("none", "allowed"))
 _Row = tuple[str, str, str]
 
@@ -97,3 +98,40 @@ def _set_rows(rows: list[_Row]) -> list[_Row]:
 
 def _new_orders(*, is_killed: bool) -> str:
     return "rejected" if is_killed else "accepted"
+
+
+def limits_rows(limits: views.LimitsView) -> list[tuple[str, str, str]]:
+    """Name, value and origin of the limits for the second table of `show account`."""
+    rate = "none"
+    if limits.order_rate:
+        rate = f"{limits.order_rate:,} in {limits.rate_window_ns / _MS_NS:g} ms"
+        rate += f", {limits.cancel_reserve:,} for cancels"
+    window = limits.duplicate_window_ns
+    exposure = limits.max_exposure
+    rows = [
+        ("order rate", rate, RiskField.ORDER_RATE),
+        ("open orders", f"{limits.max_open_orders or 'none'}", RiskField.OPEN_ORDERS),
+        ("duplicates", f"{window / _MS_NS:g} ms" if window else "none", RiskField.DUPLICATES),
+        ("exposure", to_text(exposure) if exposure else "none", RiskField.EXPOSURE),
+        ("short sales", ShortSale(limits.short_sale).name.lower(), RiskField.SHORT_SALE),
+    ]
+    return [(name, text, "own" if limits.own & bit else "default") for name, text, bit in rows]
+
+
+def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[str, str, str]]:
+    """The name, value and origin of each daily limit. Only an account has a usage."""
+    rows = []
+    for name, bit, limit, used in (
+        ("daily loss", DayLimit.LOSS, day.max_day_loss, day.day_loss),
+        ("daily value", DayLimit.VALUE, day.max_day_value, day.day_value),
+        ("daily fills", DayLimit.FILLS, day.max_day_fills, day.day_fills),
+    ):
+        text = _figure(bit, limit) if limit else "none"
+        if limit and has_usage:
+            text += f" ({_figure(bit, used)} used)"
+        rows.append((name, text, "own" if day.own & bit else "default"))
+    return rows
+
+
+def _figure(bit: DayLimit, amount: int) -> str:
+    return f"{amount:,}" if bit is DayLimit.FILLS else to_text(amount)

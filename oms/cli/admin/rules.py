@@ -7,11 +7,11 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
 from oms.bounds import GATEWAY_LEASE_NS
-from oms.cli.admin.administrator import UNSIGNED, applied
+from oms.cli.admin.administrator import applied
 from oms.cli.cluster.health import silent_gateways
-from oms.cli.one_machine import check_majority
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.errors import CommandRejected
@@ -19,6 +19,7 @@ from oms.local import releases
 from oms.local.processes import Release
 from oms.local.releases import ANSWER_S, Releases
 from oms.local.venue import LocalVenue
+from oms.local.venue_host import check_majority
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.records import RULES_KNOWN
@@ -53,7 +54,7 @@ def rules(
             return
         _check_support(venue, version)
         event = session.execute(ac.SetRules(*UNSIGNED, version))
-    applied(event, f"the venue has rule version {version}")
+    applied(event.event_seq, f"the venue has rule version {version}")
 
 
 def _releases(venue: LocalVenue) -> Releases:

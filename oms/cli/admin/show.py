@@ -8,17 +8,17 @@ import typer
 from rich.table import Table
 
 from oms.admin.decimals import price_text, quantity_text, to_text
-from oms.cli.admin.administrator import administrator, names_of, participants_of
-from oms.cli.admin.arguments import Account, Symbol
-from oms.cli.admin.day_limits import day_limit_rows, trip_line
+from oms.admin.defined import queries
+from oms.admin.defined.limits import trip_line, unit_notes
+from oms.admin.defined.queries import plain, plain_fields
+from oms.cli.admin.administrator import ask
 from oms.cli.admin.directory_tables import currency_names, directory_tables
-from oms.cli.admin.limits import counted_in, limits_rows
-from oms.cli.admin.risk_tables import risk_tables
+from oms.cli.admin.risk_tables import day_limit_rows, limits_rows, risk_tables
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
-from oms.messages import link, views
+from oms.messages import views
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
-from oms.messages.queue_places import PEGS, quantity_ahead
+from oms.messages.queue_places import PEGS
 
 _RISK: Final = (  # The fields of an account in `show risk --json`.
     "account_id", "is_killed", "max_order_qty", "max_order_value", "long_limit", "short_limit",
@@ -27,6 +27,8 @@ _RISK: Final = (  # The fields of an account in `show risk --json`.
 
 app = typer.Typer(help="Show accounts, books, orders, limits and totals.", no_args_is_help=True)
 
+Account = Annotated[str, typer.Argument(help="The account's code or name.")]
+Symbol = Annotated[str, typer.Argument(help="The instrument's symbol.")]
 Linearizable = Annotated[
     bool,
     typer.Option(
@@ -42,18 +44,11 @@ def show_directory(
     data: Data, *, linearizable: Linearizable = False, as_json: Json = False
 ) -> None:
     """List the instruments, accounts, users and sessions."""
-    with administrator(data) as session:
-        found = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
-    members = participants_of(data, [item.participant_id for item in found.accounts])
+    found = ask(data, queries.GetDirectory(), linearizable=linearizable)
     if as_json:
-        users = [
-            msgspec.structs.replace(user, salt=b"", key_hash=b"", credentials=[])
-            for user in found.users
-        ]
-        listed = [{"participant_id": number, "name": name} for number, name in members.items()]
-        plain = _fields(msgspec.structs.replace(found, users=users))
-        print(json.dumps(plain | {"participants": listed}, indent=2))
+        _print_json(found)
         return
+    members = {one.participant_id: one.name.strip("\0 ") for one in found.participants}
     print_tables(*directory_tables(found, members))
 
 
@@ -65,18 +60,15 @@ def show_account(
 
     Example: oms admin show account GST
     """
-    with administrator(data) as session:
-        names = names_of(session)
-        account_id = names.account(account).account_id
-        request = link.GetAccount(account_id, linearizable=linearizable)
-        found = session.read(request, views.AccountView)
+    found = ask(data, queries.GetAccount(account=account), linearizable=linearizable)
     if as_json:
         _print_json(found)
         return
-    symbols = {i.instrument_id: i.symbol.strip("\0 ") for i in names.directory.instruments}
-    scales = {i.instrument_id: i.quantity_scale for i in names.directory.instruments}
-    codes = currency_names(names.directory)
-    settled = {i.instrument_id: codes[i.currency_id] for i in names.directory.instruments}
+    directory = ask(data, queries.GetDirectory())
+    symbols = {i.instrument_id: i.symbol.strip("\0 ") for i in directory.instruments}
+    scales = {i.instrument_id: i.quantity_scale for i in directory.instruments}
+    codes = currency_names(directory)
+    settled = {i.instrument_id: codes[i.currency_id] for i in directory.instruments}
     columns = ("max value", "max quantity", "long", "short")
     schedule = f", fee schedule {found.fee_schedule}" if found.fee_schedule else ""
     schedule += ", OVERDRAWN" if found.is_overdrawn else ""
@@ -87,7 +79,7 @@ def show_account(
     for balance in found.balances:
         amounts = (balance.cash, balance.hold, balance.cash - balance.hold)
         money.add_row(codes[balance.currency_id] or "-", *(to_text(amount) for amount in amounts))
-    units = counted_in(found.max_order_qty, names.directory.instruments)
+    units = "\n".join(unit_notes([found.max_order_qty], directory))
     limits = table("", columns, caption=units)
     limits.add_row(
         to_text(found.max_order_value),
@@ -117,18 +109,13 @@ def show_account(
 @app.command("risk")
 def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
     """Show kill switches, restrictions, risk limits and trips."""
-    with administrator(data) as session:
-        found = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
-        accounts = [
-            session.read(link.GetAccount(one.account_id, found.applied_index), views.AccountView)
-            for one in found.accounts
-        ]
+    found = ask(data, queries.GetRisk(), linearizable=linearizable)
     if as_json:
-        listed = [{name: _plain_value(getattr(one, name)) for name in _RISK} for one in accounts]
-        plain = _fields(msgspec.structs.replace(found, users=[]))
-        print(json.dumps(plain | {"account_limits": listed}, indent=2))
+        listed = [{name: plain(getattr(one, name)) for name in _RISK} for one in found.accounts]
+        directory = plain_fields(msgspec.structs.replace(found.directory, users=[]))
+        print(json.dumps(directory | {"account_limits": listed}, indent=2))
         return
-    print_tables(*risk_tables(found, accounts))
+    print_tables(*risk_tables(found.directory, found.accounts))
 
 
 @app.command("book")
@@ -146,27 +133,25 @@ def show_book(
 
     Example: oms admin show book ALDER
     """
-    with administrator(data) as session:
-        one = names_of(session).instrument(symbol)
-        request = link.GetBook(one.instrument_id, depth, linearizable=linearizable)
-        found = session.read(request, views.BookView)
+    found = ask(data, queries.GetBook(symbol=symbol, depth=depth), linearizable=linearizable)
     if as_json:
         _print_json(found)
         return
+    one = ask(data, queries.GetDirectory()).instruments[found.instrument_id - 1]
     made = table(
         f"{symbol} at log index {found.applied_index}",
         ("orders", "bid size", "bid", "offer", "offer size", "orders"),
     )
     for row in range(max(len(found.bids), len(found.asks))):
         bid = found.bids[row] if row < len(found.bids) else None
-        ask = found.asks[row] if row < len(found.asks) else None
+        offer = found.asks[row] if row < len(found.asks) else None
         made.add_row(
             "" if bid is None else str(bid.order_count),
             "" if bid is None else quantity_text(bid.qty, one.quantity_scale),
             "" if bid is None else price_text(bid.price, one.quantity_scale),
-            "" if ask is None else price_text(ask.price, one.quantity_scale),
-            "" if ask is None else quantity_text(ask.qty, one.quantity_scale),
-            "" if ask is None else str(ask.order_count),
+            "" if offer is None else price_text(offer.price, one.quantity_scale),
+            "" if offer is None else quantity_text(offer.qty, one.quantity_scale),
+            "" if offer is None else str(offer.order_count),
         )
     print_tables(made)
 
@@ -183,24 +168,15 @@ def show_orders(
 
     Example: oms admin show orders GUEST
     """
-    with administrator(data) as session:
-        names = names_of(session)
-        own = {one.session_id for one in names.sessions(user)}
-        request = link.GetOpenOrders(min(own), linearizable=linearizable)
-        found = session.read(request, link.Orders)
-        everyone = list(found.orders)
-        for other in names.directory.sessions:
-            if other.session_id != min(own) and (other.live_orders or other.session_id in own):
-                request = link.GetOpenOrders(other.session_id, min_index=found.applied_index)
-                everyone += session.read(request, link.Orders).orders
-        its_own = [order for order in everyone if order.session_id in own]
-        found = msgspec.structs.replace(found, orders=its_own)
-    ahead = {order.order_id: quantity_ahead(order, everyone) for order in found.orders}
+    found = ask(data, queries.GetOrders(user=user), linearizable=linearizable)
+    ahead = found.ahead
     if as_json:
-        listed = [_fields(order) | {"ahead": ahead[order.order_id]} for order in found.orders]
-        print(json.dumps(_fields(found) | {"orders": listed}, indent=2))
+        listed = [plain_fields(order) | {"ahead": ahead[order.order_id]} for order in found.orders]
+        shown = {"applied_index": found.applied_index, "orders": listed, "session": None}
+        print(json.dumps(shown, indent=2))
         return
-    instruments = {one.instrument_id: one for one in names.directory.instruments}
+    directory = ask(data, queries.GetDirectory())
+    instruments = {one.instrument_id: one for one in directory.instruments}
     made = table(
         f"open orders of {user} at log index {found.applied_index}",
         ("order", "UserRefNum", "instrument", "side", "type", "price", "open", "executed", "ahead"),
@@ -230,9 +206,8 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
     The command compares the issued amounts with the amounts that the accounts hold. It exits
     with code 1 if they differ.
     """
-    with administrator(data) as session:
-        found = session.read(link.GetTotals(linearizable=linearizable), views.Totals)
-        directory = names_of(session).directory
+    found = ask(data, queries.GetTotals(), linearizable=linearizable)
+    directory = ask(data, queries.GetDirectory())
     instruments = {one.instrument_id: one for one in directory.instruments}
     codes = currency_names(directory)
     rows: list[tuple[str, int, int]] = []
@@ -259,7 +234,7 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
             texts = (quantity_text(amount, one.quantity_scale) for amount in amounts)
             made.add_row(one.symbol.strip("\0 "), *texts)
         print_tables(made)
-    raise typer.Exit(int(any(issued != held for _, issued, held in [*rows, *shares])))
+    raise typer.Exit(int(not found.is_balanced))
 
 
 def _limits_table(found: views.AccountView) -> Table:
@@ -286,24 +261,7 @@ def _kind_text(order: views.OrderView, scale: int) -> str:
 
 
 def _print_json(found: msgspec.Struct) -> None:
-    print(json.dumps(_fields(found), indent=2))
-
-
-def _fields(value: msgspec.Struct) -> dict[str, object]:
-    """A struct's fields by name, for people: on the wire it is an array."""
-    return {name: _plain_value(getattr(value, name)) for name in value.__struct_fields__}
-
-
-def _plain_value(value: object) -> object:
-    if isinstance(value, msgspec.Struct):
-        return _fields(value)
-    if isinstance(value, list):
-        return [_plain_value(item) for item in value]
-    if isinstance(value, dict):
-        return {str(key): _plain_value(item) for key, item in value.items()}
-    if isinstance(value, bytes):
-        return value.hex()
-    return value
+    print(json.dumps(plain_fields(found), indent=2))
 
 
 def _stop_or_peg_text(order: views.OrderView, scale: int) -> str:

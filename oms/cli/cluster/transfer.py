@@ -7,12 +7,12 @@ import msgspec
 import typer
 
 from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
-from oms.cli.one_machine import check_majority
 from oms.cli.options import Data, Json
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.local.health import leader_of
 from oms.local.venue import LocalVenue
+from oms.local.venue_host import check_majority
 from oms.messages import link
 
 STATUS_S: Final = 1.0

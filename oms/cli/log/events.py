@@ -13,8 +13,8 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
-from oms.cli.admin.administrator import Names
 from oms.cli.dates import date_text, trading_date
 from oms.cli.log.directory import RECORDS, Rescaled, directory_of, newest_event, rescalings
 from oms.cli.log.event_lines import FILLS, WORDS, EventLine, LogNames, event_line, row, text_line

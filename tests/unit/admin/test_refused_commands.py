@@ -29,6 +29,7 @@ def refusal_of(venue: FakeVenue, command: ac.AdminCommand) -> str:
 
 
 CASES = [
+    (ac.SetDayLimits(0, 0, 0, 0, 1, fields=1, max_day_loss=-1), "max day loss"),
     (change(INSTRUMENT, symbol=b"ALDER"), "symbol"),
     (change(INSTRUMENT, lot_size=0), "lot size"),
     (change(INSTRUMENT, tick_size=0), "tick size"),
@@ -101,7 +102,7 @@ def test_every_command_that_can_have_a_bad_value_is_among_the_cases() -> None:
     cannot = {
         ac.AddParticipant, ac.OpenSession, ac.Grant, ac.StartDay, ac.EndDay, ac.AdminMassCancel,
         ac.SetSelfTrade, ac.SetKill, ac.SetRestriction, ac.BustTrade, ac.SetUser, ac.SetSession,
-        ac.ForgetNames,
+        ac.ForgetNames, ac.AdminCancelOrder,
     }  # fmt: skip
     assert told | cannot == set(ac.AdminCommand.__args__)
 

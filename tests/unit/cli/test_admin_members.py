@@ -3,13 +3,18 @@
 import pytest
 from typer.testing import CliRunner
 
-from oms.cli.admin import administrator
 from oms.cli.gateway_add import open_sessions
 from oms.cli.main import app
-from oms.config import SettingsError
 from oms.link.directory import DirectoryIndex
 from oms.local.gateway_kinds import Gateway
-from oms.messages.admin_commands import AddUser, AdminMassCancel, SetKill, SetRisk, StartDay
+from oms.messages.admin_commands import (
+    AddParticipant,
+    AddUser,
+    AdminMassCancel,
+    SetKill,
+    SetRisk,
+    StartDay,
+)
 from oms.messages.enums import Protocol, SessionOption
 from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin, refused
@@ -19,8 +24,8 @@ FIX = Gateway("fix", "f1")
 
 def test_a_member_is_added_by_name(venue: FakeVenue) -> None:
     """Participant, account, login: the name that was given first is enough."""
-    assert "participant 7 NORTH\n" in admin("participant", "add", "NORTH")
-    assert "account 10 NTH" in admin("account", "add", "NTH", "--participant", "NORTH")
+    assert "participant 7 HARBOR\n" in admin("participant", "add", "HARBOR")
+    assert "account 10 NTH" in admin("account", "add", "NTH", "--participant", "HARBOR")
     assert "account 11 NT2" in admin("account", "add", "NT2", "--participant", "7")
     said = admin("user", "add", "anna", "--account", "NTH", "--account", "NT2")
     assert "ANNA may use account NT2" in said
@@ -29,47 +34,24 @@ def test_a_member_is_added_by_name(venue: FakeVenue) -> None:
     assert directory.users[-1].name.strip("\0 ") == "ANNA"
 
 
-def test_a_name_that_means_nothing_or_two_is_refused(
-    venue: FakeVenue, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_name_that_means_nothing_or_two_is_refused(venue: FakeVenue) -> None:
     """Nothing is sent for a name that is unknown, taken or ambiguous."""
-    assert "available: VENUE, ONE" in refused("account", "add", "X", "--participant", "WEST")
-    assert "participant TWO already exists" in refused("participant", "add", "TWO")
+    assert "available: VENUE, NORTH" in refused("account", "add", "X", "--participant", "UP")
+    assert "participant SOUTH already exists" in refused("participant", "add", "SOUTH")
     assert "only of digits" in refused("participant", "add", "77")
     assert "longer than 16" in refused("participant", "add", "N" * 17)
-    monkeypatch.setattr(administrator, "participants", lambda *_: {1: "A", 2: "B", 3: "B"})
-    assert "by its number, one of [2, 3]" in refused("account", "add", "X", "--participant", "B")
-    assert venue.submitted == []
     assert "there is no participant 99" in refused("account", "add", "X", "--participant", "99")
-
-
-@pytest.mark.parametrize("name", ["STUDENT1", "", " A", "A ", "ÄNNA", "A\tB", "ß"])
-def test_a_login_that_nobody_could_use_is_not_added(venue: FakeVenue, name: str) -> None:
-    """The log has room for more than the protocol."""
-    assert "1 to 6 printable ASCII" in refused("user", "add", name, "--account", "GST")
     assert venue.submitted == []
-
-
-@pytest.mark.parametrize("password", ["", "ABCDEFGHIJK", "A\x07"])
-def test_a_password_that_nobody_could_send_is_refused_and_not_repeated(
-    venue: FakeVenue, password: str
-) -> None:
-    """It comes from stdin, and the refusal must not show it."""
-    line = ["admin", "user", "add", "ANNA", "--account", "GST", "--password-stdin", "--data", "x"]
-    done = CliRunner().invoke(app, line, input=f"{password}\n")
-    assert isinstance(done.exception, SettingsError)
-    assert "1 to 10 printable ASCII" in str(done.exception)
-    assert not password or password not in str(done.exception)
-    assert venue.submitted == []
+    for number in (7, 8):
+        session(venue).execute(AddParticipant(0, 0, 0, 0, number, b"B"))
+    assert "by its number, one of [7, 8]" in refused("account", "add", "X", "--participant", "B")
 
 
 def test_a_login_is_of_one_participant_and_has_its_name_alone(venue: FakeVenue) -> None:
     """Accounts of two participants are refused, and so is a name that is taken."""
     words = ("user", "add", "ANNA", "--account", "M1", "--account", "M2")
     assert "M1, M2 belong to different participants" in refused(*words)
-    assert "name: must not be blank, already in use" in refused(
-        "user", "add", "guest", "--account", "GST"
-    )
+    assert "user GUEST already exists" in refused("user", "add", "guest", "--account", "GST")
     assert not [
         item for item in venue.submitted if isinstance(item, AddUser) and b"ANNA" in item.name
     ]
@@ -157,7 +139,7 @@ def test_what_concerns_a_login_concerns_all_of_its_sessions(venue: FakeVenue) ->
 
 def test_an_account_is_called_by_either_name(venue: FakeVenue) -> None:
     """FIX has room for what OUCH has not; no name is two accounts'."""
-    line = ("account", "add", "PENS", "--participant", "ONE", "--name", "Pension fund, growth")
+    line = ("account", "add", "PENS", "--participant", "NORTH", "--name", "Pension fund, growth")
     admin(*line)
     admin("deposit", "Pension fund, growth", "5")
     admin("deposit", "PENS", "5")
@@ -172,7 +154,7 @@ def test_an_account_is_called_by_either_name(venue: FakeVenue) -> None:
         ("P2", "N" * 33, "longer than 32"),
         ("P2", "venue", "is a reserved word"),
     ):
-        assert why in refused("account", "add", firm, "--participant", "ONE", "--name", name)
+        assert why in refused("account", "add", firm, "--participant", "NORTH", "--name", name)
     assert len(venue.engine.directory().accounts) == number
 
 

@@ -8,8 +8,8 @@ from typing import cast
 import pytest
 
 from oms.admin.session import AdminUnavailable
-from oms.cli.one_machine import check_majority
 from oms.local.venue import LocalVenue
+from oms.local.venue_host import check_majority
 from tests.unit.cli.test_tables import Venue
 
 

@@ -57,7 +57,7 @@ def test_a_part_of_a_rate_limit_is_not_ignored(venue, option):
         (("phase", "ALDR", "HALTED"), "did you mean ALDER?"),
         (("phase", "maple", "HALTED"), "; did you mean MAPLE?"),
         (("kill", "user", "gest"), "did you mean GUEST?"),
-        (("account", "add", "X", "--participant", "one"), "did you mean ONE?"),
+        (("account", "add", "X", "--participant", "north"), "did you mean NORTH?"),
     ],
 )
 def test_a_name_that_is_almost_right_is_answered_with_the_right_one(

@@ -1,0 +1,1314 @@
+"""The typed Python API for administration.
+
+This file is generated from the definitions in oms/admin/defined by `make reference`.
+"""
+
+# fmt: off
+
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+
+from oms.admin.defined.controls import Kill, Restrict, SetSelfTrade, Unkill
+from oms.admin.defined.instruments import (
+    AddInstrument,
+    AssignTickTable,
+    InstrumentAdded,
+    SetDecimals,
+    SetInstrument,
+    SetLastPrice,
+    SetTickSize,
+    SetTickTable,
+)
+from oms.admin.defined.keys import (
+    AddApiKey,
+    AddPublicKey,
+    ApiKeyAdded,
+    PasswordSet,
+    RevokeApiKey,
+    RevokeCredential,
+    SetPassword,
+)
+from oms.admin.defined.limits import SetLimits, SetRisk
+from oms.admin.defined.members import (
+    AccountAdded,
+    AddAccount,
+    AddParticipant,
+    AddTrader,
+    ParticipantAdded,
+    TraderAdded,
+)
+from oms.admin.defined.money import Bust, Deposit, DepositShares, Posted, Transfer
+from oms.admin.defined.queries import (
+    Credentials,
+    GetAccount,
+    GetBook,
+    GetCredentials,
+    GetDirectory,
+    GetOrders,
+    GetRisk,
+    GetTotals,
+    OpenOrders,
+    RiskState,
+)
+from oms.admin.defined.sessions import AddSession, SessionAdded, SetSession
+from oms.admin.defined.trading import (
+    Cancel,
+    CancelOrder,
+    DayStarted,
+    EndDay,
+    SetBands,
+    SetPhase,
+    Split,
+    StartDay,
+)
+from oms.admin.defined.users import AddUser, Grant, ShareClientOrderIds, UserAdded
+from oms.admin.defined.venue import AddCurrency, AssignFees, SetCapacity, SetCurrencyRate, SetFees
+from oms.admin.operation import Result
+from oms.admin.performer import Performer
+from oms.messages.views import AccountView, BookView, Directory, Totals
+
+
+class Administrator(Performer):
+    """Administers a venue with the rights of its owner.
+
+    Get an instance from `oms.local.LocalVenue.administrator` or `oms.lab.Market.administrator`.
+    Each method corresponds to a command of `oms admin`. Amounts are passed as a decimal string, an
+    int or a Decimal, and never as a float. Queries return integers in units of 0.0001.
+
+    Raises:
+        InvalidField: An argument is invalid, or names something that does not exist. Its `field` is
+            the name of the argument. Nothing was changed.
+        oms.errors.CommandRejected: The venue rejected a command. If this is an `AdminRejected`, its
+            `reason` is the venue's reject reason.
+        oms.errors.OutcomeUnknown: The venue did not respond in time.
+    """
+
+    def add_trader(
+        self,
+        name: str,
+        *,
+        account: str | None = None,
+        participant: str | None = None,
+        cash: str | int | Decimal = "0",
+        shares: Mapping[str, str | int | Decimal] | None = None,
+        short_limit: int = 0,
+        password: str | None = None,
+        cancel_on_disconnect: bool = False,
+    ) -> TraderAdded:
+        """Add a user with an account of its own, and with cash and shares.
+
+        The participant is added too if it does not exist. The user gets a session for each protocol
+        of the venue. A generated password is shown only once.
+
+        The equivalent command is `oms admin trader add`.
+
+        Args:
+            name: The user's name (not case-sensitive). OUCH allows 6 characters, and the other
+                protocols 16.
+            account: The new account's name, up to 4 characters (default: the first 4 characters of
+                the user's name).
+            participant: The participant's name or number (default: the user's name).
+            cash: The initial cash, in the venue's first currency.
+            shares: The initial number of shares by symbol, for up to 20 instruments. Their cost is
+                the last price, or else the reference price.
+            short_limit: The maximum short position in each instrument (0: no short position), in
+                shares. If an instrument has fractional quantities, the limit counts its smallest
+                unit instead.
+            password: The user's password (default: a generated one).
+            cancel_on_disconnect: Cancel the open orders of a session when it is logged out.
+
+        Returns:
+            The `TraderAdded`.
+        """
+        values = {
+            "name": name,
+            "account": account,
+            "participant": participant,
+            "cash": cash,
+            "shares": shares,
+            "short_limit": short_limit,
+            "password": password,
+            "cancel_on_disconnect": cancel_on_disconnect,
+        }
+        return self._perform(AddTrader, values)
+
+    def add_participant(self, name: str) -> ParticipantAdded:
+        """Add a participant, which is a member firm.
+
+        The equivalent command is `oms admin participant add`.
+
+        Args:
+            name: The participant's name, up to 16 characters.
+
+        Returns:
+            The `ParticipantAdded`.
+        """
+        values = {"name": name}
+        return self._perform(AddParticipant, values)
+
+    def add_account(
+        self,
+        account: str,
+        *,
+        participant: str,
+        cash: str | int | Decimal = "0",
+        max_order_qty: int = 1000000,
+        max_order_value: str | int | Decimal = "1000000000",
+        long_limit: int = 1099511627776,
+        short_limit: int = 0,
+        name: str = "",
+    ) -> AccountAdded:
+        """Add an account for a participant.
+
+        The equivalent command is `oms admin account add`.
+
+        Args:
+            account: The account's name, up to 4 characters. OUCH sends it as the firm.
+            participant: The name or number of the participant that owns the account.
+            cash: The initial cash, in the venue's first currency.
+            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
+                fractional quantities, the limit counts its smallest unit instead.
+            max_order_value: The maximum value of one order, in currency units.
+            long_limit: The maximum long position in each instrument, in shares. If an instrument
+                has fractional quantities, the limit counts its smallest unit instead.
+            short_limit: The maximum short position in each instrument (0: no short position), in
+                shares. If an instrument has fractional quantities, the limit counts its smallest
+                unit instead.
+            name: A name of up to 32 characters, for FIX and `oms admin` (default: none).
+
+        Returns:
+            The `AccountAdded`.
+        """
+        values = {
+            "account": account,
+            "participant": participant,
+            "cash": cash,
+            "max_order_qty": max_order_qty,
+            "max_order_value": max_order_value,
+            "long_limit": long_limit,
+            "short_limit": short_limit,
+            "name": name,
+        }
+        return self._perform(AddAccount, values)
+
+    def add_user(
+        self,
+        name: str,
+        *,
+        accounts: Sequence[str] = (),
+        password: str | None = None,
+        cancel_on_disconnect: bool = False,
+        role: str | None = None,
+        participant: str | None = None,
+    ) -> UserAdded:
+        """Add a user with sessions and permissions on accounts.
+
+        All of the accounts must belong to one participant. A user with a role needs no account. A
+        generated password is shown only once.
+
+        The equivalent command is `oms admin user add`.
+
+        Args:
+            name: The user's name (not case-sensitive). OUCH allows 6 characters, and the other
+                protocols 16.
+            accounts: The accounts that the user may trade for. The first is the default account.
+            password: The user's password (default: a generated one).
+            cancel_on_disconnect: Cancel the open orders of a session when it is logged out.
+            role: The user's role: admin, risk or read. Only the venue's owner can give a role.
+            participant: The name or number of the user's participant (default: the owner of the
+                accounts, or else the operator).
+
+        Returns:
+            The `UserAdded`.
+        """
+        values = {
+            "name": name,
+            "accounts": accounts,
+            "password": password,
+            "cancel_on_disconnect": cancel_on_disconnect,
+            "role": role,
+            "participant": participant,
+        }
+        return self._perform(AddUser, values)
+
+    def set_password(self, user: str, *, password: str | None = None) -> PasswordSet:
+        """Change a user's password, and end its sessions.
+
+        Passwords are case-sensitive, except over OUCH. OUCH allows at most 10 characters.
+
+        The equivalent command is `oms admin user password`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            password: The user's password (default: a generated one).
+
+        Returns:
+            The `PasswordSet`.
+        """
+        values = {"user": user, "password": password}
+        return self._perform(SetPassword, values)
+
+    def add_public_key(self, user: str, *, public: str) -> Result:
+        """Add an Ed25519 public key that authenticates a user.
+
+        The equivalent command is `oms admin user key`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            public: An Ed25519 public key, as 64 hexadecimal digits or in PEM or OpenSSH format. The
+                command line also accepts the name of a file.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user, "public": public}
+        return self._perform(AddPublicKey, values)
+
+    def revoke_credential(self, user: str, *, number: int) -> Result:
+        """Revoke one of a user's passwords or keys.
+
+        The equivalent command is `oms admin user keys`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            number: The number of the password or key to revoke, from the list of the user's
+                credentials.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user, "number": number}
+        return self._perform(RevokeCredential, values)
+
+    def add_api_key(self, user: str) -> ApiKeyAdded:
+        """Create an API key for a user. Its secret is shown only once.
+
+        The equivalent command is `oms admin user api-key add`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+
+        Returns:
+            The `ApiKeyAdded`.
+        """
+        values = {"user": user}
+        return self._perform(AddApiKey, values)
+
+    def revoke_api_key(self, key_id: str) -> Result:
+        """Revoke an API key immediately.
+
+        The equivalent command is `oms admin user api-key remove`.
+
+        Args:
+            key_id: The API key's ID.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"key_id": key_id}
+        return self._perform(RevokeApiKey, values)
+
+    def grant(self, user: str, account: str, rights: str) -> Result:
+        """Set a user's permissions on an account, or a user's role.
+
+        The list replaces the user's previous permissions on that account. On `venue`, the
+        permissions admin, risk and read are the roles of administrator, risk officer and auditor.
+        Only the venue's owner can give or remove a role.
+
+        The equivalent command is `oms admin grant`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            account: The account, or `venue` for permissions on the whole venue.
+            rights: A comma-separated list of enter, cancel, drop_copy, read, risk and admin, or
+                `none`.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user, "account": account, "rights": rights}
+        return self._perform(Grant, values)
+
+    def share_client_order_ids(self, user: str, other: str) -> Result:
+        """Make a user share the client order IDs of another user.
+
+        An ID that one user has used is then unavailable to the other, and each user can refer to
+        the orders of both.
+
+        The equivalent command is `oms admin user names-of`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            other: The user whose client order IDs to share. Repeat the first name to end the
+                sharing.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user, "other": other}
+        return self._perform(ShareClientOrderIds, values)
+
+    def add_session(
+        self,
+        user: str,
+        *,
+        account: str | None = None,
+        cancel_on_disconnect: bool | None = None,
+        reset_seq_on_logon: bool | None = None,
+        drop_copy: bool | None = None,
+        keep_user_tags: bool | None = None,
+        time_digits: int | None = None,
+        version: str | None = None,
+        name: str,
+        protocol: str = "fix",
+    ) -> SessionAdded:
+        """Add a session for a user.
+
+        The session uses the user's password and permissions.
+
+        The equivalent command is `oms admin session add`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            account: The default account, for orders that specify none.
+            cancel_on_disconnect: Whether the session's open orders are canceled when it is logged
+                out. A new session keeps them.
+            reset_seq_on_logon: Whether both FIX sequence numbers are reset to 1 at each Logon. A
+                new session continues them through the trading day.
+            drop_copy: Whether this is a FIX drop copy session, which receives the execution reports
+                of all accounts on which the user has the drop_copy permission, and cannot enter
+                orders. A new session enters orders.
+            keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
+                new session rejects them.
+            time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
+            version: The FIX version: 4.4, 4.2 or either. It applies from the next Logon.
+            name: The name that the client logs in with: SenderCompID (49) for FIX, or the user name
+                for OUCH.
+            protocol: The session's protocol: fix or ouch.
+
+        Returns:
+            The `SessionAdded`.
+        """
+        values = {
+            "user": user,
+            "account": account,
+            "cancel_on_disconnect": cancel_on_disconnect,
+            "reset_seq_on_logon": reset_seq_on_logon,
+            "drop_copy": drop_copy,
+            "keep_user_tags": keep_user_tags,
+            "time_digits": time_digits,
+            "version": version,
+            "name": name,
+            "protocol": protocol,
+        }
+        return self._perform(AddSession, values)
+
+    def set_session(
+        self,
+        session: str,
+        *,
+        account: str | None = None,
+        cancel_on_disconnect: bool | None = None,
+        reset_seq_on_logon: bool | None = None,
+        drop_copy: bool | None = None,
+        keep_user_tags: bool | None = None,
+        time_digits: int | None = None,
+        version: str | None = None,
+        name: str | None = None,
+    ) -> Result:
+        """Change a session's settings.
+
+        The session may be logged in. Omitted options keep their values.
+
+        The equivalent command is `oms admin session set`.
+
+        Args:
+            session: The session's name or number, as listed by `oms admin show directory`.
+            account: The default account, for orders that specify none.
+            cancel_on_disconnect: Whether the session's open orders are canceled when it is logged
+                out. A new session keeps them.
+            reset_seq_on_logon: Whether both FIX sequence numbers are reset to 1 at each Logon. A
+                new session continues them through the trading day.
+            drop_copy: Whether this is a FIX drop copy session, which receives the execution reports
+                of all accounts on which the user has the drop_copy permission, and cannot enter
+                orders. A new session enters orders.
+            keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
+                new session rejects them.
+            time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
+            version: The FIX version: 4.4, 4.2 or either. It applies from the next Logon.
+            name: The name that the client logs in with: SenderCompID (49) for FIX, or the user name
+                for OUCH.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "session": session,
+            "account": account,
+            "cancel_on_disconnect": cancel_on_disconnect,
+            "reset_seq_on_logon": reset_seq_on_logon,
+            "drop_copy": drop_copy,
+            "keep_user_tags": keep_user_tags,
+            "time_digits": time_digits,
+            "version": version,
+            "name": name,
+        }
+        return self._perform(SetSession, values)
+
+    def deposit(
+        self,
+        account: str,
+        amount: str | int | Decimal,
+        *,
+        key: int = 0,
+        currency: str | None = None,
+    ) -> Posted:
+        """Deposit cash into an account, or withdraw cash.
+
+        The equivalent command is `oms admin deposit`.
+
+        Args:
+            account: The account's code or name.
+            amount: The amount, in currency units. A negative amount is a withdrawal.
+            key: An idempotency key. Repeating the command with the same key has no effect (0: no
+                key).
+            currency: The currency code (default: the venue's first currency).
+
+        Returns:
+            The `Posted`.
+        """
+        values = {"account": account, "amount": amount, "key": key, "currency": currency}
+        return self._perform(Deposit, values)
+
+    def deposit_shares(
+        self,
+        account: str,
+        symbol: str,
+        quantity: str | int | Decimal,
+        *,
+        key: int = 0,
+        cost: str | int | Decimal = "0",
+    ) -> Posted:
+        """Deposit shares into an account, or withdraw shares.
+
+        The equivalent command is `oms admin shares`.
+
+        Args:
+            account: The account's code or name.
+            symbol: The instrument's symbol.
+            quantity: The number of shares. A negative number is a withdrawal.
+            key: An idempotency key. Repeating the command with the same key has no effect (0: no
+                key).
+            cost: The total cost basis of the deposited shares, in currency units.
+
+        Returns:
+            The `Posted`.
+        """
+        values = {
+            "account": account,
+            "symbol": symbol,
+            "quantity": quantity,
+            "key": key,
+            "cost": cost,
+        }
+        return self._perform(DepositShares, values)
+
+    def transfer(
+        self,
+        source: str,
+        target: str,
+        amount: str | int | Decimal,
+        *,
+        symbol: str | None = None,
+        currency: str | None = None,
+        key: int = 0,
+    ) -> Posted:
+        """Transfer cash or shares from one account to another.
+
+        The equivalent command is `oms admin transfer`.
+
+        Args:
+            source: The account to debit.
+            target: The account to credit.
+            amount: The amount in currency units, or the number of shares with symbol.
+            symbol: Transfer shares of this instrument instead of cash.
+            currency: The currency code (default: the venue's first currency).
+            key: An idempotency key. Repeating the command with the same key has no effect (0: no
+                key).
+
+        Returns:
+            The `Posted`.
+        """
+        values = {
+            "source": source,
+            "target": target,
+            "amount": amount,
+            "symbol": symbol,
+            "currency": currency,
+            "key": key,
+        }
+        return self._perform(Transfer, values)
+
+    def bust(self, match_id: int) -> Result:
+        """Bust a trade of the current trading day.
+
+        The trade's cash, shares and fees are returned. Its orders are not reopened.
+
+        The equivalent command is `oms admin bust`.
+
+        Args:
+            match_id: The trade's match ID, as printed by `oms log events --fills`.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"match_id": match_id}
+        return self._perform(Bust, values)
+
+    def add_currency(self, code: str, *, rate: str | int | Decimal | None = None) -> Result:
+        """Add a currency.
+
+        The first currency that is added gives a code to the venue's existing cash, and needs no
+        rate. Every further currency requires rate.
+
+        The equivalent command is `oms admin currency add`.
+
+        Args:
+            code: The three-letter ISO 4217 code of the currency.
+            rate: The value of one unit in the venue's first currency.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"code": code, "rate": rate}
+        return self._perform(AddCurrency, values)
+
+    def set_currency_rate(self, code: str, rate: str | int | Decimal) -> Result:
+        """Set a currency's exchange rate.
+
+        The rate applies immediately and is used only for exposure limits. The venue never converts
+        cash.
+
+        The equivalent command is `oms admin currency rate`.
+
+        Args:
+            code: The three-letter ISO 4217 code of the currency.
+            rate: The value of one unit in the venue's first currency.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"code": code, "rate": rate}
+        return self._perform(SetCurrencyRate, values)
+
+    def set_fees(
+        self,
+        schedule: int,
+        *,
+        to: str,
+        maker: str | int | Decimal = "0",
+        taker: str | int | Decimal = "0",
+    ) -> Result:
+        """Add a fee schedule, or change its rates.
+
+        The rates apply to new orders. Open orders keep their rates.
+
+        The equivalent command is `oms admin fees set`.
+
+        Args:
+            schedule: The schedule's number. A new schedule must take the next number.
+            to: The account that receives the fees and pays the rebates.
+            maker: The fee for the resting order, in basis points of the fill's value. A negative
+                fee is a rebate.
+            taker: The fee for the incoming order, in basis points of the fill's value.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"schedule": schedule, "to": to, "maker": maker, "taker": taker}
+        return self._perform(SetFees, values)
+
+    def assign_fees(self, account: str, schedule: int) -> Result:
+        """Assign a fee schedule to an account's new orders.
+
+        The equivalent command is `oms admin fees give`.
+
+        Args:
+            account: The account's code or name.
+            schedule: The fee schedule's number (0: no fees).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"account": account, "schedule": schedule}
+        return self._perform(AssignFees, values)
+
+    def set_limits(
+        self,
+        account: str,
+        *,
+        max_order_qty: int | None = None,
+        max_order_value: str | int | Decimal | None = None,
+        long_limit: int | None = None,
+        short_limit: int | None = None,
+    ) -> Result:
+        """Set an account's order size and position limits.
+
+        Omitted options keep their values. Open orders are not affected.
+
+        The equivalent command is `oms admin limits`.
+
+        Args:
+            account: The account's code or name.
+            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
+                fractional quantities, the limit counts its smallest unit instead.
+            max_order_value: The maximum value of one order, in currency units.
+            long_limit: The maximum long position in each instrument, in shares. If an instrument
+                has fractional quantities, the limit counts its smallest unit instead.
+            short_limit: The maximum short position in each instrument (0: no short position), in
+                shares. If an instrument has fractional quantities, the limit counts its smallest
+                unit instead.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "account": account,
+            "max_order_qty": max_order_qty,
+            "max_order_value": max_order_value,
+            "long_limit": long_limit,
+            "short_limit": short_limit,
+        }
+        return self._perform(SetLimits, values)
+
+    def set_risk(
+        self,
+        *,
+        max_order_qty: int | None = None,
+        max_order_value: str | int | Decimal | None = None,
+        long_limit: int | None = None,
+        short_limit: int | None = None,
+        account: str | None = None,
+        user: str | None = None,
+        max_open_orders: int | None = None,
+        max_exposure: str | int | Decimal | None = None,
+        order_rate: int | None = None,
+        cancel_reserve: int | None = None,
+        rate_window_ms: int | None = None,
+        duplicate_window_ms: int | None = None,
+        short_sale: bool | None = None,
+        max_day_loss: str | int | Decimal | None = None,
+        max_day_value: str | int | Decimal | None = None,
+        max_day_fills: int | None = None,
+        follow: str = "",
+        cancel: bool = False,
+    ) -> Result:
+        """Set rate limits, daily limits and other risk limits.
+
+        Specify either account or user. Sessions only have order_rate, with its reserve and window,
+        and max_open_orders. Omitted limits keep their values. An account that reaches a daily limit
+        can only reduce its positions.
+
+        The equivalent command is `oms admin set-risk`.
+
+        Args:
+            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
+                fractional quantities, the limit counts its smallest unit instead.
+            max_order_value: The maximum value of one order, in currency units.
+            long_limit: The maximum long position in each instrument, in shares. If an instrument
+                has fractional quantities, the limit counts its smallest unit instead.
+            short_limit: The maximum short position in each instrument (0: no short position), in
+                shares. If an instrument has fractional quantities, the limit counts its smallest
+                unit instead.
+            account: The account to change, or `default` for the defaults of all accounts.
+            user: The user whose sessions to change, or `default` for the defaults of all sessions.
+            max_open_orders: The maximum number of open orders (0: no limit).
+            max_exposure: The maximum total value of open orders, in the venue's first currency (0:
+                no limit).
+            order_rate: The rate limit, in requests per rate window (0: no limit).
+            cancel_reserve: With order_rate: how many of its requests are reserved for cancels
+                (default: 0).
+            rate_window_ms: With order_rate: the length of the rate window in milliseconds (default:
+                1000).
+            duplicate_window_ms: Reject an order that repeats another within this many milliseconds
+                (0: no check).
+            short_sale: Whether short sales are allowed.
+            max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency
+                (0: no limit).
+            max_day_value: The daily limit on the value of all fills, in the venue's first currency
+                (0: no limit).
+            max_day_fills: The daily limit on the number of fills (0: no limit).
+            follow: Reset these limits to the venue's defaults, for example order-rate,max-exposure.
+            cancel: Also cancel the open orders that violate the new setting.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "max_order_qty": max_order_qty,
+            "max_order_value": max_order_value,
+            "long_limit": long_limit,
+            "short_limit": short_limit,
+            "account": account,
+            "user": user,
+            "max_open_orders": max_open_orders,
+            "max_exposure": max_exposure,
+            "order_rate": order_rate,
+            "cancel_reserve": cancel_reserve,
+            "rate_window_ms": rate_window_ms,
+            "duplicate_window_ms": duplicate_window_ms,
+            "short_sale": short_sale,
+            "max_day_loss": max_day_loss,
+            "max_day_value": max_day_value,
+            "max_day_fills": max_day_fills,
+            "follow": follow,
+            "cancel": cancel,
+        }
+        return self._perform(SetRisk, values)
+
+    def kill(self, scope: str, name: str = "") -> Result:
+        """Turn on a kill switch, which rejects new orders.
+
+        Replace requests are also rejected. Open orders stay in the book and can be canceled.
+
+        The equivalent command is `oms admin kill`.
+
+        Args:
+            scope: The scope: venue, user, account or instrument.
+            name: The name of the user, account or instrument. Omit it for the venue.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"scope": scope, "name": name}
+        return self._perform(Kill, values)
+
+    def unkill(self, scope: str, name: str = "") -> Result:
+        """Turn off a kill switch.
+
+        For an account, this also clears a trip by a daily limit. Raise that limit first, or the
+        next fill trips the account again.
+
+        The equivalent command is `oms admin unkill`.
+
+        Args:
+            scope: The scope: venue, user, account or instrument.
+            name: The name of the user, account or instrument. Omit it for the venue.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"scope": scope, "name": name}
+        return self._perform(Unkill, values)
+
+    def restrict(
+        self,
+        symbol: str,
+        *,
+        account: str | None = None,
+        no_buy: bool = False,
+        no_sell: bool = False,
+        no_short: bool = False,
+        close_only: bool = False,
+        lift: bool = False,
+        cancel: bool = False,
+    ) -> Result:
+        """Restrict the orders that an instrument accepts.
+
+        The new restriction replaces the existing restriction of the instrument, or of the account
+        in that instrument.
+
+        The equivalent command is `oms admin restrict`.
+
+        Args:
+            symbol: The instrument's symbol.
+            account: Restrict only this account (default: all accounts).
+            no_buy: Reject buy orders.
+            no_sell: Reject sell orders, including short sales.
+            no_short: Reject short sales.
+            close_only: Accept only orders that reduce a position.
+            lift: Remove the restriction.
+            cancel: Also cancel the open orders that violate the new setting.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "symbol": symbol,
+            "account": account,
+            "no_buy": no_buy,
+            "no_sell": no_sell,
+            "no_short": no_short,
+            "close_only": close_only,
+            "lift": lift,
+            "cancel": cancel,
+        }
+        return self._perform(Restrict, values)
+
+    def set_self_trade(self, account: str, mode: str, *, group: int = 0) -> Result:
+        """Set an account's self-trade prevention mode.
+
+        The equivalent command is `oms admin self-trade`.
+
+        Args:
+            account: The account's code or name.
+            mode: The order to cancel: newest, oldest or both. decrement reduces both orders, and
+                none lets them trade.
+            group: Prevent trades between all accounts with this group number (0: no group).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"account": account, "mode": mode, "group": group}
+        return self._perform(SetSelfTrade, values)
+
+    def cancel(
+        self,
+        *,
+        user: str | None = None,
+        account: str | None = None,
+        symbol: str | None = None,
+        side: str | None = None,
+        everything: bool = False,
+    ) -> Result:
+        """Cancel all open orders that match the given options.
+
+        The equivalent command is `oms admin cancel`.
+
+        Args:
+            user: Cancel only this user's orders.
+            account: Cancel only this account's orders.
+            symbol: Cancel only orders in this instrument.
+            side: Cancel only orders on this side: BUY or SELL.
+            everything: Cancel every order in the venue, if no other option is given.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "user": user,
+            "account": account,
+            "symbol": symbol,
+            "side": side,
+            "everything": everything,
+        }
+        return self._perform(Cancel, values)
+
+    def cancel_order(self, order_id: int) -> Result:
+        """Cancel one open order.
+
+        The equivalent command is `oms admin cancel-order`.
+
+        Args:
+            order_id: The order's ID, as listed by `oms admin show orders`.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"order_id": order_id}
+        return self._perform(CancelOrder, values)
+
+    def set_phase(self, symbol: str, phase: str, *, seconds: float = 0.0) -> Result:
+        """Set the trading phase of one instrument or of all.
+
+        The equivalent command is `oms admin phase`.
+
+        Args:
+            symbol: The instrument's symbol, or `all`.
+            phase: The new phase: PRE_OPEN, OPENING_AUCTION, CONTINUOUS, VOLATILITY_AUCTION,
+                CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED.
+            seconds: End the auction automatically after this many seconds (0: at the next phase
+                change).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "phase": phase, "seconds": seconds}
+        return self._perform(SetPhase, values)
+
+    def start_day(self, *, date: str | None = None) -> DayStarted:
+        """Start a trading day.
+
+        Every session's outgoing sequence numbers restart at 1. Orders are collected but not matched
+        until you open the market with `oms admin phase all CONTINUOUS`.
+
+        The equivalent command is `oms admin day start`.
+
+        Args:
+            date: The trading date, such as 2026-12-22 (default: today, or the day after the last
+                trading day if that is later).
+
+        Returns:
+            The `DayStarted`.
+        """
+        values = {"date": date}
+        return self._perform(StartDay, values)
+
+    def end_day(self) -> Result:
+        """End the trading day, which expires all DAY orders.
+
+        The equivalent command is `oms admin day end`.
+
+        Returns:
+            The `Result`.
+        """
+        values: dict[str, object] = {}
+        return self._perform(EndDay, values)
+
+    def add_instrument(
+        self,
+        symbol: str,
+        *,
+        reference_price: str | int | Decimal | None = None,
+        tick_size: str | int | Decimal | None = None,
+        lot_size: str | int | Decimal | None = None,
+        price_collar_bps: int | None = None,
+        price_collar_ticks: int | None = None,
+        market_collar_bps: int | None = None,
+        market_collar_ticks: int | None = None,
+        phase: str | None = None,
+        currency: str | None = None,
+        decimals: int = 0,
+    ) -> InstrumentAdded:
+        """Add an instrument.
+
+        The equivalent command is `oms admin instrument add`.
+
+        Args:
+            symbol: The instrument's symbol.
+            reference_price: The price from which collars are measured until the first trade, in
+                currency units (new instrument: 0, which means none).
+            tick_size: The price increment, in currency units (new instrument: 0.01).
+            lot_size: The quantity increment, in shares (new instrument: 1).
+            price_collar_bps: Reject limit orders priced more than this many basis points from the
+                last price (new instrument: 0, which means no collar).
+            price_collar_ticks: The collar for limit orders in ticks, instead of price_collar_bps.
+            market_collar_bps: Let market orders trade at most this many basis points from the last
+                price (new instrument: 500).
+            market_collar_ticks: The collar for market orders in ticks, instead of
+                market_collar_bps.
+            phase: The initial phase (default: the phase of most other instruments, or CLOSED
+                between trading days).
+            currency: The currency code (default: the venue's first currency).
+            decimals: The number of decimal places of quantities. Prices have 4 minus this number.
+
+        Returns:
+            The `InstrumentAdded`.
+        """
+        values = {
+            "symbol": symbol,
+            "reference_price": reference_price,
+            "tick_size": tick_size,
+            "lot_size": lot_size,
+            "price_collar_bps": price_collar_bps,
+            "price_collar_ticks": price_collar_ticks,
+            "market_collar_bps": market_collar_bps,
+            "market_collar_ticks": market_collar_ticks,
+            "phase": phase,
+            "currency": currency,
+            "decimals": decimals,
+        }
+        return self._perform(AddInstrument, values)
+
+    def set_instrument(
+        self,
+        symbol: str,
+        *,
+        reference_price: str | int | Decimal | None = None,
+        tick_size: str | int | Decimal | None = None,
+        lot_size: str | int | Decimal | None = None,
+        price_collar_bps: int | None = None,
+        price_collar_ticks: int | None = None,
+        market_collar_bps: int | None = None,
+        market_collar_ticks: int | None = None,
+    ) -> Result:
+        """Change an instrument's tick size, lot size or collars.
+
+        This command also sets the reference price. Omitted options keep their values, and open
+        orders are not affected. --tick-size replaces the instrument's tick table.
+
+        The equivalent command is `oms admin instrument set`.
+
+        Args:
+            symbol: The instrument's symbol.
+            reference_price: The price from which collars are measured until the first trade, in
+                currency units (new instrument: 0, which means none).
+            tick_size: The price increment, in currency units (new instrument: 0.01).
+            lot_size: The quantity increment, in shares (new instrument: 1).
+            price_collar_bps: Reject limit orders priced more than this many basis points from the
+                last price (new instrument: 0, which means no collar).
+            price_collar_ticks: The collar for limit orders in ticks, instead of price_collar_bps.
+            market_collar_bps: Let market orders trade at most this many basis points from the last
+                price (new instrument: 500).
+            market_collar_ticks: The collar for market orders in ticks, instead of
+                market_collar_bps.
+
+        Returns:
+            The `Result`.
+        """
+        values = {
+            "symbol": symbol,
+            "reference_price": reference_price,
+            "tick_size": tick_size,
+            "lot_size": lot_size,
+            "price_collar_bps": price_collar_bps,
+            "price_collar_ticks": price_collar_ticks,
+            "market_collar_bps": market_collar_bps,
+            "market_collar_ticks": market_collar_ticks,
+        }
+        return self._perform(SetInstrument, values)
+
+    def set_decimals(self, symbol: str, decimals: int) -> Result:
+        """Set the number of decimal places of quantities.
+
+        Prices then have 4 minus this number of decimal places. The instrument must be halted or
+        closed, and must have no open orders and no tick table. Positions and prices keep their
+        value. Quantity limits are not converted and count the new smallest unit, so set them again.
+
+        The equivalent command is `oms admin instrument scales`.
+
+        Args:
+            symbol: The instrument's symbol.
+            decimals: The number of decimal places of quantities. Prices have 4 minus this number.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "decimals": decimals}
+        return self._perform(SetDecimals, values)
+
+    def set_last_price(self, symbol: str, price: str | int | Decimal) -> Result:
+        """Set an instrument's last trade price.
+
+        Collars and price bands are measured from this price. It can be set while orders are open.
+
+        The equivalent command is `oms admin instrument price`.
+
+        Args:
+            symbol: The instrument's symbol.
+            price: The price, in currency units (0: no trade yet).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "price": price}
+        return self._perform(SetLastPrice, values)
+
+    def set_tick_table(self, name: str, rows: Sequence[str]) -> Result:
+        """Add or replace a tick table.
+
+        The rows 0:0.01 1:0.05 mean a tick size of 0.01 below a price of 1.00, and of 0.05 from
+        1.00. The table applies immediately to every instrument that uses it. Open orders are not
+        affected.
+
+        The equivalent command is `oms admin ticks table`.
+
+        Args:
+            name: The tick table's name, up to 8 characters.
+            rows: Rows of the form PRICE:TICK, in ascending order. The first price must be 0.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"name": name, "rows": rows}
+        return self._perform(SetTickTable, values)
+
+    def assign_tick_table(self, symbol: str, name: str) -> Result:
+        """Assign a tick table to an instrument.
+
+        The equivalent command is `oms admin ticks follow`.
+
+        Args:
+            symbol: The instrument's symbol.
+            name: The tick table's name, up to 8 characters.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "name": name}
+        return self._perform(AssignTickTable, values)
+
+    def set_tick_size(self, symbol: str, tick_size: str | int | Decimal) -> Result:
+        """Set one tick size for all prices of an instrument.
+
+        The equivalent command is `oms admin ticks single`.
+
+        Args:
+            symbol: The instrument's symbol.
+            tick_size: The tick size, in currency units.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "tick_size": tick_size}
+        return self._perform(SetTickSize, values)
+
+    def set_bands(
+        self,
+        symbol: str,
+        *,
+        static: int = 0,
+        dynamic: int = 0,
+        seconds: float = 0.0,
+    ) -> Result:
+        """Set the price bands that trigger a volatility auction.
+
+        The equivalent command is `oms admin bands`.
+
+        Args:
+            symbol: The instrument's symbol.
+            static: The band around the last auction price, in basis points (0: no static band).
+            dynamic: The band around the last trade price, in basis points (0: no dynamic band).
+            seconds: The duration of a volatility auction, in seconds (0: until the next phase
+                change).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "static": static, "dynamic": dynamic, "seconds": seconds}
+        return self._perform(SetBands, values)
+
+    def split(self, symbol: str, ratio: str) -> Result:
+        """Apply a stock split or reverse split to an instrument.
+
+        The instrument must be halted or closed. Positions, open orders and prices are adjusted.
+        Partly filled orders are canceled. Fractional shares are paid in cash at the last price.
+
+        The equivalent command is `oms admin split`.
+
+        Args:
+            symbol: The instrument's symbol.
+            ratio: The ratio NEW:OLD. 3:1 turns one share into three, and 1:3 is a reverse split.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"symbol": symbol, "ratio": ratio}
+        return self._perform(Split, values)
+
+    def set_capacity(self, *, client_order_ids: int) -> Result:
+        """Increase the capacity for client order IDs.
+
+        Trading continues. The capacity cannot be reduced again, and its memory stays allocated.
+
+        The equivalent command is `oms admin capacity`.
+
+        Args:
+            client_order_ids: The number of client order IDs that the venue stores. One user can use
+                half of them.
+
+        Returns:
+            The `Result`.
+        """
+        values = {"client_order_ids": client_order_ids}
+        return self._perform(SetCapacity, values)
+
+    def directory(self, *, linearizable: bool = False) -> Directory:
+        """List the instruments, accounts, users and sessions.
+
+        The equivalent command is `oms admin show directory`.
+
+        Args:
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `Directory`.
+        """
+        values: dict[str, object] = {}
+        return self._ask(GetDirectory, values, linearizable=linearizable)
+
+    def account(self, account: str, *, linearizable: bool = False) -> AccountView:
+        """Show an account's cash, holds, limits and positions.
+
+        The equivalent command is `oms admin show account`.
+
+        Args:
+            account: The account's code or name.
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `AccountView`.
+        """
+        values = {"account": account}
+        return self._ask(GetAccount, values, linearizable=linearizable)
+
+    def risk(self, *, linearizable: bool = False) -> RiskState:
+        """Show kill switches, restrictions, risk limits and trips.
+
+        The equivalent command is `oms admin show risk`.
+
+        Args:
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `RiskState`.
+        """
+        values: dict[str, object] = {}
+        return self._ask(GetRisk, values, linearizable=linearizable)
+
+    def book(self, symbol: str, *, depth: int = 10, linearizable: bool = False) -> BookView:
+        """Show the best price levels of an instrument's order book.
+
+        The equivalent command is `oms admin show book`.
+
+        Args:
+            symbol: The instrument's symbol.
+            depth: The number of price levels on each side.
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `BookView`.
+        """
+        values = {"symbol": symbol, "depth": depth}
+        return self._ask(GetBook, values, linearizable=linearizable)
+
+    def orders(self, user: str, *, linearizable: bool = False) -> OpenOrders:
+        """List a user's open orders.
+
+        The equivalent command is `oms admin show orders`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `OpenOrders`.
+        """
+        values = {"user": user}
+        return self._ask(GetOrders, values, linearizable=linearizable)
+
+    def totals(self, *, linearizable: bool = False) -> Totals:
+        """Compare the issued cash and shares with the amounts that the accounts hold.
+
+        The equivalent command is `oms admin show totals`.
+
+        Args:
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `Totals`.
+        """
+        values: dict[str, object] = {}
+        return self._ask(GetTotals, values, linearizable=linearizable)
+
+    def credentials(self, user: str, *, linearizable: bool = False) -> Credentials:
+        """List a user's passwords and keys, without their secrets.
+
+        The equivalent command is `oms admin user keys`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `Credentials`.
+        """
+        values = {"user": user}
+        return self._ask(GetCredentials, values, linearizable=linearizable)

@@ -1,0 +1,226 @@
+"""Performs operations and queries for the venue's owner, through the administrator's session."""
+
+from collections.abc import Callable, Mapping, Sequence
+from decimal import Decimal
+from typing import Final, Protocol, TypeVar
+
+import msgspec
+
+from oms.admin import fields
+from oms.admin.defined.keys import AddApiKey
+from oms.admin.defined.limits import trip_line
+from oms.admin.defined.money import Posted, Posting
+from oms.admin.defined.trading import StartDay
+from oms.admin.invalid import InvalidField
+from oms.admin.names import BLANKS, Names
+from oms.admin.operation import (
+    ApiSecrets,
+    Definition,
+    Facts,
+    Operation,
+    Plan,
+    Prepared,
+    Query,
+    Result,
+)
+from oms.admin.session import AdminRejected, AdminSession
+from oms.messages import admin_commands as ac
+from oms.messages import link, views
+from oms.messages.reasons import RejectReason
+
+_PLANS_MAX: Final = 8  # This many other administrators may take the next free number first.
+_NEW_NAMES: Final = (ac.AddAccount, ac.AddInstrument, ac.AddUser, ac.OpenSession, ac.SetCredential)
+
+_R = TypeVar("_R", bound=Result)
+_A = TypeVar("_A")
+_D = TypeVar("_D", bound=Definition)
+Report = Callable[[int, str], None]  # It receives the event number and sentence of an applied step.
+
+
+class Host(Protocol):
+    """The venue that is administered: a data directory, or a market in this process."""
+
+    def session(self) -> AdminSession:
+        """Return the session for one operation or query."""
+
+    def time_zone(self) -> str:
+        """Return the time zone of trading dates."""
+
+    def api_secrets(self) -> ApiSecrets | None:
+        """Return the secret for new API keys, if the venue has one."""
+
+    def await_new_names(self) -> None:
+        """Give the gateways time to receive a name or credential that was just added."""
+
+    def reset(self) -> None:
+        """Reset a test venue to its configuration."""
+
+
+class Performer:
+    """The base class of `Administrator`, whose other methods are generated."""
+
+    def __init__(self, host: Host) -> None:
+        self._host = host
+
+    def reset(self) -> None:
+        """Reset a test venue to its configuration, as `oms.local.LocalVenue.reset` does.
+
+        Raises:
+            oms.errors.CommandRejected: The venue is not a test venue, or is an in-process market.
+        """
+        self._host.reset()
+
+    def perform(self, operation: Operation[_R], report: Report | None = None) -> _R:
+        """Plan an operation and send its commands. Each applied step is passed to `report`.
+
+        :meta private:
+        """
+        prepared, session = operation.prepare(), self._host.session()
+        plan = operation.plan(self._facts(session, operation, prepared))
+        for _ in range(_PLANS_MAX):
+            sending = _Sending(session, report)
+            try:
+                result = sending.send(plan)
+                break
+            except AdminRejected as rejection:
+                if sending.has_applied or rejection.reason is not RejectReason.DUPLICATE_ID:
+                    raise
+                failure = rejection
+            # Another administrator may have taken the number since the directory was read.
+            former, plan = plan, operation.plan(self._facts(session, operation, prepared))
+            if plan.commands == former.commands:
+                raise failure
+        else:
+            raise failure
+        if any(isinstance(command, _NEW_NAMES) for command in plan.commands):
+            self._host.await_new_names()
+        return result
+
+    def ask(self, query: Query[_A], *, linearizable: bool = False) -> _A:
+        """Answer a query from the leader's state.
+
+        :meta private:
+        """
+        session = self._host.session()
+        return query.answer(self._facts(session, query, Prepared(), linearizable=linearizable))
+
+    def _facts(
+        self,
+        session: AdminSession,
+        definition: Definition,
+        prepared: Prepared,
+        *,
+        linearizable: bool = False,
+    ) -> Facts:
+        directory = session.read(link.GetDirectory(linearizable=linearizable), views.Directory)
+        answers = [session.read(*read) for read in definition.reads(Names(directory))]
+        if isinstance(definition, StartDay):
+            return Facts(directory, now_ns=session.log_time_ns(), time_zone=self._host.time_zone())
+        secrets = self._host.api_secrets() if isinstance(definition, AddApiKey) else None
+        return Facts(directory, answers, prepared, api_secrets=secrets)
+
+    def _perform(self, kind: type[Operation[_R]], values: Mapping[str, object]) -> _R:
+        try:
+            return self.perform(_parse(kind, values))
+        except InvalidField as error:
+            raise fields.reworded(kind, error) from None
+
+    def _ask(
+        self, kind: type[Query[_A]], values: Mapping[str, object], *, linearizable: bool
+    ) -> _A:
+        return self.ask(_parse(kind, values), linearizable=linearizable)
+
+
+def _parse(kind: type[_D], values: Mapping[str, object]) -> _D:
+    """Validate the arguments of a method. None selects a field's default."""
+    given = {}
+    for field in fields.fields_of(kind):
+        value = values[field.name]
+        if value is not None or field.is_required:
+            given[field.name] = _decimal_text(value) if field.is_decimal else value
+    return fields.parse(kind, given)
+
+
+def _decimal_text(value: object) -> object:
+    """Convert exact numbers to text. A float stays, and is rejected because it is not exact."""
+    if isinstance(value, Mapping):
+        return {key: _decimal_text(item) for key, item in value.items()}
+    return str(value) if isinstance(value, int | Decimal) else value
+
+
+class _Sending:
+    """Sends the commands of one plan."""
+
+    def __init__(self, session: AdminSession, report: Report | None) -> None:
+        self._session = session
+        self._report = report
+        self.has_applied = False
+
+    def send(self, plan: Plan[_R]) -> _R:
+        if isinstance(plan.details, Posted):
+            return self._post(plan)
+        event_seq, done = 0, list[str]()
+        for step in plan.steps:
+            try:
+                for command in step.commands:
+                    event_seq = self._session.execute(command).event_seq
+                    self.has_applied = True
+            except AdminRejected as rejection:
+                raise (_after(rejection, done) if self.has_applied else rejection) from None
+            done.append(step.sentence)
+            if self._report is not None:
+                self._report(event_seq, step.sentence)
+        result = plan.result(event_seq)
+        return msgspec.structs.replace(result, notes=(*self._trip(plan.commands), *result.notes))
+
+    def _post(self, plan: Plan[_R]) -> _R:
+        """Send a deposit or transfer, and find out whether its key had been used for it before."""
+        (command,) = plan.commands
+        assert isinstance(command, Posting), "only postings have the result Posted"
+        before = self._amount_changed(command) if command.key else None
+        result = plan.result(self._session.execute(command).event_seq)
+        if command.key and self._amount_changed(command) == before:
+            message = f"already applied with key {command.key}, and not repeated: {result.message}"
+            return msgspec.structs.replace(result, is_repeat=True, message=message)
+        if self._report is not None:
+            self._report(result.event_seq, result.message)
+        return msgspec.structs.replace(result, is_repeat=False)
+
+    def _amount_changed(self, command: Posting) -> int:
+        """Return what the command changes: the total deposited, or the receiver's balance."""
+        if isinstance(command, ac.Transfer):
+            found = self._session.read(link.GetAccount(command.to_account_id), views.AccountView)
+            if command.instrument_id == 0:
+                return found.balances[command.currency_id - 1].cash
+            held = (one for one in found.positions if one.instrument_id == command.instrument_id)
+            return sum(one.qty for one in held)
+        totals = self._session.read(link.GetTotals(), views.Totals)
+        if isinstance(command, ac.DepositShares):
+            return totals.shares_issued.get(command.instrument_id, 0)
+        return totals.currencies[command.currency_id - 1].cash_issued
+
+    def _trip(self, commands: Sequence[ac.AdminCommand]) -> tuple[str, ...]:
+        """Return notes about an account that is tripped after its daily limits were changed."""
+        last = commands[-1]
+        if not isinstance(last, ac.SetDayLimits) or not last.account_id:
+            return ()
+        trip = trip_line(self._session.read(link.GetAccount(last.account_id), views.AccountView))
+        if not trip:
+            return ()
+        accounts = self._session.read(link.GetDirectory(), views.Directory).accounts
+        name = accounts[last.account_id - 1].firm.strip(BLANKS)
+        hint = f"to clear the trip, run `oms admin unkill account {name}`"
+        return f"account {name} is {trip}", hint
+
+
+def _after(rejection: AdminRejected, done: Sequence[str]) -> AdminRejected:
+    """Return the rejection of a later command, which does not undo the earlier ones."""
+    error = AdminRejected(
+        what=rejection.what,
+        why=rejection.why,
+        do="check the state with `oms admin show`, because the earlier commands of this operation"
+        f" stay applied{''.join(f'; {sentence}' for sentence in done)}",
+        read=rejection.read,
+    )
+    error.reason = rejection.reason
+    return error
