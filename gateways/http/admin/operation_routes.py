@@ -6,8 +6,8 @@ operation's definition. The OpenAPI document carries them on to the console's fo
 
 import functools
 import hashlib
+import os
 import re
-import secrets
 from typing import Annotated, Final
 
 import msgspec
@@ -113,7 +113,7 @@ def _idempotency_key(call: Call) -> str:
     if in_header is not None and in_query is not None and in_header != in_query:
         raise wrong_field("idempotency_key", f"must not differ from the header {_KEY_HEADER}")
     if not call.signed:
-        return in_header or in_query or secrets.token_urlsafe(16)
+        return in_header or in_query or os.urandom(16).hex()
     # Whoever has a copy of a signed request must not be able to apply it again under another key.
     if in_header is not None and in_query is None:
         text = f"is required in the query, because a signature does not cover {_KEY_HEADER}"

@@ -284,7 +284,8 @@ def _order(view: views.OrderView, user: str | None, names: Names) -> a.OpenOrder
         order_id=str(view.order_id), account=names.accounts[view.account_id], user=user,
         symbol=symbol, side=words.SIDES[view.side], ord_type=words.ORD_TYPES[view.ord_type],
         time_in_force=words.TIMES_IN_FORCE[view.time_in_force],
-        price=_unless_0(view.price, price_scale), stop_price=_unless_0(view.stop_price, price_scale),
+        price=_unless_0(view.price, price_scale),
+        stop_price=_unless_0(view.stop_price, price_scale),
         leaves_qty=write_decimal(view.leaves_qty, quantity_scale),
         cum_qty=write_decimal(view.cum_qty, quantity_scale),
     )  # fmt: skip

@@ -52,7 +52,8 @@ def rules_too_old(version: int) -> Refusal:
     return Refusal(
         "ADMINISTRATION_OFF",
         f"administration requires rule version {RULES_OF_ACTS}, but the venue has version"
-        f" {version}; the venue's owner can raise it, starting with `oms admin rules {version + 1}`",
+        f" {version}; the venue's owner can raise it, starting with"
+        f" `oms admin rules {version + 1}`",
     )
 
 

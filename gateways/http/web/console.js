@@ -1,6 +1,7 @@
 // The console: pages, keys, the strip that stands on each page. Ten times a second what is seen is brought
 // up to date in place.
 import * as account from "./account.js";
+import * as admin from "./admin.js";
 import * as cluster from "./cluster.js";
 import {drawPulse, drawSail, forgetInks} from "./draw.js";
 import * as market from "./market.js";
@@ -10,8 +11,13 @@ import {$, clock, put} from "./rows.js";
 import * as ticket from "./ticket.js";
 import {begin, call, GONE_MS, logIn, lookAt, seen, silentSince, untilDone} from "./venue.js";
 
-const pages = {market, orders, account, cluster};
-const pageName = () => (pages[location.hash.slice(1)] ? location.hash.slice(1) : "market");
+const pages = {market, orders, account, cluster, admin};
+const hasRole = () => seen.me?.roles.length > 0;
+function pageName() {
+  const wanted = location.hash.slice(1);
+  if (Object.hasOwn(pages, wanted) && (wanted !== "admin" || hasRole())) return wanted;
+  return hasRole() && !Object.keys(seen.me.accounts).length ? "admin" : "market";
+}
 
 function paintStrip() {
   const {members = [], leader} = seen.cluster ?? {}, nodes = $("nodes"), since = silentSince();
@@ -71,7 +77,7 @@ $("kill").onclick = () => {
 
 const painted = new Map();
 function paint() {
-  if (document.hidden || !seen.symbol) return;
+  if (document.hidden || (!seen.symbol && pageName() !== "admin")) return;
   for (const [part, rest] of [[paintStrip, 250], ...pages[pageName()].parts]) {
     if (performance.now() - (painted.get(part) ?? -1e6) < rest - 20) continue;
     painted.set(part, performance.now());
@@ -89,7 +95,8 @@ function showPage() {
 }
 
 function showVenue() {
-  if (!seen.symbol) return; // nobody has logged in yet
+  if (!seen.me) return; // nobody has logged in yet
+  $("toAdmin").hidden = !hasRole();
   $("whose").replaceChildren(...Object.keys(seen.accounts).map((name) => new Option(name)));
   $("symbol").replaceChildren(...[...seen.instruments.keys()].map((name) => new Option(name)));
   showPage();

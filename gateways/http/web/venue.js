@@ -11,20 +11,25 @@ export const seen = {
   minutes: 1, day: "", bars: [], ofDay: [], // of the chart; an empty day is today, others have executions of their own
   bids: [], asks: [], trades: [], orders: new Map(), fills: new Map(), have: null, cluster: null,
   heardAt: Date.now(),
+  me: null, // the user's name and roles
   asked: [], // the last requests for orders: when, and after how many ms they were answered
 };
 const asked = new Set(), last = {}; // channels of this connection; the last number of each, for good
 let token = "", socket = null, retryMs = 200, barsSeq = null, askForLogin; // `barsSeq`: up to where the bars are known
 
 // ---- requests
-export async function call(method, path, body) {
-  const headers = {Authorization: `Bearer ${token}`, "Content-Type": "application/json"};
-  const signal = AbortSignal.timeout(ANSWER_MS), text = body && JSON.stringify(body);
+export async function call(...request) {
+  return (await send(...request)).json();
+}
+/** The response to a request that has succeeded. `body` is an object, or text in JSON. */
+export async function send(method, path, body, moreHeaders) {
+  const headers = {Authorization: `Bearer ${token}`, "Content-Type": "application/json", ...moreHeaders};
+  const signal = AbortSignal.timeout(ANSWER_MS), text = typeof body === "object" ? JSON.stringify(body) : body;
   const answer = await fetch(path, {method, headers, body: text, signal});
+  if (answer.ok) return answer;
   const said = await answer.json();
   if (answer.status === 401) askForLogin();
-  if (!answer.ok) throw Object.assign(new Error(said.detail), said);
-  return said;
+  throw Object.assign(new Error(said.detail), said);
 }
 /** Whether nobody knows what became of a request that has failed so. The browser's own errors may have a number. */
 export const isUnknown = ({code}) => typeof code !== "string" || ["OUTCOME_UNKNOWN", "INTERNAL"].includes(code);
@@ -69,7 +74,7 @@ export async function begin(ask) {
   sessionStorage.token = token;
   keepToken(await call("POST", "/v1/tokens/renew"));
   seen.accounts = (await call("GET", "/v1/accounts")).accounts;
-  await learnInstruments();
+  await Promise.all([learnInstruments(), learnUser()]);
   lookAt({account: Object.keys(seen.accounts)[0] ?? "", symbol: [...seen.instruments.keys()][0]});
   if (socket) return null;
   setInterval(() => call("POST", "/v1/tokens/renew").then(keepToken).catch(() => {}), RENEW_MS);
@@ -79,9 +84,13 @@ export async function begin(ask) {
 /** No event reports a last price that the operator has set, or that a split has converted. */
 async function refreshLastPrice() {
   const {symbol} = seen, instrument = seen.instruments.get(symbol);
+  if (!instrument) return;
   const before = seen.trades[0];
   const {last_price: lastPrice} = await call("GET", `/v1/instruments/${encodeURIComponent(symbol)}`);
   if (seen.trades[0] === before) instrument.last_price = lastPrice; // Otherwise a trade has overtaken it.
+}
+export async function learnUser() {
+  seen.me = await call("GET", "/v1/me");
 }
 async function learnInstruments() {
   for (const one of (await call("GET", "/v1/instruments")).instruments) {
@@ -95,7 +104,7 @@ export const may = (right) => (seen.accounts[seen.account] ?? []).includes(right
 const isOfAccount = (channel) => channel === "orders" || channel === "account";
 function watch() {
   if (socket?.readyState !== WebSocket.OPEN) return; // it asks when it opens
-  const {account, symbol} = seen, names = [`market:${symbol}`, `depth:${symbol}`, "cluster"];
+  const {account, symbol} = seen, names = symbol ? [`market:${symbol}`, `depth:${symbol}`, "cluster"] : ["cluster"];
   if (account) names.push(`orders:${account}`, `account:${account}`);
   const ask = (op, name) => {
     const at = name.indexOf(":"), channel = at < 0 ? name : name.slice(0, at), what = name.slice(at + 1);

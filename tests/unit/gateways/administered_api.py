@@ -4,7 +4,6 @@ NORTH has the accounts A1 and A2, the traders U1 and U2, and the role holders. S
 B1 and the trader SAM.
 """
 
-import asyncio
 import functools
 
 from msgspec.structs import replace
@@ -90,8 +89,7 @@ class Administered:
         return self.venue.events[::EVENT_BYTES].count(EventKind.ADMIN_APPLIED)
 
     async def caught_up(self):
-        while self.api.server._service.venue.seq < self.venue.engine.event_seq:
-            await asyncio.sleep(0.001)
+        await self.api.server._service.venue.wait_for_seq(self.venue.engine.event_seq)
 
 
 async def administered(api):

@@ -1,0 +1,53 @@
+// Downloads a report as one CSV file. The gateway lists the reports and their parameters.
+import {inWords} from "./operations.js";
+import {$, make, put} from "./rows.js";
+import {call, send} from "./venue.js";
+
+const PAGE_ROWS = 10000, DATES = ["date", "from", "to"];
+let reports = [];
+
+export async function loadReports() {
+  const listed = await call("GET", "/v1/reports").catch((error) => ({reports: [], problem: error.message}));
+  ({reports} = listed);
+  $("report").replaceChildren(...reports.map(({name}) => new Option(inWords(name), name)));
+  $("download").disabled = !reports.length;
+  put($("downloaded"), listed.problem ?? "", "warn");
+  showParameters();
+}
+function showParameters() {
+  const {summary = "", parameters = []} = reports.find(({name}) => name === $("report").value) ?? {};
+  put($("reportPurpose"), summary.replaceAll("`", ""));
+  $("reportFields").replaceChildren(...parameters.map((name) => {
+    const label = make("label"), input = make("input", "", {name, type: DATES.includes(name) ? "date" : "text", required: name === "order"});
+    label.append(make("span", inWords(name)), input);
+    return label;
+  }));
+}
+/** All pages of a report, with one header line. */
+async function readAll(name, query) {
+  const parts = [];
+  for (;;) {
+    const answer = await send("GET", `/v1/reports/${name}?${query}`), text = await answer.text();
+    parts.push(parts.length ? text.slice(text.indexOf("\n") + 1) : text);
+    const next = answer.headers.get("Quorate-Next");
+    if (!next) return new Blob(parts, {type: "text/csv"});
+    query.set("cursor", next);
+  }
+}
+$("report").onchange = showParameters;
+$("reports").onsubmit = async (event) => {
+  event.preventDefault();
+  const name = $("report").value, given = [...new FormData($("reports"))].filter(([, value]) => value);
+  $("download").disabled = true;
+  put($("downloaded"), "Reading the report…", "soft");
+  try {
+    const file = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS]]));
+    const link = make("a", "", {href: URL.createObjectURL(file), download: `${[name, ...given.map(([, value]) => value)].join("-")}.csv`});
+    link.click();
+    setTimeout(URL.revokeObjectURL, 60000, link.href);
+    put($("downloaded"), `Downloaded ${link.download}.`, "buy");
+  } catch (error) {
+    put($("downloaded"), error.message, "sell");
+  }
+  $("download").disabled = false;
+};

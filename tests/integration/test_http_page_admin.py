@@ -1,0 +1,136 @@
+"""The console's administration page, in a browser."""
+
+import asyncio
+
+import pytest
+
+from tests.support.browser import DRIVER, browser
+from tests.unit.gateways.administered_api import PASSWORD, play_administered
+from tests.unit.gateways.served_api import order
+
+pytestmark = [
+    pytest.mark.before_merge,
+    pytest.mark.integration,
+    pytest.mark.timeout(180),
+    pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),
+]
+
+MARKUP = "<b>x</b>"
+OFFERED = "return [...document.querySelectorAll('#operation option')].map((one) => one.value)"
+FIRST_CELLS = "return [...overview.tBodies[0].rows].map(({cells}) => cells[0].textContent)"
+LOSE_NEXT_RESPONSE = """
+    const real = window.fetch;
+    window.fetch = async (path, options) => {
+        const answer = await real(path, options);
+        if (options.method !== "POST") return answer;
+        window.fetch = real;
+        throw new TypeError("Failed to fetch");
+    };
+"""
+
+
+def log_in(page, url, user):
+    page.open(url)
+    page.run("sessionStorage.clear()")
+    page.open(url)
+    page.wait(lambda: page.run("return login.open"))
+    page.run(f"user.value = {user!r}; password.value = {PASSWORD!r}")
+    page.press("#login button", 10)
+    page.wait(lambda: not page.run("return login.open"))
+
+
+def fill(page, **values):
+    for name, value in values.items():
+        page.run(f"document.querySelector('#fields [name={name}]').value = {value!r}")
+
+
+def choose(page, operation):
+    page.run(f"operation.value = {operation!r}; operation.onchange()")
+
+
+def show(page, view):
+    page.run(f"[...views.children].find((one) => one.textContent === {view!r}).click()")
+
+
+def administer(page, url, world):
+    log_in(page, url, "ADA")  # This user has no account, so the console begins on this page.
+    page.wait(lambda: page.run(FIRST_CELLS) == ["A1", "A2", "B1"])
+    assert {"deposit", "add-user", "set-phase"} <= set(page.run(OFFERED))
+    before = world.cash()
+
+    page.press("#overview tr[data-key=A1] button", 10)
+    fill(page, amount="five")
+    page.press("#apply", 10)
+    page.wait(lambda: page.run("return document.activeElement.ariaInvalid") == "true")
+    fill(page, amount="5")
+    page.run("apply.click(); apply.click()")
+    page.wait(lambda: page.text("#outcome").startswith("deposited 5"))
+    assert world.cash() == before + 5
+
+    fill(page, account="A1", amount="7")
+    page.run(LOSE_NEXT_RESPONSE)
+    page.press("#apply", 10)
+    page.wait(lambda: "not known" in page.text("#outcome"))
+    page.run("apply.click()")
+    page.wait(lambda: page.text("#outcome").startswith("deposited 7"))
+    assert world.cash() == before + 12
+
+    choose(page, "add-trader")
+    fill(page, name=MARKUP, account="X1", shares="OAK=3, ELM=4")
+    page.run("apply.click()")
+    page.wait(lambda: "Password: " in page.text("#outcome"))
+    assert "deposited 4 ELM" in page.text("#outcome")
+    show(page, "Users")
+    page.wait(lambda: MARKUP.upper() in page.run(FIRST_CELLS))
+    assert page.run("return document.querySelectorAll('#overview b, #outcome b b').length") == 0
+
+    page.press("#venueActions button", 10)
+    for button, is_killed in (("no", False), ("yes", True)):
+        page.run("apply.click()")
+        page.wait(lambda: page.text("#confirmScope") == "This affects the whole venue.")
+        assert not world.venue.engine.directory().is_killed
+        page.press(f"#confirm [value={button}]", 10)
+        page.wait(lambda: page.run("return apply.ariaDisabled") is None)
+        assert world.venue.engine.directory().is_killed == is_killed
+    page.wait(lambda: "kill switch is on" in page.text("#venueState"))
+
+
+def supervise(page, url, world):
+    log_in(page, url, "RITA")
+    page.wait(lambda: page.run(FIRST_CELLS) == ["A1", "A2"])
+    assert set(page.run(OFFERED)) == {
+        "set-limits", "set-risk", "kill", "restrict", "set-self-trade", "cancel", "cancel-order",
+    }  # fmt: skip
+    assert page.text("#venueActions") == ""
+    show(page, "Orders")
+    page.wait(lambda: len(page.run(FIRST_CELLS)) == 1)
+    (order_id,) = page.run(FIRST_CELLS)
+    page.press("#overview tbody button", 10)
+    page.run("apply.click()")
+    page.wait(lambda: page.text("#confirmScope") == f"This affects order {order_id}.")
+    page.press("#confirm [value=yes]", 10)
+    page.wait(lambda: page.text("#outcome") == f"canceled order {order_id}")
+    assert world.venue.engine.account(1).live_orders == 0
+
+
+def test_each_role_gets_its_own_page(tmp_path):
+    def look(url, world):
+        with browser(tmp_path) as page:
+            administer(page, url, world)
+            page.picture(tmp_path / "administrator.png")
+            supervise(page, url, world)
+            log_in(page, url, "AUDI")
+            page.wait(lambda: len(page.run(FIRST_CELLS)) == 4)
+            assert page.run("return perform.hidden && !overview.querySelector('button')")
+            world.venue.seal_keys = ()
+            page.wait(lambda: "oms gateway administration h1 on" in page.text("#adminProblem"))
+            log_in(page, url, "SAM")
+            page.run("location.hash = 'admin'")
+            page.wait(lambda: page.run("return toAdmin.hidden && market.matches('.is-here')"))
+            assert [one for one in page.messages() if "Failed to load resource" not in one] == []
+
+    async def scenario(world):
+        await world.call("U1", "POST", "/v1/orders", order("resting"))
+        await asyncio.to_thread(look, f"http://127.0.0.1:{world.api.server.port}/", world)
+
+    play_administered(scenario)
