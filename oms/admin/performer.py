@@ -77,21 +77,21 @@ class Performer:
         """
         prepared, session = operation.prepare(), self._host.session()
         plan = operation.plan(self._facts(session, operation, prepared))
-        for _ in range(_PLANS_MAX):
+        plans = 1
+        while True:
             sending = _Sending(session, report)
             try:
                 result = sending.send(plan)
                 break
             except AdminRejected as rejection:
-                if sending.has_applied or rejection.reason is not RejectReason.DUPLICATE_ID:
+                is_taken = rejection.reason is RejectReason.DUPLICATE_ID and not sending.has_applied
+                if not is_taken or plans == _PLANS_MAX:
                     raise
-                failure = rejection
-            # Another administrator may have taken the number since the directory was read.
-            former, plan = plan, operation.plan(self._facts(session, operation, prepared))
-            if plan.commands == former.commands:
-                raise failure
-        else:
-            raise failure
+                # Another administrator may have taken the number since the directory was read.
+                former, plan = plan, operation.plan(self._facts(session, operation, prepared))
+                if plan.commands == former.commands:
+                    raise
+                plans += 1
         if any(isinstance(command, _NEW_NAMES) for command in plan.commands):
             self._host.await_new_names()
         return result

@@ -108,6 +108,22 @@ def test_a_member_is_added(venue):
     assert "HARBOR" in venue.terminal.run("oms admin show directory").stdout
 
 
+def test_a_trader_and_a_role_are_added(venue):
+    venue.terminal.follow("Add a trader in one step")
+    account = json.loads(venue.terminal.run("oms admin show account NORA --json").stdout)
+    assert (account["cash"], account["positions"][0]["qty"]) == (1_000_000_000, 500)
+    venue.terminal.follow("Give a user a role")
+    assert re.search(r"RITA .* venue: read", venue.terminal.run("oms admin show directory").stdout)
+
+
+def test_one_order_is_canceled(venue):
+    assert venue.terminal.run("oms admin cancel --user GUEST").returncode == 0
+    with venue.client() as client:
+        client.enter(SYMBOL, "BUY", 1, venue.low_price).outcome(timeout=ANSWER_S)
+    venue.terminal.follow("Cancel one order")
+    assert venue.facts().orders == []
+
+
 def test_a_trade_is_reported_and_busted(venue, tmp_path):
     """Afterwards, every account has what it had before."""
     before = venue.facts()

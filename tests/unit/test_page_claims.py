@@ -56,6 +56,7 @@ FIX_EXAMPLES = [found[2] for found in EXAMPLE.finditer(FIX_PAGE.read_text(encodi
 CLAIMS = {
     "README.md": [DOCTESTS, *single(OUTPUTS, OUTPUT_OF_PYTHON, "Place an order from Python")],
     "docs/accounts.md": [DOCTESTS],
+    "docs/administration.md": [DOCTESTS],
     "docs/backup.md": section(
         "hosts/test_disaster.py",
         "Continuous backup",

@@ -100,7 +100,7 @@ class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
         Annotated[
             str,
             described(
-                "The trading date, such as 2026-12-22 (default: today, or the day after the last"
+                "The trading date, as YYYY-MM-DD (default: today, or the day after the last"
                 " trading day if that is later)."
             ),
         ]

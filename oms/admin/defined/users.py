@@ -165,7 +165,7 @@ def user_steps(
     by_ouch, others = check_new_user(facts, name), _other_protocols(directory)
     name, user_id = name.upper(), len(directory.users) + 1
     first = views.CredentialView(0, CredentialKind.OUCH_PASSWORD, *prepared.ouch_hash)
-    commands = [
+    commands: list[ac.AdminCommand] = [
         ac.AddUser(*UNSIGNED, user_id, participant_id, name.encode(), *prepared.ouch_hash),
         *password_commands(user_id, prepared, [first], by_ouch=by_ouch),
     ]

@@ -10,7 +10,14 @@ from oms.reference.engine import Engine
 from tests.scenarios.play import Player
 from tests.support.page_examples import code_blocks, shown_text
 
-PAGES = ["../README.md", "accounts.md", "order-lifecycle.md", "prices.md", "trading.md"]
+PAGES = [
+    "../README.md",
+    "accounts.md",
+    "administration.md",
+    "order-lifecycle.md",
+    "prices.md",
+    "trading.md",
+]
 
 
 def blocks(page, language):
