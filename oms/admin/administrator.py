@@ -935,8 +935,8 @@ class Administrator(Performer):
         The equivalent command is `oms admin day start`.
 
         Args:
-            date: The trading date, such as 2026-12-22 (default: today, or the day after the last
-                trading day if that is later).
+            date: The trading date, as YYYY-MM-DD (default: today, or the day after the last trading
+                day if that is later).
 
         Returns:
             The `DayStarted`.
@@ -1283,7 +1283,9 @@ class Administrator(Performer):
         return self._ask(GetOrders, values, linearizable=linearizable)
 
     def totals(self, *, linearizable: bool = False) -> Totals:
-        """Compare the issued cash and shares with the amounts that the accounts hold.
+        """Check that cash and shares are conserved.
+
+        The issued amounts are compared with the amounts that the accounts hold.
 
         The equivalent command is `oms admin show totals`.
 

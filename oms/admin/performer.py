@@ -82,7 +82,6 @@ class Performer:
             sending = _Sending(session, report)
             try:
                 result = sending.send(plan)
-                break
             except AdminRejected as rejection:
                 is_taken = rejection.reason is RejectReason.DUPLICATE_ID and not sending.has_applied
                 if not is_taken or plans == _PLANS_MAX:
@@ -92,9 +91,10 @@ class Performer:
                 if plan.commands == former.commands:
                     raise
                 plans += 1
-        if any(isinstance(command, _NEW_NAMES) for command in plan.commands):
-            self._host.await_new_names()
-        return result
+            else:
+                if any(isinstance(command, _NEW_NAMES) for command in plan.commands):
+                    self._host.await_new_names()
+                return result
 
     def ask(self, query: Query[_A], *, linearizable: bool = False) -> _A:
         """Answer a query from the leader's state.

@@ -180,6 +180,7 @@ def test_every_command_in_the_running_text_succeeds(venue, tmp_path):
     words = {
         "COMMAND": "kill",
         "SESSION": "GUEST",
+        "orders USER": "orders GUEST",
         "DATE": "2030-12-31",
         "--out alder": f"--out {tmp_path}/alder",
     }

@@ -149,7 +149,10 @@ class GetOrders(Query[OpenOrders], frozen=True, kw_only=True):
 
 
 class GetTotals(Query[views.Totals], frozen=True, kw_only=True):
-    """Compare the issued cash and shares with the amounts that the accounts hold."""
+    """Check that cash and shares are conserved.
+
+    The issued amounts are compared with the amounts that the accounts hold.
+    """
 
     about = _about("totals")
 

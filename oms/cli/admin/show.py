@@ -1,20 +1,27 @@
 """`oms admin show`: the leader's state as tables, or as JSON with the integers (10^-4 units)."""
 
 import json
-from typing import Annotated, Final
+from collections.abc import Callable
+from dataclasses import dataclass
+from inspect import Parameter, cleandoc
+from pathlib import Path
+from typing import Annotated, Final, Generic, TypeVar, cast
 
 import msgspec
 import typer
 from rich.table import Table
 
+from oms.admin import fields
 from oms.admin.decimals import price_text, quantity_text, to_text
 from oms.admin.defined import queries
 from oms.admin.defined.limits import trip_line, unit_notes
 from oms.admin.defined.queries import plain, plain_fields
+from oms.admin.operation import Query
 from oms.cli.admin.administrator import ask
 from oms.cli.admin.directory_tables import currency_names, directory_tables
+from oms.cli.admin.generated import Values, command_function
 from oms.cli.admin.risk_tables import day_limit_rows, limits_rows, risk_tables
-from oms.cli.options import Data, Json
+from oms.cli.options import Json
 from oms.cli.tables import print_tables, table
 from oms.messages import views
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
@@ -27,8 +34,6 @@ _RISK: Final = (  # The fields of an account in `show risk --json`.
 
 app = typer.Typer(help="Show accounts, books, orders, limits and totals.", no_args_is_help=True)
 
-Account = Annotated[str, typer.Argument(help="The account's code or name.")]
-Symbol = Annotated[str, typer.Argument(help="The instrument's symbol.")]
 Linearizable = Annotated[
     bool,
     typer.Option(
@@ -37,34 +42,53 @@ Linearizable = Annotated[
         " includes every earlier change.",
     ),
 ]
+_Q = TypeVar("_Q", bound=Query[object])
+_A = TypeVar("_A")
 
 
-@app.command("directory")
-def show_directory(
-    data: Data, *, linearizable: Linearizable = False, as_json: Json = False
-) -> None:
-    """List the instruments, accounts, users and sessions."""
-    found = ask(data, queries.GetDirectory(), linearizable=linearizable)
-    if as_json:
+@dataclass(frozen=True, slots=True)
+class _Asked(Generic[_Q]):
+    data: Path
+    query: _Q
+    as_json: bool
+
+
+def _shows(kind: type[_Q], remark: str = "") -> Callable[[Callable[[_Asked[_Q], _A], None]], None]:
+    """Add the command for a query. The decorated function prints the answer."""
+
+    def add(show: Callable[[_Asked[_Q], _A], None]) -> None:
+        def run(data: Path, values: Values) -> None:
+            linearizable, as_json = bool(values.pop("linearizable")), bool(values.pop("as_json"))
+            query = fields.parse(kind, values)
+            found = cast("_A", ask(data, query, linearizable=linearizable))
+            show(_Asked(data, query, as_json), found)
+
+        flags = (
+            Parameter(name, Parameter.KEYWORD_ONLY, default=False, annotation=annotation)
+            for name, annotation in (("linearizable", Linearizable), ("as_json", Json))
+        )
+        command = command_function(kind, run, *flags)
+        command.__doc__ = f"{cleandoc(kind.__doc__ or '')}\n\n{remark}".strip()
+        app.command(kind.about.name)(command)
+
+    return add
+
+
+@_shows(queries.GetDirectory)
+def _show_directory(asked: _Asked[queries.GetDirectory], found: views.Directory) -> None:
+    if asked.as_json:
         _print_json(found)
         return
     members = {one.participant_id: one.name.strip("\0 ") for one in found.participants}
     print_tables(*directory_tables(found, members))
 
 
-@app.command("account")
-def show_account(
-    account: Account, data: Data, *, linearizable: Linearizable = False, as_json: Json = False
-) -> None:
-    """Show an account's cash, holds, limits and positions.
-
-    Example: oms admin show account GST
-    """
-    found = ask(data, queries.GetAccount(account=account), linearizable=linearizable)
-    if as_json:
+@_shows(queries.GetAccount)
+def _show_account(asked: _Asked[queries.GetAccount], found: views.AccountView) -> None:
+    if asked.as_json:
         _print_json(found)
         return
-    directory = ask(data, queries.GetDirectory())
+    directory = ask(asked.data, queries.GetDirectory())
     symbols = {i.instrument_id: i.symbol.strip("\0 ") for i in directory.instruments}
     scales = {i.instrument_id: i.quantity_scale for i in directory.instruments}
     codes = currency_names(directory)
@@ -73,7 +97,7 @@ def show_account(
     schedule = f", fee schedule {found.fee_schedule}" if found.fee_schedule else ""
     schedule += ", OVERDRAWN" if found.is_overdrawn else ""
     money = table(
-        f"account {account} at log index {found.applied_index}{schedule}",
+        f"account {asked.query.account} at log index {found.applied_index}{schedule}",
         ("currency", "cash", "hold", "free"),
     )
     for balance in found.balances:
@@ -106,11 +130,9 @@ def show_account(
     print_tables(money, limits, positions, profit, _limits_table(found))
 
 
-@app.command("risk")
-def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
-    """Show kill switches, restrictions, risk limits and trips."""
-    found = ask(data, queries.GetRisk(), linearizable=linearizable)
-    if as_json:
+@_shows(queries.GetRisk)
+def _show_risk(asked: _Asked[queries.GetRisk], found: queries.RiskState) -> None:
+    if asked.as_json:
         listed = [{name: plain(getattr(one, name)) for name in _RISK} for one in found.accounts]
         directory = plain_fields(msgspec.structs.replace(found.directory, users=[]))
         print(json.dumps(directory | {"account_limits": listed}, indent=2))
@@ -118,28 +140,14 @@ def show_risk(data: Data, *, linearizable: Linearizable = False, as_json: Json =
     print_tables(*risk_tables(found.directory, found.accounts))
 
 
-@app.command("book")
-def show_book(
-    symbol: Symbol,
-    data: Data,
-    *,
-    depth: Annotated[
-        int, typer.Option(min=1, max=100, help="The number of price levels on each side.")
-    ] = 10,
-    linearizable: Linearizable = False,
-    as_json: Json = False,
-) -> None:
-    """Show the best price levels of an instrument's order book.
-
-    Example: oms admin show book ALDER
-    """
-    found = ask(data, queries.GetBook(symbol=symbol, depth=depth), linearizable=linearizable)
-    if as_json:
+@_shows(queries.GetBook)
+def _show_book(asked: _Asked[queries.GetBook], found: views.BookView) -> None:
+    if asked.as_json:
         _print_json(found)
         return
-    one = ask(data, queries.GetDirectory()).instruments[found.instrument_id - 1]
+    one = ask(asked.data, queries.GetDirectory()).instruments[found.instrument_id - 1]
     made = table(
-        f"{symbol} at log index {found.applied_index}",
+        f"{asked.query.symbol} at log index {found.applied_index}",
         ("orders", "bid size", "bid", "offer", "offer size", "orders"),
     )
     for row in range(max(len(found.bids), len(found.asks))):
@@ -156,29 +164,18 @@ def show_book(
     print_tables(made)
 
 
-@app.command("orders")
-def show_orders(
-    user: Annotated[str, typer.Argument(help="The user's name.")],
-    data: Data,
-    *,
-    linearizable: Linearizable = False,
-    as_json: Json = False,
-) -> None:
-    """List a user's open orders.
-
-    Example: oms admin show orders GUEST
-    """
-    found = ask(data, queries.GetOrders(user=user), linearizable=linearizable)
+@_shows(queries.GetOrders)
+def _show_orders(asked: _Asked[queries.GetOrders], found: queries.OpenOrders) -> None:
     ahead = found.ahead
-    if as_json:
+    if asked.as_json:
         listed = [plain_fields(order) | {"ahead": ahead[order.order_id]} for order in found.orders]
         shown = {"applied_index": found.applied_index, "orders": listed, "session": None}
         print(json.dumps(shown, indent=2))
         return
-    directory = ask(data, queries.GetDirectory())
+    directory = ask(asked.data, queries.GetDirectory())
     instruments = {one.instrument_id: one for one in directory.instruments}
     made = table(
-        f"open orders of {user} at log index {found.applied_index}",
+        f"open orders of {asked.query.user} at log index {found.applied_index}",
         ("order", "UserRefNum", "instrument", "side", "type", "price", "open", "executed", "ahead"),
     )
     for order in found.orders:
@@ -199,15 +196,9 @@ def show_orders(
     print_tables(made)
 
 
-@app.command("totals")
-def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json = False) -> None:
-    """Check that cash and shares are conserved.
-
-    The command compares the issued amounts with the amounts that the accounts hold. It exits
-    with code 1 if they differ.
-    """
-    found = ask(data, queries.GetTotals(), linearizable=linearizable)
-    directory = ask(data, queries.GetDirectory())
+@_shows(queries.GetTotals, "The command exits with code 1 if they differ.")
+def _show_totals(asked: _Asked[queries.GetTotals], found: views.Totals) -> None:
+    directory = ask(asked.data, queries.GetDirectory())
     instruments = {one.instrument_id: one for one in directory.instruments}
     codes = currency_names(directory)
     rows: list[tuple[str, int, int]] = []
@@ -222,7 +213,7 @@ def show_totals(data: Data, *, linearizable: Linearizable = False, as_json: Json
         (instruments[n], found.shares_issued.get(n, 0), found.shares_total.get(n, 0))
         for n in numbers
     ]
-    if as_json:
+    if asked.as_json:
         _print_json(found)
     else:
         columns = ("what", "issued", "held", "difference")
