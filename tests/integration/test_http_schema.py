@@ -9,6 +9,7 @@ import pytest
 
 from oms.gateways.api import venue
 from tests.support.seeds import seed_of_this_run
+from tests.unit.gateways.administered_api import play_administered
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_http_links import bracket
 
@@ -26,6 +27,18 @@ pytestmark = [
 ]
 
 
+async def fuzz(api, token, *selection):
+    asked = await asyncio.create_subprocess_exec(
+        str(TOOL), "run", f"http://127.0.0.1:{api.server.port}/openapi.json",
+        "--header", f"Authorization: Bearer {token}", *selection,
+        "--checks", ",".join(CHECKS), "--max-examples", "10",
+        "--seed", seed_of_this_run(), "--no-color",
+        stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
+    )  # fmt: skip
+    said, _ = await asyncio.wait_for(asked.communicate(), 280)
+    assert asked.returncode == 0, said.decode()
+
+
 def test_every_answer_is_documented_and_none_is_a_fault(monkeypatch):
     """Some thousand requests, sensible and not; each answer has the status and shape that the
     description has.
@@ -36,14 +49,18 @@ def test_every_answer_is_documented_and_none_is_a_fault(monkeypatch):
         await api.log_in()
         assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
         assert (await api.call("POST", "/v1/links", bracket())).status == 201
-        asked = await asyncio.create_subprocess_exec(
-            str(TOOL), "run", f"http://127.0.0.1:{api.server.port}/openapi.json",
-            "--header", f"Authorization: Bearer {api.token}",
-            "--checks", ",".join(CHECKS), "--max-examples", "10",
-            "--seed", seed_of_this_run(), "--no-color",
-            stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
-        )  # fmt: skip
-        said, _ = await asyncio.wait_for(asked.communicate(), 280)
-        assert asked.returncode == 0, said.decode()
+        await fuzz(api, api.token, "--exclude-path-regex", "^/v1/admin/")
 
     play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})
+
+
+def test_every_answer_of_administration_is_documented_and_none_is_a_fault(monkeypatch):
+    """The caller is an administrator, so the requests reach the planning and the engine."""
+    monkeypatch.setattr(venue, "SEQ_WITHIN_S", 0.01)
+
+    async def scenario(world):
+        before = world.applied_count()
+        await fuzz(world.api, world.token("ADA"), "--include-path-regex", "^/v1/(admin/|me$)")
+        assert world.applied_count() > before
+
+    play_administered(scenario)

@@ -57,6 +57,7 @@ export function showForm(name, values = {}) {
 function labelFor(field, value) {
   const label = make("label"), input = inputFor(field);
   Object.assign(input, {name: field.name, required: field.isRequired});
+  input.autocomplete ||= "off";
   if (value !== undefined) input.value = value;
   const form = {array: " Separate the items with commas.", object: " Write NAME=VALUE, NAME=VALUE."}[field.type] ?? "";
   label.append(make("span", inWords(field.name)), input, make("small", field.description.replaceAll("`", "") + form));
