@@ -1,0 +1,269 @@
+"""Describes the rows of the table `admin` in words, and finds the accounts that they concern.
+
+Called by the report `admin`. Names and decimal places come from the earlier rows of the same table,
+so a description has the units of its own time. The table contains no secret (record_fields.py).
+"""
+
+import sqlite3
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Callable
+from enum import IntEnum, IntFlag
+from functools import lru_cache
+from typing import Final
+
+import msgspec
+
+from oms.history.cells import decimal_text
+from oms.messages import enums as e
+from oms.messages.safe_text import date_text, utc_text
+
+Fields = dict[str, int | str]
+Place = tuple[int, int]  # A log index, and the place in that entry.
+
+_VERBS: Final = {
+    "GENESIS": "create the venue", "ADD_INSTRUMENT": "add an instrument",
+    "ADD_PARTICIPANT": "add a participant", "ADD_ACCOUNT": "add an account",
+    "ADD_USER": "add a user", "OPEN_SESSION": "open a session", "GRANT": "set permissions",
+    "SET_LIMITS": "set limits", "SET_RISK": "set limits", "SET_DAY_LIMITS": "set daily limits",
+    "SET_INSTRUMENT": "change an instrument", "SET_PHASE": "set the trading phase",
+    "START_DAY": "start a trading day", "END_DAY": "end the trading day",
+    "ADMIN_MASS_CANCEL": "cancel all open orders", "ADMIN_CANCEL_ORDER": "cancel an order",
+    "SET_SELF_TRADE": "set self-trade prevention", "SET_RESTRICTION": "set a restriction",
+    "ADD_CURRENCY": "set a currency", "BUST_TRADE": "bust a trade", "SET_BANDS": "set price bands",
+    "SET_TICKS": "set tick sizes", "SET_SCALES": "set decimal places",
+    "SET_RULES": "set the rule version", "SET_USER": "change a user",
+    "SET_CREDENTIAL": "set a credential", "SET_SESSION": "change a session",
+    "FORGET_NAMES": "forget client order IDs", "RESTORE": "restore the venue from a backup",
+}  # fmt: skip
+# The commands that create an object, with the field that has its ID.
+_CREATES: Final = {
+    "ADD_INSTRUMENT": "instrument_id", "ADD_PARTICIPANT": "participant_id",
+    "ADD_ACCOUNT": "account_id", "ADD_USER": "user_id", "ADD_CURRENCY": "currency_id",
+}  # fmt: skip
+_DIRECTORY: Final = """
+SELECT log_index, place, command, fields FROM admin WHERE result = 'APPLIED' AND command IN (
+  'ADD_INSTRUMENT', 'ADD_PARTICIPANT', 'ADD_ACCOUNT', 'ADD_USER', 'ADD_CURRENCY', 'SET_SCALES'
+) ORDER BY log_index, place
+"""
+_ORDER: Final = """
+SELECT account_id FROM order_rows WHERE order_id = :order_id
+UNION ALL SELECT account_id FROM event_rows AS v JOIN order_rows USING (first_seq)
+  WHERE v.order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
+"""
+_SCOPES: Final[dict[str, type[IntEnum]]] = {"SET_KILL": e.KillScope, "SET_RISK": e.RiskScope}
+# The fields that each bit of `fields` selects. For these, 0 is a value too.
+_SELECTED: Final[dict[str, dict[int, tuple[str, ...]]]] = {
+    "SET_RISK": {
+        e.RiskField.MAX_ORDER_QTY: ("max_order_qty",),
+        e.RiskField.MAX_ORDER_VALUE: ("max_order_value",),
+        e.RiskField.LONG_LIMIT: ("long_limit",),
+        e.RiskField.SHORT_LIMIT: ("short_limit",),
+        e.RiskField.ORDER_RATE: ("order_rate", "cancel_reserve", "rate_window_ns"),
+        e.RiskField.DUPLICATES: ("duplicate_window_ns",),
+        e.RiskField.OPEN_ORDERS: ("max_open_orders",),
+        e.RiskField.EXPOSURE: ("max_exposure",),
+        e.RiskField.SHORT_SALE: ("short_sale",),
+    },
+    "SET_DAY_LIMITS": {
+        e.DayLimit.LOSS: ("max_day_loss",),
+        e.DayLimit.VALUE: ("max_day_value",),
+        e.DayLimit.FILLS: ("max_day_fills",),
+    },
+}
+# The table leaves out fields that are 0. In these, 0 has a meaning that the description must show.
+_ALWAYS: Final = {
+    "GRANT": ("account_id", "entitlements"),
+    "SET_LIMITS": ("max_order_qty", "max_order_value", "long_limit", "short_limit"),
+    "SET_PHASE": ("instrument_id",),
+    "SET_RESTRICTION": ("account_id", "restriction"),
+    "SET_SELF_TRADE": ("mode",),
+    "SET_CREDENTIAL": ("place", "credential_kind"),
+    "SET_LAST_PRICE": ("last_price",),
+    "SET_DAY_LIMITS": ("account_id",),
+}
+_MEANING_OF_0: Final = {"GRANT": "venue", "SET_RISK": "default", "SET_DAY_LIMITS": "default"}
+_NOT_SHOWN: Final = frozenset(
+    ("salt", "key_hash", "verifier", "is_killed", "records_following", "refused_for")
+)
+_ENUMS: Final[dict[str, type[IntEnum | IntFlag]]] = {
+    "entitlements": e.Entitlement, "restriction": e.Restriction, "mode": e.SelfTrade,
+    "credential_kind": e.CredentialKind, "short_sale": e.ShortSale, "settings": e.SessionSetting,
+}  # fmt: skip
+_OPTIONS: Final[dict[str, type[IntFlag]]] = {
+    "OPEN_SESSION": e.SessionOption, "SET_SESSION": e.SessionOption,
+    "SET_RISK": e.LimitOption, "SET_RESTRICTION": e.LimitOption,
+}  # fmt: skip
+_DIGITS: Final = {
+    "cost": 4, "max_order_value": 4, "max_exposure": 4, "max_day_loss": 4, "max_day_value": 4,
+    "rate": 8, "maker_rate": 7, "taker_rate": 7,
+}  # fmt: skip
+_PRICES: Final = frozenset(("tick_size", "reference_price", "last_price"))
+_MONEY_DIGITS: Final = 4
+_decode = msgspec.json.Decoder(Fields).decode
+
+
+def add_functions(db: sqlite3.Connection) -> None:
+    """Define admin_words, admin_account and admin_is_within for queries."""
+    words = AdminWords(db)
+    db.create_function("admin_words", 4, words.describe)
+    db.create_function("admin_account", 2, words.first_account)
+    db.create_function("admin_is_within", 3, words.is_within)
+
+
+class AdminWords:
+    """The names and decimal places that the administrative commands have set."""
+
+    def __init__(self, db: sqlite3.Connection) -> None:
+        self._db = db
+        self._names: dict[tuple[str, int], str] = {}  # By the ID's field and value.
+        # By instrument: each change of the decimal places of its quantities.
+        self._scales = defaultdict[int, list[tuple[Place, int]]](list)
+        for log_index, place, command, text in db.execute(_DIRECTORY).fetchall():
+            fields = _decode(text)
+            if command in _CREATES:
+                name = next(filter(None, map(fields.get, ("name", "firm", "symbol", "code"))), "")
+                if name:
+                    self._names[_CREATES[command], _number(fields, _CREATES[command])] = str(name)
+            if command in ("ADD_INSTRUMENT", "SET_SCALES"):
+                change = (log_index, place), _number(fields, "quantity_scale")
+                self._scales[_number(fields, "instrument_id")].append(change)
+
+    def first_account(self, command: str, text: str) -> int | None:
+        """The account that a command concerns. That of a transfer is the one that pays."""
+        return next(iter(self._accounts(command, _decode(text))), None)
+
+    def is_within(self, command: str, text: str, readable: str) -> bool:
+        """Whether a command concerns accounts, and only those in the JSON array `readable`."""
+        accounts = self._accounts(command, _decode(text))
+        return bool(accounts) and _account_set(readable).issuperset(accounts)
+
+    def _accounts(self, command: str, fields: Fields) -> list[int]:
+        if command == "ADMIN_CANCEL_ORDER":
+            order_id = _number(fields, "order_id")
+            if not 0 < order_id < 1 << 63:
+                return []
+            return list(self._db.execute(_ORDER, {"order_id": order_id}).fetchone() or ())
+        named = _with_scope_named(command, fields)
+        ids = (_number(named, name) for name in named if name.endswith("account_id"))
+        return [account_id for account_id in ids if 0 < account_id < 1 << 63]
+
+    def describe(self, log_index: int, place: int, command: str, text: str) -> str:
+        """A command in words, such as "deposit cash: account GST, amount 100"."""
+        stored = _decode(text)
+        fields, verb = _shown_fields(command, stored), _verb(command, stored)
+        scale = self._scale(command, stored, (log_index, place))
+        parts = [
+            f"{_label(name)} {self._value(command, name, value, scale)}"
+            for name, value in fields.items()
+        ]
+        words = f"{verb}: {', '.join(parts)}" if parts else verb
+        invalid = stored.get("refused_for")
+        return f"{words} (invalid: {_label(str(invalid))})" if invalid else words
+
+    def _scale(self, command: str, fields: Fields, at: Place) -> int | None:
+        """The decimal places of the quantities of the command's instrument, if it has one."""
+        if command == "ADD_INSTRUMENT":
+            return min(_number(fields, "quantity_scale"), _MONEY_DIGITS)
+        if "instrument_id" not in fields:
+            return None
+        changes = self._scales.get(_number(fields, "instrument_id"), [])
+        before = bisect_left(changes, (at, 0))
+        return changes[before - 1][1] if before else 0
+
+    def _value(self, command: str, name: str, value: int | str, scale: int | None) -> str:
+        if isinstance(value, str):
+            return value
+        if name.endswith("_id"):
+            return self._name(command, name, value)
+        convert = _converter(command, name, scale)
+        return convert(value)
+
+    def _name(self, command: str, field: str, number: int) -> str:
+        if not number:
+            return _MEANING_OF_0.get(command, "all")
+        kind = "_".join(field.split("_")[-2:])
+        if _CREATES.get(command) == field:  # Another field of the command has the name.
+            return str(number)
+        return self._names.get((kind, number), str(number))
+
+
+def _converter(command: str, name: str, scale: int | None) -> Callable[[int], str]:
+    """The function that writes a field's number in the units that users know."""
+    kind = _OPTIONS.get(command) if name == "options" else _ENUMS.get(name)
+    if kind is not None:
+        return lambda value: _enum_text(kind, value)
+    if name == "trading_date":
+        return date_text
+    if name == "midnight_ns":
+        return utc_text
+    if name.endswith("_ns"):
+        return lambda value: f"{decimal_text(value, 9)} s"
+    digits = _DIGITS.get(name, 0)
+    if name == "amount":
+        digits = _MONEY_DIGITS if scale is None else scale
+    elif name == "lot_size":
+        digits = scale or 0
+    elif name in _PRICES:
+        digits = _MONEY_DIGITS - (scale or 0)
+    return lambda value: decimal_text(value, digits)
+
+
+def _verb(command: str, fields: Fields) -> str:
+    if command == "SET_KILL":
+        return f"turn {'on' if fields.get('is_killed') else 'off'} the kill switch"
+    if command == "SET_CREDENTIAL" and "credential_kind" not in fields:
+        return "remove a credential"
+    verb = _VERBS.get(command, command.lower().replace("_", " "))
+    return verb.replace("deposit", "withdraw") if _number(fields, "amount") < 0 else verb
+
+
+def _shown_fields(command: str, stored: Fields) -> Fields:
+    fields = _with_scope_named(command, stored)
+    for name in _ALWAYS.get(command, ()):
+        fields.setdefault(name, 0)
+    if command in _SELECTED:
+        selected, defaults = (int(fields.pop(name, 0)) for name in ("fields", "defaults"))
+        for bit, names in _SELECTED[command].items():
+            values = {name: fields.pop(name, 0) for name in names}
+            if defaults & bit:
+                fields |= dict.fromkeys(names, "default")
+            elif selected & bit:
+                fields |= values
+    if command.startswith("DEPOSIT"):
+        fields["amount"] = abs(_number(fields, "amount"))
+    return {name: value for name, value in fields.items() if name not in _NOT_SHOWN}
+
+
+def _with_scope_named(command: str, stored: Fields) -> Fields:
+    """Replace `scope` and `scope_id` by a field that is named after the scope, as `account_id`."""
+    fields = dict(stored)
+    if command not in _SCOPES:
+        return fields
+    scope = _enum_text(_SCOPES[command], int(fields.pop("scope", 0)))
+    scope_id = int(fields.pop("scope_id", 0))
+    if scope in ("ACCOUNT", "SESSION", "INSTRUMENT"):
+        return {f"{scope.lower()}_id": scope_id} | fields
+    return {"scope": scope.lower()} | fields
+
+
+def _enum_text(kind: type[IntEnum | IntFlag], value: int) -> str:
+    if issubclass(kind, IntFlag):
+        names = [str(flag.name) for flag in kind if value & flag]
+        unknown = value & ~sum(kind)
+        return " ".join([*names, str(unknown)] if unknown else names) or "none"
+    return next((one.name for one in kind if one == value), str(value or "none"))
+
+
+def _label(field: str) -> str:
+    return field.removeprefix("of_").removesuffix("_id").removesuffix("_ns").replace("_", " ")
+
+
+def _number(fields: Fields, name: str) -> int:
+    value = fields.get(name, 0)
+    return value if isinstance(value, int) else 0
+
+
+@lru_cache(maxsize=4)
+def _account_set(text: str) -> frozenset[int]:
+    return msgspec.json.decode(text, type=frozenset[int])

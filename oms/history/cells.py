@@ -1,0 +1,69 @@
+"""The types of a report's columns, and the text of their values.
+
+`oms report` and the REST API both format their rows here. Pure.
+"""
+
+from collections.abc import Callable, Iterable
+from enum import Enum
+from typing import Final
+
+from oms.messages.safe_text import date_text, utc_text
+
+Value = int | str | None
+_DIGITS: Final = 4
+_STRICT: Final = "the tables have no other type there"
+
+
+class Holds(Enum):
+    """A column's type."""
+
+    WORD = "word"  # one of the venue's fixed words
+    TEXT = "text"  # a name or text by a user
+    NUMBER = "number"  # an id or a count
+    AMOUNT = "amount"  # in units of 0.0001
+    TIME = "time"  # nanoseconds since 1970
+    DATE = "date"  # yyyymmdd
+
+
+def decimal_text(units: int, digits: int = _DIGITS) -> str:
+    """Write a number of units of 10^-digits exactly, without trailing zeros."""
+    whole, rest = divmod(abs(units), 10**digits)
+    fraction = f".{rest:0{digits}d}".rstrip("0") if rest else ""
+    return f"{'-' if units < 0 else ''}{whole}{fraction}"
+
+
+_OF_INTEGERS: Final[dict[Holds, Callable[[int], str]]] = {
+    Holds.NUMBER: str,
+    Holds.AMOUNT: decimal_text,
+    Holds.TIME: utc_text,
+    Holds.DATE: date_text,
+}
+
+
+def formatter(
+    kinds: Iterable[Holds], escape: Callable[[str], str]
+) -> Callable[[Iterable[Value]], list[str | None]]:
+    """Return a function that turns a row into texts, and leaves its empty values None.
+
+    `escape` is applied to every column that is not a number. That includes the words, because a
+    currency code or an event name of a process also comes from outside the log's fixed lists.
+    """
+
+    def converter(kind: Holds) -> Callable[[Value], str]:
+        of_integer = _OF_INTEGERS.get(kind)
+        if of_integer is None:
+            return lambda value: escape(str(value))
+
+        def convert(value: Value) -> str:
+            assert isinstance(value, int), _STRICT
+            return of_integer(value)
+
+        return convert
+
+    converters = [converter(kind) for kind in kinds]
+
+    def texts(row: Iterable[Value]) -> list[str | None]:
+        pairs = zip(converters, row, strict=True)
+        return [None if value is None else convert(value) for convert, value in pairs]
+
+    return texts
