@@ -17,9 +17,9 @@ from oms.backup.kept import FILE, Backup, read_backup
 from oms.backup.source import current_status, most_advanced
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
-from oms.cli.texts import utc_text
 from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
+from oms.messages.safe_text import utc_text
 from oms.node.snapshot_shelf import NodeFolder, stopped
 
 NICE: Final = 19  # Of the copying thread, so that orders have priority.

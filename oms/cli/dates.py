@@ -15,8 +15,3 @@ def trading_date(text: str) -> int:
             do="correct the date; nothing was changed",
             read="docs/administration.md, Start the next trading day",
         ) from error
-
-
-def date_text(date: int) -> str:
-    """Write the date yyyymmdd as 2026-12-22; 0: empty."""
-    return f"{date // 10_000}-{date // 100 % 100:02d}-{date % 100:02d}" if date else ""

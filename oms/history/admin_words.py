@@ -104,10 +104,11 @@ _decode = msgspec.json.Decoder(Fields).decode
 
 
 def add_functions(db: sqlite3.Connection) -> None:
-    """Define admin_words, admin_account and admin_is_within for queries."""
+    """Define admin_words, admin_account, admin_concerns and admin_is_within for queries."""
     words = AdminWords(db)
     db.create_function("admin_words", 4, words.describe)
     db.create_function("admin_account", 2, words.first_account)
+    db.create_function("admin_concerns", 3, words.concerns)
     db.create_function("admin_is_within", 3, words.is_within)
 
 
@@ -132,6 +133,9 @@ class AdminWords:
     def first_account(self, command: str, text: str) -> int | None:
         """The account that a command concerns. That of a transfer is the one that pays."""
         return next(iter(self._accounts(command, _decode(text))), None)
+
+    def concerns(self, command: str, text: str, account_id: int) -> bool:
+        return account_id in self._accounts(command, _decode(text))
 
     def is_within(self, command: str, text: str, readable: str) -> bool:
         """Whether a command concerns accounts, and only those in the JSON array `readable`."""

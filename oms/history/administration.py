@@ -2,7 +2,8 @@
 
 Called by `projector.py`. Reads the store once, at the start. An answer does not repeat the command:
 it is found by its session, its number there and its kind, among the entry's commands that came in
-time, in the entry's order.
+time, in the entry's order. The commands of an act have no session. Their answers have the
+`conn_epoch` 0, and their place in the entry as `client_seq` (oms/reference/acts.py).
 """
 
 from collections.abc import Iterator
@@ -12,11 +13,14 @@ import msgspec
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.history.store import Store
-from oms.messages.enums import CommandKind, LaterKind
+from oms.messages import words
+from oms.messages.enums import CommandKind, LaterKind, StatusFlag
 from oms.messages.event_records import Event
+from oms.messages.reasons import RejectReason
 from oms.messages.record_fields import CommandText, command_fields, is_batch
 
 _GENESIS: Final = int(CommandKind.GENESIS)  # the first of the administrators' kinds
+NOT_APPLIED: Final = "NOT_APPLIED"  # Another command of the same act was rejected.
 _IN_ORDER: Final = "SELECT command, fields FROM admin ORDER BY log_index, place"
 
 
@@ -37,12 +41,17 @@ class Administration:
     def __init__(self, begins_with: int = 0) -> None:
         self._begins_with = begins_with  # commands still to come that create the venue
         self._open: list[Command] = []  # this entry's unanswered commands
+        self._acts: list[Command] = []  # This entry's unanswered ACT records.
+        self._unsigned: dict[int, Command] = {}  # Its unanswered records without session, by place.
+        self._answered_place = -1  # That of the last answered command of the current act, if any.
 
     def read(self, batch: bytes, time_ns: int) -> list[Command]:
         """Returns the commands that create the venue, which get no answers; the others wait for
         one.
         """
         self._open.clear()
+        self._acts.clear()
+        self._unsigned.clear()
         made: list[Command] = []
         if not is_batch(batch):  # the engine ignores it
             return made
@@ -54,8 +63,10 @@ class Administration:
             elif self._begins_with:
                 self._begins_with -= 1
                 made.append(command)
+            elif not command.sender[0]:
+                self._unsigned[command.place] = command
             elif not_after_ns >= time_ns:
-                self._open.append(command)
+                (self._acts if command.kind == LaterKind.ACT else self._open).append(command)
         return made
 
     def restore(self) -> Command:
@@ -65,11 +76,40 @@ class Administration:
     def answered(self, answer: Event) -> Command | None:
         """Find and remove the command that an event answers; None: there is none."""
         sender = answer.session_id, answer.conn_epoch, answer.client_seq
+        if not answer.conn_epoch:
+            self._answered_place = answer.client_seq - 1
+            return self._unsigned.pop(self._answered_place)._replace(sender=sender)
         for nth, command in enumerate(self._open):
             if (command.sender, command.kind) == (sender, answer.qty):
                 del self._open[: nth + 1]
                 return command
         return None
+
+    @property
+    def has_acts(self) -> bool:
+        return bool(self._acts)
+
+    def left_by_act(self, answer: Event) -> list[tuple[Command, str]]:
+        """The commands that got no answer of their own, of the act that this ANSWERED event ends.
+
+        Each has its result. A repeated act has none, because the first one is already listed.
+        """
+        sender = answer.session_id, answer.conn_epoch, answer.client_seq
+        answered, self._answered_place = self._answered_place, -1
+        acts = (one for one in self._acts if one.sender == sender and one.place > answered)
+        act = next(acts, None)
+        if act is None:  # The event answers an order.
+            return []
+        self._acts.remove(act)
+        if answer.flags & StatusFlag.REPEATED:
+            return []
+        result = NOT_APPLIED if answered >= 0 else words.REFUSALS[answer.reason]
+        # The engine has not accepted the user that such an act names.
+        is_disowned = answered < 0 and answer.reason == RejectReason.NOT_ENTITLED
+        author = answer.session_id if is_disowned else answer.qty
+        first = act.place - int(act.text.fields.get("command_count", 0))
+        places = [place for place in self._unsigned if first <= place < act.place]
+        return [(self._unsigned.pop(at)._replace(sender=(author, 0, 0)), result) for at in places]
 
 
 def commands_left(store: Store) -> int:

@@ -46,6 +46,7 @@ STATE_EVERY_EVENTS: Final = 1_000_000  # the most that a start has to replay
 _K = EventKind
 # Plain numbers instead of enum members: a day has millions of these comparisons.
 _DIRECTORY_CHANGED: Final = int(_K.DIRECTORY_CHANGED)
+_ANSWERED: Final = int(_K.ANSWERED)
 _REASONS: Final = {  # of order events; the others have none, or in another column
     int(_K.ORDER_CANCELED): words.CANCELS,
     int(_K.ORDER_RESTATED): words.RESTATEMENTS,
@@ -163,6 +164,9 @@ class Projector:
                 self._apply_admin_answer(unpack_event(data, place * EVENT_BYTES))
             elif kind in _OTHERS:
                 self._apply_venue_event(unpack_event(data, place * EVENT_BYTES))
+            elif kind == _ANSWERED and self._admin.has_acts:
+                for left in self._admin.left_by_act(unpack_event(data, place * EVENT_BYTES)):
+                    self._write_command(*left)
         if not _ORDER_EVENTS.isdisjoint(kinds):
             self._rows[_ENTRY].append((self._entry_seq, log_index, self._time_ns))
         for command in made:

@@ -1,46 +1,51 @@
 """The reports on a venue's history: each is a query with its columns and their types.
 
-Called by `oms report`. Reads only. Promises: rows are in the log's order; amounts are exact, and an
-average is rounded half up once, to four digits.
+Called by `oms report` and by `pages.py`. Reads only. Promises: rows are in the log's order;
+amounts are exact, and an average is rounded half up once, to four digits. A report for
+`Audience.ACCOUNTS` shows nothing of an account that is not in `Selection.readable`.
 """
 
+import json
 import sqlite3
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
 from enum import Enum
 from operator import itemgetter
 from typing import Final, NamedTuple
 
-from oms.history import links
+from oms.history import admin_words, links
+from oms.history.cells import Holds, Value
 from oms.history.order_rows import e4
 from oms.history.standings import factors_of
 from oms.messages.order import read_standing
 from oms.messages.terms import TERMS_BY_NAME, Unit
 
-Value = int | str | None
 
+class Audience(Enum):
+    """Who may read a report through the REST API."""
 
-class Holds(Enum):
-    """A column's type."""
-
-    WORD = "word"  # one of the venue's fixed words
-    TEXT = "text"  # a name or text by a user
-    NUMBER = "number"  # an id or a count
-    AMOUNT = "amount"  # in units of 0.0001
-    TIME = "time"  # nanoseconds since 1970
-    DATE = "date"  # yyyymmdd
+    ACCOUNTS = "accounts"  # Every user. The query limits the rows to the readable accounts.
+    ROLES = "roles"  # Likewise, but only users who have a role.
+    VENUE = "venue"  # Administrators and auditors.
 
 
 class Report(NamedTuple):
-    """Shape: its columns by name; the query; the columns that a terminal has no room for."""
+    """A report's definition, from which its subcommand and its REST route follow."""
 
     columns: dict[str, Holds]
     query: str
-    wide: frozenset[str] = frozenset()
+    wide: frozenset[str] = frozenset()  # The columns that a terminal has no room for.
+    summary: str = ""
+    filters: tuple[str, ...] = ("account", "symbol")  # Those that it has besides the dates.
+    audience: Audience = Audience.VENUE
+    # After the columns, the query returns so many values that identify and sort a row.
+    key_length: int = 0
+    is_by_event: bool = False  # The key is the event_seq of an event of the selected days.
 
 
 class Selection(NamedTuple):
     """The rows to select. Shape: trading dates, both included; numbers of an account and an
-    instrument, 0 for all; an order_id, or else a client order id.
+    instrument, 0 for all; an order_id, or else a client order id; the accounts that the reader may
+    see, None for all.
     """
 
     from_date: int
@@ -49,13 +54,16 @@ class Selection(NamedTuple):
     instrument_id: int = 0
     order_id: int = 0
     client_order_id: str = ""
+    readable: tuple[int, ...] | None = None
 
 
 Wanted = Selection  # its former name, for programs that import it
 _W, _T, _N, _A = Holds.WORD, Holds.TEXT, Holds.NUMBER, Holds.AMOUNT
 _WHEN: Final = "{0}.trading_date BETWEEN :from_date AND :to_date"
+_READABLE: Final = "(SELECT value FROM json_each(:readable))"
+_MAY_READ: Final = f"(:readable = 0 OR {{0}} IN {_READABLE})"
 _WHOSE: Final = (
-    "(:account_id = 0 OR {0}.account_id = :account_id)"
+    f"(:account_id = 0 OR {{0}}.account_id = :account_id) AND {_MAY_READ.format('{0}.account_id')}"
     " AND (:instrument_id = 0 OR {0}.instrument_id = :instrument_id)"
 )
 
@@ -68,7 +76,7 @@ FILLS: Final = Report(
     f"""
     SELECT e.trading_date, e.time_ns, a.account, s.user_name, i.symbol, e.side, e.quantity_e4,
       e.price_e4, e.value_e4, i.currency, e.fee_e4, e.liquidity, e.match_id, o.order_id,
-      o.client_order_id, CASE WHEN e.busted_seq IS NULL THEN '' ELSE 'BUSTED' END
+      o.client_order_id, CASE WHEN e.busted_seq IS NULL THEN '' ELSE 'BUSTED' END, e.event_seq
     FROM executions AS e JOIN order_rows AS o USING (first_seq)
       JOIN accounts AS a ON a.account_id = e.account_id
       JOIN instruments AS i ON i.instrument_id = e.instrument_id
@@ -77,6 +85,8 @@ FILLS: Final = Report(
     ORDER BY e.trading_date, e.event_seq
     """,  # noqa: S608 - no value is in it
     frozenset(("trading_date", "user", "value", "currency", "liquidity")),
+    summary="List every fill (the trade blotter).",
+    audience=Audience.ACCOUNTS, key_length=1, is_by_event=True,
 )  # fmt: skip
 
 ORDERS: Final = Report(
@@ -99,7 +109,7 @@ ORDERS: Final = Report(
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
       iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
-      link_id(o.standing, o.order_id), link_role(o.standing)
+      link_id(o.standing, o.order_id), link_role(o.standing), o.first_seq
     FROM orders AS o
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
@@ -113,6 +123,8 @@ ORDERS: Final = Report(
         "trading_date", "changed", "user", "time_in_force", "canceled", "value", "fee", "ord_type",
         "average_price",
     )),
+    summary="List orders with their status, including rejected orders.",
+    audience=Audience.ACCOUNTS, key_length=1,
 )  # fmt: skip
 
 TICKET: Final = Report(
@@ -149,8 +161,12 @@ TICKET: Final = Report(
     ORDER BY v.event_seq
     """,
     frozenset(("event",)),
+    summary="Show the complete history of one order.",
+    filters=(), audience=Audience.ACCOUNTS, key_length=2,
 )  # fmt: skip
 
+_BUYER_SHOWN: Final = _MAY_READ.format("t.buyer_id")
+_SELLER_SHOWN: Final = _MAY_READ.format("t.seller_id")
 TRADES: Final = Report(
     {
         "trading_date": Holds.DATE, "time": Holds.TIME, "symbol": _T, "price": _A, "quantity": _A,
@@ -159,8 +175,9 @@ TRADES: Final = Report(
     },
     f"""
     SELECT t.trading_date, t.time_ns, i.symbol, t.price_e4, t.quantity_e4, t.value_e4, i.currency,
-      b.account, s.account, t.match_id, bo.order_id, so.order_id,
-      CASE WHEN t.busted_seq IS NULL THEN '' ELSE 'BUSTED' END
+      iif({_BUYER_SHOWN}, b.account, NULL), iif({_SELLER_SHOWN}, s.account, NULL), t.match_id,
+      iif({_BUYER_SHOWN}, bo.order_id, NULL), iif({_SELLER_SHOWN}, so.order_id, NULL),
+      CASE WHEN t.busted_seq IS NULL THEN '' ELSE 'BUSTED' END, t.event_seq
     FROM trades AS t JOIN instruments AS i USING (instrument_id)
       JOIN accounts AS b ON b.account_id = t.buyer_id
       JOIN accounts AS s ON s.account_id = t.seller_id
@@ -168,9 +185,12 @@ TRADES: Final = Report(
       JOIN order_rows AS so ON so.first_seq = t.sell_first_seq
     WHERE {_WHEN.format("t")} AND (:instrument_id = 0 OR t.instrument_id = :instrument_id)
       AND (:account_id = 0 OR :account_id IN (t.buyer_id, t.seller_id))
+      AND ({_BUYER_SHOWN} OR {_SELLER_SHOWN})
     ORDER BY t.trading_date, t.match_id
     """,  # noqa: S608 - no value is in it
     frozenset(("trading_date", "value", "currency", "buy_order_id", "sell_order_id")),
+    summary="List the venue's trades, each with its buyer and seller.",
+    audience=Audience.ACCOUNTS, key_length=1, is_by_event=True,
 )  # fmt: skip
 
 MARKET: Final = Report(
@@ -180,11 +200,13 @@ MARKET: Final = Report(
     },
     f"""
     SELECT b.trading_date, b.symbol, b.open_e4, b.high_e4, b.low_e4, b.close_e4, b.volume_e4,
-      b.value_e4, b.trades
+      b.value_e4, b.trades, b.trading_date, b.instrument_id
     FROM bars AS b WHERE b.length = 'day' AND {_WHEN.format("b")}
       AND (:instrument_id = 0 OR b.instrument_id = :instrument_id)
     ORDER BY b.trading_date, b.instrument_id
     """,  # noqa: S608 - no value is in it
+    summary="Show each instrument's daily open, high, low, close and volume.",
+    filters=("symbol",), audience=Audience.ACCOUNTS, key_length=2,
 )  # fmt: skip
 
 STATEMENT: Final = Report(
@@ -243,23 +265,60 @@ STATEMENT: Final = Report(
       iif(r.shares_e4,
         (SELECT price_e4 FROM fill_rows AS f WHERE f.match_id = r.match_id AND f.pair > 0), NULL),
       r.position_e4, r.cost_e4, r.realised_e4, r.unrealised_e4, nullif(r.match_id, 0),
-      r.posting_key
+      r.posting_key, r.part, r.log_index, r.line, r.instrument_id, r.currency_id
     FROM rows AS r LEFT JOIN currencies AS c USING (currency_id)
       LEFT JOIN instruments AS i USING (instrument_id)
     ORDER BY r.part, r.log_index, r.line, r.instrument_id, r.currency_id
     """,
     frozenset(("trading_date", "posting_key")),
+    summary="Show an account's opening balances, movements and closing.",
+    filters=("account",), audience=Audience.ACCOUNTS, key_length=5,
 )  # fmt: skip
 
 PROCESSES: Final = Report(
     {"time": Holds.TIME, "process": _W, "level": _W, "event": _W, "fields": _T},
     """
-    SELECT time_ns, process, level, event, fields FROM process_log
+    SELECT time_ns, process, level, event, fields, time_ns, process, ends_at, file FROM process_log
     WHERE CAST(strftime('%Y%m%d', time_ns / 1000000000, 'unixepoch') AS INTEGER)
       BETWEEN :from_date AND :to_date
-    ORDER BY time_ns, process, ends_at
+    ORDER BY time_ns, process, ends_at, file
     """,
-)
+    summary="List the log messages of the venue's processes, by UTC date.",
+    filters=(), key_length=4,
+)  # fmt: skip
+
+ADMIN: Final = Report(
+    {
+        "trading_date": Holds.DATE, "time": Holds.TIME, "author": _T, "command": _W,
+        "description": _T, "result": _W, "account": _T, "log_index": _N,
+    },
+    # A command belongs to the day that was started last, and the venue's creation to the first.
+    f"""
+    WITH starts AS (
+      SELECT json_extract(fields, '$.trading_date') AS trading_date,
+        iif(row_number() OVER in_order = 1, 0, log_index) AS first_index, place AS first_place,
+        lead(log_index, 1, 1 << 62) OVER in_order AS end_index,
+        lead(place, 1, 0) OVER in_order AS end_place
+      FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
+      WINDOW in_order AS (ORDER BY log_index, place)
+    )
+    SELECT d.trading_date, c.time_ns, s.user_name, c.command,
+      admin_words(c.log_index, c.place, c.command, c.fields), c.result,
+      (SELECT account FROM accounts WHERE account_id = admin_account(c.command, c.fields)),
+      c.log_index, c.log_index, c.place
+    FROM starts AS d CROSS JOIN admin AS c
+        ON (c.log_index, c.place) >= (d.first_index, d.first_place)
+        AND (c.log_index, c.place) < (d.end_index, d.end_place)
+      LEFT JOIN sessions AS s USING (session_id)
+    WHERE {_WHEN.format("d")}
+      AND (:account_id = 0 OR admin_concerns(c.command, c.fields, :account_id))
+      AND (:readable = 0 OR admin_is_within(c.command, c.fields, :readable))
+    ORDER BY c.log_index, c.place
+    """,  # noqa: S608 - no value is in it
+    frozenset(("trading_date", "command", "account")),
+    summary="List administrative commands with their authors and results.",
+    filters=("account",), audience=Audience.ROLES, key_length=2,
+)  # fmt: skip
 
 REPORTS: Final = {
     "fills": FILLS,
@@ -268,41 +327,98 @@ REPORTS: Final = {
     "statement": STATEMENT,
     "trades": TRADES,
     "market": MARKET,
+    "admin": ADMIN,
     "processes": PROCESSES,
 }
 
 
 # Orders by a present or former order_id, else by client order id: a refused order has only that.
-_CALLED: Final = """
-WITH numbered AS (
-  SELECT first_seq FROM order_rows WHERE order_id = :order_id AND :order_id > 0
-  UNION SELECT first_seq FROM event_rows
-    WHERE order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
+_CALLED: Final = f"""
+WITH readable AS NOT MATERIALIZED (
+  SELECT * FROM order_rows WHERE {_MAY_READ.format("account_id")}
+), numbered AS (
+  SELECT first_seq FROM readable WHERE order_id = :order_id AND :order_id > 0
+  UNION SELECT first_seq FROM event_rows AS v JOIN readable USING (first_seq)
+    WHERE v.order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
 )
 SELECT first_seq FROM numbered
-UNION SELECT first_seq FROM order_rows WHERE client_order_id = :client_order_id
+UNION SELECT first_seq FROM readable WHERE client_order_id = :client_order_id
   AND :client_order_id <> '' AND NOT EXISTS (SELECT 1 FROM numbered)
-"""
+"""  # noqa: S608 - no value is in it
+_IS_READABLE: Final = f"""
+SELECT 1 FROM order_rows WHERE first_seq = :first_seq AND {_MAY_READ.format("account_id")}
+"""  # noqa: S608 - no value is in it
+_DIGITS_MAX: Final = 19  # of the largest number in the tables
+LAST_DAY: Final = 99_991_231
 
 
 def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator[tuple[Value, ...]]:
     """Run a report; its rows come one by one, in the log's order."""
+    if report is TICKET:
+        yield from (line for _, line in ticket_lines(db, wanted))
+        return
+    count = len(report.columns)
+    for row in db.execute(*prepare(db, report, wanted)):
+        yield row[:count]
+
+
+def ticket_lines(
+    db: sqlite3.Connection, wanted: Selection
+) -> Iterator[tuple[tuple[int, int], tuple[Value, ...]]]:
+    """The rows of the report `order`, each after its key. A link's orders are merged."""
+    query, values = prepare(db, TICKET, wanted)
+    called = db.execute(_CALLED, values).fetchall()
+    by_event = itemgetter(list(TICKET.columns).index("event"))
+    for orders in dict.fromkeys(tuple(links.orders_of_link(db, seq)) for (seq,) in called):
+        # The orders of a rejected link can name different accounts.
+        of_orders = [values | {"first_seq": seq} for seq in orders]
+        shown = [one for one in of_orders if db.execute(_IS_READABLE, one).fetchone()]
+        lines = [line for one in shown for line in db.execute(query, one)]
+        for line in sorted(lines, key=by_event):
+            yield (orders[0], by_event(line)), line
+
+
+def prepare(
+    db: sqlite3.Connection, report: Report, wanted: Selection
+) -> tuple[str, dict[str, Value]]:
+    """Define the functions that a report calls, and return its query and parameters."""
     db.create_function("term_e4", 2, _term_e4, deterministic=True)
     db.create_function("entry_stop_price_e4", 1, _entry_stop_price_e4, deterministic=True)
     db.create_function("kept_value_e4", 2, _kept_value_e4, deterministic=True)
     links.add_functions(db)
+    if report is ADMIN:
+        admin_words.add_functions(db)
     query, values = report.query, wanted._asdict()
+    values["readable"] = 0 if wanted.readable is None else json.dumps(wanted.readable)
     for name, value in values.items():
         if value:  # lets SQLite use an index
             query = query.replace(f":{name} = 0 OR ", "")
-    if report is not TICKET:
-        yield from db.execute(query, values)
-        return
-    called = db.execute(_CALLED, values).fetchall()
-    by_event = itemgetter(list(TICKET.columns).index("event"))
-    for orders in dict.fromkeys(tuple(links.orders_of_link(db, seq)) for (seq,) in called):
-        lines = [line for seq in orders for line in db.execute(query, {"first_seq": seq})]
-        yield from sorted(lines, key=by_event)
+    return query, values
+
+
+def order_selection(name: str) -> Selection:
+    """Select an order by its order ID or client order ID."""
+    is_number = name.isascii() and name.isdecimal() and len(name) < _DIGITS_MAX
+    return Selection(1, LAST_DAY, order_id=int(name) if is_number else 0, client_order_id=name)
+
+
+def period(db: sqlite3.Connection, report: Report, first: int, last: int) -> tuple[int, int]:
+    """Complete a range of dates in which 0 is an end that was not given.
+
+    The default is the present trading day or the last one, and for processes the last day with log
+    lines. With only its end given, a range begins at the first day.
+    """
+    if first and last:
+        return first, last
+    query = (
+        "SELECT strftime('%Y%m%d', max(time_ns) / 1000000000, 'unixepoch') FROM process_log"
+        if report is PROCESSES
+        else "SELECT coalesce(nullif(trading_date, 0), (SELECT max(trading_date) FROM balances))"
+        " FROM progress"
+    )
+    latest = int((db.execute(query).fetchone() or (0,))[0] or 0)
+    first = first or (1 if last else latest)
+    return first, last or max(first, latest)
 
 
 def _kept_value_e4(standing: bytes, value_e4: int) -> int:

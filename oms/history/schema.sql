@@ -222,7 +222,7 @@ CREATE TABLE admin (
   time_ns INTEGER NOT NULL,  -- when
   session_id INTEGER NOT NULL,  -- who gave it; 0: the configuration, as the venue was made
   command TEXT NOT NULL,  -- its name, such as DEPOSIT_CASH
-  result TEXT NOT NULL,  -- APPLIED, or why it was refused
+  result TEXT NOT NULL,  -- APPLIED, why it was refused, or NOT_APPLIED: another one of its act was
   fields TEXT NOT NULL,  -- its values as JSON, without salts and hashes of passwords
   PRIMARY KEY (log_index, place)
 ) STRICT, WITHOUT ROWID;

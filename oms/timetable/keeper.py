@@ -12,7 +12,7 @@ from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.session import AdminSession, Asks
 from oms.messages import link, views
 from oms.messages.admin_commands import SetPhase
-from oms.messages.enums import EventKind, Phase
+from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.process_log import Log
 from oms.timetable.timetable import Given, Timetable, VenueDay, missing
@@ -82,11 +82,45 @@ def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say:
 
 
 def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDay:
-    """Read what the administrator has done today. Raises: LookAgain, SettingsError."""
+    """Read what the owner and the administrators have done today.
+
+    Raises: LookAgain, SettingsError.
+    """
+    given = [
+        one
+        for session_id in (ADMIN_SESSION_ID, *_sessions_of_administrators(directory))
+        for one in _read_given(session, session_id, directory)
+    ]
+    instrument_ids = [one.instrument_id for one in directory.instruments]
+    return VenueDay(directory.trading_date, directory.is_day_open, instrument_ids, given)
+
+
+def _sessions_of_administrators(directory: views.Directory) -> list[int]:
+    """The API sessions whose streams can contain the answers to acts.
+
+    A role can have been removed since, so only the long streams of plain traders are left out.
+    """
+    traders = {
+        user.user_id
+        for user in directory.users
+        if not user.entitlements.get(0)
+        and any(bits & Entitlement.ENTER for bits in user.entitlements.values())
+    }
+    return [
+        one.session_id
+        for one in directory.sessions
+        if one.protocol == Protocol.HTTP
+        and not one.options & SessionOption.ASKS_FOR_OTHERS
+        and one.user_id not in traders
+        and one.out_seq
+    ]
+
+
+def _read_given(session: AdminSession, session_id: int, directory: views.Directory) -> list[Given]:
     given: list[Given] = []
     from_out_seq, is_end = 1, False
     while not is_end:
-        request = link.ReplaySession(ADMIN_SESSION_ID, from_out_seq, directory.trading_date)
+        request = link.ReplaySession(session_id, from_out_seq, directory.trading_date)
         records = session.read(request, link.Records)
         if records.applied_index < directory.applied_index:
             raise LookAgain("the responding node is behind")
@@ -98,5 +132,4 @@ def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDa
         ]
         is_end = records.is_end or not events
         from_out_seq = events[-1].out_seq + 1 if events else from_out_seq
-    instrument_ids = [one.instrument_id for one in directory.instruments]
-    return VenueDay(directory.trading_date, directory.is_day_open, instrument_ids, given)
+    return given

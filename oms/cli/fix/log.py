@@ -9,7 +9,7 @@ import msgspec
 import typer
 
 from oms.admin.suggestions import there_are
-from oms.cli.dates import date_text, trading_date
+from oms.cli.dates import trading_date
 from oms.cli.fix.day import Day
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
 from oms.cli.fix.names import MEANINGS
@@ -17,11 +17,11 @@ from oms.cli.log.directory import directory_of, newest_event
 from oms.cli.log.events import file_of, no_day, wait_written
 from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, NodeOfOutputs, with_options
-from oms.cli.texts import plain, utc_text
 from oms.errors import InvalidArgument
 from oms.local.folder import load_gateway, open_folder
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
+from oms.messages.safe_text import date_text, plain, utc_text
 from oms.node.event_file import EventFile
 
 _TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond

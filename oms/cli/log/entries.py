@@ -13,11 +13,12 @@ from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes, one_node
 from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
-from oms.cli.texts import plain, say, utc_text
+from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
+from oms.messages.safe_text import plain, utc_text
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import make_engine
 from oms.node.event_file import AllEvents

@@ -15,7 +15,7 @@ import typer
 
 from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
-from oms.cli.dates import date_text, trading_date
+from oms.cli.dates import trading_date
 from oms.cli.log.directory import RECORDS, Rescaled, directory_of, newest_event, rescalings
 from oms.cli.log.event_lines import FILLS, WORDS, EventLine, LogNames, event_line, row, text_line
 from oms.cli.node_folders import one_node
@@ -26,6 +26,7 @@ from oms.errors import InvalidArgument
 from oms.messages import views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of, unpack_event, whole_end
+from oms.messages.safe_text import date_text
 from oms.node.event_file import EventFile, archived
 from oms.node.snapshot_shelf import NodeFolder
 

@@ -17,7 +17,8 @@ from oms.cli.report.places import Data, File, ReportPaths, no_day, wrong
 from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import log_of
 from oms.cli.texts import say
-from oms.history.reports import Holds, Report, Value
+from oms.history.cells import Holds, Value
+from oms.history.reports import Report
 from oms.messages.enums import EventKind
 from oms.messages.records import BATCH_HEADER
 

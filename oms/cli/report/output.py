@@ -8,7 +8,7 @@ import contextlib
 import csv
 import io
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import date
 from itertools import islice
 from pathlib import Path
@@ -16,83 +16,34 @@ from typing import Final, TextIO
 
 import msgspec
 
-from oms.cli.dates import date_text
 from oms.cli.report.places import wrong
-from oms.cli.texts import inert, plain, utc_text
-from oms.history.reports import Holds, Report, Value
+from oms.history.cells import Holds, Value, formatter
+from oms.history.reports import Report
+from oms.messages.safe_text import inert, plain
 from oms.output_files import new_file
 
 TABLE_ROWS_MAX: Final = 10_000  # a table is aligned in memory; longer reports: csv or json
 ROWS_AT_ONCE: Final = 65_536  # in a batch of Parquet
-_E4: Final = 10_000
 _PLACES_MIN: Final = 2  # decimals of a column that has any
-_STRICT: Final = "the tables have no other type there"
 _EMPTY: Final = frozenset(("", "0"))
 _DAY, _MILLISECOND = 10, 23  # their ends in a time's text
 
 Rows = Iterator[tuple[Value, ...]]
 
 
-# ---- values
-
-
-def _amount(value: Value) -> str:
-    assert isinstance(value, int), _STRICT
-    whole, rest = divmod(abs(value), _E4)
-    digits = f".{rest:04d}".rstrip("0") if rest else ""
-    return f"{'-' if value < 0 else ''}{whole}{digits}"
-
-
-def _time(value: Value) -> str:
-    assert isinstance(value, int), _STRICT
-    return utc_text(value)
-
-
-def _date(value: Value) -> str:
-    assert isinstance(value, int), _STRICT
-    return date_text(value)
-
-
-_TEXTS: Final[dict[Holds, Callable[[Value], str]]] = {
-    Holds.WORD: str,
-    Holds.NUMBER: str,
-    Holds.AMOUNT: _amount,
-    Holds.TIME: _time,
-    Holds.DATE: _date,
-}
-
-
-def _texts(asked: Report, written: Callable[[str], str]) -> list[Callable[[Value], str]]:
-    """A function for each column that turns its values into text; `written`: for users' texts."""
-
-    def text_of_user(value: Value) -> str:
-        return written(str(value))
-
-    return [text_of_user if kind is Holds.TEXT else _TEXTS[kind] for kind in asked.columns.values()]
-
-
-# ---- forms
-
-
 def _write_csv(file: TextIO, asked: Report, found: Rows) -> None:
-    texts = _texts(asked, inert)
+    texts = formatter(asked.columns.values(), inert)
     rows = csv.writer(file, lineterminator="\n")
     rows.writerow(asked.columns)
-    rows.writerows(
-        ["" if value is None else text(value) for text, value in zip(texts, row, strict=True)]
-        for row in found
-    )
+    rows.writerows(map(texts, found))
 
 
 def _write_json(file: TextIO, asked: Report, found: Rows) -> None:
     """A line for each row; amounts and ids are text, so that no digit is lost."""
-    names, texts = list(asked.columns), _texts(asked, str)
+    names, texts = list(asked.columns), formatter(asked.columns.values(), str)
     encode = msgspec.json.Encoder().encode
     for row in found:
-        line = {
-            name: None if value is None else text(value)
-            for name, text, value in zip(names, texts, row, strict=True)
-        }
+        line = dict(zip(names, texts(row), strict=True))
         file.write(f"{encode(line).decode()}\n")
 
 
@@ -100,14 +51,13 @@ def _print_table(_: TextIO, asked: Report, found: Rows) -> None:
     """Without columns that are wide, empty, or one date in all rows: a terminal is narrow."""
     from oms.cli.tables import print_tables, table
 
-    texts = _texts(asked, plain)
+    texts = formatter(asked.columns.values(), plain)
     cells: list[list[str]] = []
     for row in found:
         if len(cells) >= TABLE_ROWS_MAX:
             why = f"the report has more than {TABLE_ROWS_MAX:,} rows, which is too many for a table"
             raise wrong(why, "use --format csv, or write a file with --out FILE")
-        values = zip(texts, row, strict=True)
-        cells.append(["" if value is None else text(value) for text, value in values])
+        cells.append([text or "" for text in texts(row)])
     if not cells:
         return
     names, kinds = list(asked.columns), list(asked.columns.values())
@@ -161,7 +111,7 @@ def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
             whole = pa.array(values, pa.int64()).cast(pa.decimal128(19, 0))
             return pa.Array.from_buffers(kinds[kind], len(values), whole.buffers())
         if kind is Holds.DATE:
-            return pa.array([value and date.fromisoformat(_date(value)) for value in values])
+            return pa.array([value and date.fromisoformat(str(value)) for value in values])
         return pa.array(values, kinds[kind])
 
     schema = pa.schema([(name, kinds[kind]) for name, kind in asked.columns.items()])

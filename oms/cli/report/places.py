@@ -6,11 +6,11 @@ from typing import Annotated, Final, NamedTuple
 import typer
 
 from oms.admin.suggestions import there_are
-from oms.cli.dates import date_text
 from oms.cli.options import VENUE
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.store import FILE, tables_of
+from oms.messages.safe_text import date_text
 
 _READ: Final = "docs/reports.md"
 

@@ -12,19 +12,18 @@ from typing import Annotated, Final, NamedTuple
 import typer
 
 from oms.admin.suggestions import there_are
-from oms.cli.dates import date_text, trading_date
+from oms.cli.dates import trading_date
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.reports import REPORTS, Selection, rows
+from oms.history.reports import REPORTS, Selection, order_selection, period, rows
 from oms.history.store import Store, is_older
+from oms.messages.safe_text import date_text
 
 FAULTS_SHOWN: Final = 5
 _NAMED: Final = {"account": "account", "instrument": "symbol"}  # option: its column
-_DIGITS_MAX: Final = 19  # of the largest number in the tables
-_LAST_DAY: Final = 99_991_231
 _ENDINGS: Final = dict.fromkeys((".json", ".jsonl", ".ndjson"), "json") | dict.fromkeys(
     (".parquet", ".pq"), "parquet"
 )
@@ -79,8 +78,10 @@ class Asked(NamedTuple):
     out: Out = None
 
 
-def _add(name: str, summary: str, *lacks: str) -> None:
-    """Add the verb for the report `name`. `lacks`: options that it does not have."""
+def _add(name: str, *lacks: str) -> None:
+    """Add the verb for the report `name`. `lacks`: other options than filters that it lacks."""
+    report = REPORTS[name]
+    lacks += tuple(option for option in ("account", "symbol") if option not in report.filters)
 
     def verb(**given: str | Path | None) -> None:
         _write_report(name, Asked(**given))  # type: ignore[arg-type]  # Typer has converted them
@@ -89,21 +90,12 @@ def _add(name: str, summary: str, *lacks: str) -> None:
     verb.__signature__ = inspect.Signature(  # type: ignore[attr-defined]
         [option for option in options if option.name not in lacks]
     )
-    app.command(name, help=summary)(verb)
+    app.command(name, help=report.summary)(verb)
 
 
-_add("fills", "List every fill (the trade blotter).")
-_add("orders", "List orders with their status, including rejected orders.")
-_add("statement", "Show an account's opening balances, movements and closing.", "symbol")
-_add("trades", "List the venue's trades, each with its buyer and seller.")
-_add("market", "Show each instrument's daily open, high, low, close and volume.", "account")
-_add(
-    "processes",
-    "List the log messages of the venue's processes, by UTC date.",
-    "file",
-    "account",
-    "symbol",
-)
+for _name in REPORTS:
+    if _name != "order":  # It has an argument instead of filters.
+        _add(_name, *(("file",) if _name == "processes" else ()))
 
 
 @app.command()
@@ -147,7 +139,7 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
 def _write_report(name: str, asked: Asked, order: str = "") -> None:
     form, places = form_for(asked.form, asked.out), ReportPaths(asked.data, asked.store, asked.file)
     with output(asked.out) as file, _open_tables(places) as store:
-        wanted = _order_selection(order) if name == "order" else _selection(store, name, asked)
+        wanted = order_selection(order) if name == "order" else _selection(store, name, asked)
         with contextlib.closing(rows(store.db, REPORTS[name], wanted)) as found:
             first = next(found, None)
             if first is None and name == "order":
@@ -223,11 +215,6 @@ def _current_tables(places: ReportPaths) -> Store:
     return up_to_date(places)
 
 
-def _order_selection(name: str) -> Selection:
-    is_number = name.isascii() and name.isdecimal() and len(name) < _DIGITS_MAX
-    return Selection(1, _LAST_DAY, order_id=int(name) if is_number else 0, client_order_id=name)
-
-
 def _selection(store: Store, name: str, asked: Asked) -> Selection:
     """Look up the numbers of the given names. Raises: SettingsError, with existing names."""
     if asked.date is not None and (asked.from_ or asked.to):
@@ -236,9 +223,8 @@ def _selection(store: Store, name: str, asked: Asked) -> Selection:
             "use --date for one day, or --from and --to for a range",
         )
     begin, end = asked.date or asked.from_, asked.date or asked.to
-    latest = 0 if begin and end else _last_day(store.db, name)
-    first = trading_date(begin) if begin else 1 if end else latest
-    to = trading_date(end) if end else max(first, latest)
+    given = (trading_date(text) if text else 0 for text in (begin, end))
+    first, to = period(store.db, REPORTS[name], *given)
     if first > to:
         raise wrong(
             f"--from {date_text(first)} is later than --to {date_text(to)}", "swap the two dates"
@@ -250,17 +236,6 @@ def _selection(store: Store, name: str, asked: Asked) -> Selection:
             f"add --account NAME; {_known_names(store, 'account')}",
         )
     return Selection(first, to, account_id, _number_of(store, "instrument", asked.symbol))
-
-
-def _last_day(db: sqlite3.Connection, name: str) -> int:
-    """The present trading day, or the last one; for processes the last day with log lines."""
-    query = (
-        "SELECT strftime('%Y%m%d', max(time_ns) / 1000000000, 'unixepoch') FROM process_log"
-        if name == "processes"
-        else "SELECT coalesce(nullif(trading_date, 0), (SELECT max(trading_date) FROM balances))"
-        " FROM progress"
-    )
-    return int((db.execute(query).fetchone() or (0,))[0] or 0)
 
 
 def _number_of(store: Store, kind: str, name: str | None) -> int:

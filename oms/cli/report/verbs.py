@@ -18,6 +18,7 @@ add_later(
         ("book", "book", "Report an instrument's spread and depth through a day."),
         ("itch", "itch", "Export a day's orders and trades as an ITCH 5.0 file."),
         ("lobster", "lobster", "Export an instrument's day as a pair of LOBSTER files."),
+        ("admin", "reports", "List administrative commands with their authors and results."),
         ("processes", "reports", "List the log messages of the venue's processes, by UTC date."),
         ("check", "reports", "Check that the reporting database is intact and reconciles."),
         ("rebuild", "tables", "Rebuild the reporting database from the log."),

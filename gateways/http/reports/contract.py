@@ -1,0 +1,116 @@
+"""The parameters and responses of the report routes, generated from the definition of each report.
+
+Requests are validated against these types, and the OpenAPI document is made of them. The columns
+are described in `columns.toml`.
+"""
+
+import tomllib
+from importlib import resources
+from typing import Annotated, Final, Literal
+
+import msgspec
+from msgspec import Meta
+
+from oms.gateways.api.calls import NoParameters
+from oms.history.reports import TICKET, Report
+
+PAGE_ROWS: Final = 1_000
+PAGE_ROWS_MAX: Final = 10_000
+_COLUMNS: Final[dict[str, dict[str, str]]] = tomllib.loads(
+    (resources.files(__package__) / "columns.toml").read_text(encoding="utf-8")
+)
+
+Field = tuple[str, object, object]
+
+
+def _text(description: str, max_length: int | None = None, example: str = "") -> object:
+    limits = {} if max_length is None else {"min_length": 1, "max_length": max_length}
+    meta = Meta(description=description, examples=[example] if example else None, **limits)  # type: ignore[arg-type]
+    return Annotated[str, meta]
+
+
+def _optional(name: str, kind: object) -> Field:
+    return name, kind | None, None  # type: ignore[operator]
+
+
+_DATE_LENGTH: Final = 10
+_DATES: Final = (
+    _optional("date", _text(
+        "The trading date, such as `2026-12-22`. The default is the current or last trading day.",
+        _DATE_LENGTH, "2026-12-22",
+    )),
+    _optional("from", _text("The first trading date of a range.", _DATE_LENGTH)),
+    _optional("to", _text("The last trading date of a range.", _DATE_LENGTH)),
+)  # fmt: skip
+_FILTERS: Final = {
+    "account": _optional("account", _text("Include only this account.", 32)),
+    "symbol": _optional("symbol", _text("Include only this instrument.", 32)),
+}
+_ORDER: Final = ("order", _text("The order ID or the client order ID.", 64, "1"), msgspec.NODEFAULT)
+
+
+class PageWanted(NoParameters, frozen=True, kw_only=True):
+    """The parameters of every report."""
+
+    format: (
+        Annotated[
+            Literal["json", "csv"],
+            Meta(description="The format of the response. It overrides the header `Accept`."),
+        ]
+        | None
+    ) = None
+    limit: Annotated[int, Meta(ge=1, le=PAGE_ROWS_MAX)] = PAGE_ROWS
+    cursor: Annotated[str, Meta(min_length=1, max_length=1_024)] | None = None
+
+
+class ReportListing(msgspec.Struct, frozen=True):
+    """A report that the user may read."""
+
+    name: Annotated[str, Meta(description="The last part of the report's path.")]
+    summary: Annotated[str, Meta(description="What the report contains.")]
+    parameters: Annotated[list[str], Meta(description="The parameters that select its rows.")]
+    columns: Annotated[list[str], Meta(description="The names of its columns, in their order.")]
+
+
+class Reports(msgspec.Struct, frozen=True):
+    """The reports that the user may read."""
+
+    reports: Annotated[list[ReportListing], Meta(description="One item for each report.")]
+    is_available: Annotated[
+        bool, Meta(description="Whether this gateway has the reporting database.")
+    ]
+
+
+def selecting_fields(report: Report) -> list[Field]:
+    """The parameters that select the rows of a report."""
+    return [_ORDER] if report is TICKET else [*_DATES, *map(_FILTERS.__getitem__, report.filters)]
+
+
+def parameters_type(name: str, report: Report) -> type[PageWanted]:
+    kind = msgspec.defstruct(
+        f"{name.title()}ReportWanted", selecting_fields(report),  # type: ignore[arg-type]
+        bases=(PageWanted,), frozen=True, kw_only=True,
+    )  # fmt: skip
+    assert issubclass(kind, PageWanted)
+    return kind
+
+
+def page_type(name: str, report: Report) -> type[msgspec.Struct]:
+    """The JSON response. Its rows are encoded one by one, and only described by this type."""
+    texts = _COLUMNS["all"] | _COLUMNS.get(name, {})
+    row = msgspec.defstruct(
+        f"{name.title()}ReportRow",
+        [(column, _text(texts.get(column, "")) | None) for column in report.columns],  # type: ignore[operator]
+        namespace={"__doc__": f"A row of the report `{name}`. Null means that it does not apply."},
+    )
+    rows = Annotated[list[row], Meta(description="The rows of this page.")]  # type: ignore[valid-type]
+    fields: list[tuple[str, object]] = [
+        ("rows", rows),
+        ("next", str | None),
+        ("log_index", _text("The last log entry that the reporting database contained.")),
+        ("seq", _text("The last event that the reporting database contained.")),
+    ]
+    return msgspec.defstruct(
+        f"{name.title()}Report", fields,  # type: ignore[arg-type]
+        namespace={"__doc__": f"A page of the report `{name}`."},
+    )  # fmt: skip

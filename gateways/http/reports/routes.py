@@ -1,0 +1,174 @@
+"""Generates `GET /v1/reports` and `GET /v1/reports/NAME` from the table of reports.
+
+Promises: a user receives only rows of the accounts that the user may read. The answer for another
+account or its order is the same as for one that does not exist.
+"""
+
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+
+from oms.admin.trading_day import parse_date
+from oms.gateways.api.calls import Answer, Call, Document, Route
+from oms.gateways.api.names import Asker
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.roles import Role, require_role, roles_of
+from oms.gateways.api.venue import has_right
+from oms.gateways.http.reports import contract
+from oms.gateways.http.reports.cursors import mark_of, read_cursor
+from oms.gateways.http.reports.reading import PageRead, PageRequest, Reader
+from oms.history.pages import key_length
+from oms.history.reports import (
+    REPORTS,
+    STATEMENT,
+    TICKET,
+    Audience,
+    Report,
+    Selection,
+    order_selection,
+)
+
+_PATH: Final = "/v1/reports"
+_JSON: Final = "application/json"
+_CSV: Final = "text/csv"
+_ROLES: Final[dict[Audience, tuple[Role, ...]]] = {
+    Audience.ACCOUNTS: (),
+    Audience.ROLES: tuple(Role),
+    Audience.VENUE: (Role.ADMINISTRATOR, Role.AUDITOR),
+}
+_PROBLEMS: Final = ("NOT_FOUND", "NOT_OFFERED", "NOT_ENTITLED", "FORBIDDEN", "NOT_ACCEPTABLE")
+_DESCRIPTION: Final = """
+
+Returns a page of `oms report {name}`, limited to what the user may read. With `format=csv` or
+`Accept: text/csv`, the page is CSV, and the headers `Quorate-Next` and `Quorate-Log-Index` replace
+the fields `next` and `log_index`.
+"""
+
+
+def report_routes(reader: Callable[[], Reader]) -> list[Route]:
+    routes = [_route(name, report, reader) for name, report in REPORTS.items()]
+    return [Route("GET", _PATH, _list_reports, contract.Reports), *routes]
+
+
+async def _list_reports(call: Call) -> Answer:
+    """List the reports that the user may read."""
+    listed = [
+        contract.ReportListing(
+            name, report.summary, [field for field, _, _ in contract.selecting_fields(report)],
+            list(report.columns),
+        )
+        for name, report in REPORTS.items()
+        if _may_read(call.asker, report)
+    ]  # fmt: skip
+    return Answer(contract.Reports(listed, call.venue.past_days.is_offered))
+
+
+def _may_read(asker: Asker, report: Report) -> bool:
+    roles = _ROLES[report.audience]
+    return not roles or any(role in roles for role in roles_of(asker))
+
+
+def _route(name: str, report: Report, reader: Callable[[], Reader]) -> Route:
+    roles = _ROLES[report.audience]
+
+    async def handle(call: Call) -> Answer:
+        if roles:
+            require_role(call.asker, *roles)
+        request, venue = _page_request(call, name, report), call.venue
+        await venue.past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
+        user_id = call.asker.user.user_id
+        page = await reader().read(venue.past_days, venue.names.directory, user_id, request)
+        if report is TICKET and not page.row_count and request.cursor is None:
+            order = request.wanted.client_order_id
+            text = f"order {order!r} does not exist, or the user may not read it"
+            raise Refusal("NOT_FOUND", text)
+        return Answer(_document(name, page, is_csv=request.is_csv))
+
+    handle.__doc__ = report.summary + _DESCRIPTION.format(name=name)
+    return Route(
+        "GET", f"{_PATH}/{name}", handle, contract.page_type(name, report),
+        parameters=contract.parameters_type(name, report), problems=_PROBLEMS, roles=roles,
+        text_types=(_CSV,),
+    )  # fmt: skip
+
+
+def _page_request(call: Call, name: str, report: Report) -> PageRequest:
+    """Check a request's parameters against the user's permissions. Raises: Refusal."""
+    asked, asker, names = call.expect(contract.PageWanted), call.asker, call.venue.names
+    is_csv = asked.format == "csv" if asked.format else _prefers_csv(call.headers.get(b"accept"))
+    given: dict[str, str | None] = msgspec.structs.asdict(asked)
+    if report is TICKET:
+        wanted = order_selection(given["order"] or "")
+    else:
+        account_id = _account_id(call, given.get("account"), is_required=report is STATEMENT)
+        instrument_id = call.venue.instrument_id(given.get("symbol"))
+        wanted = Selection(*_dates(given), account_id, instrument_id)
+    mark = mark_of(name, wanted, names.directory.cluster_id, names.directory.history)
+    cursor = None if asked.cursor is None else read_cursor(asked.cursor, mark, key_length(report))
+    if not asker.reads_all:
+        readable = [one for one in asker.rights if has_right(asker, one, reads=True)]
+        wanted = wanted._replace(readable=tuple(readable))
+    return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv)
+
+
+def _account_id(call: Call, name: str | None, *, is_required: bool) -> int:
+    names = call.venue.names
+    if name is None and not is_required:
+        return 0
+    if name is None:
+        name = names.accounts[names.own_account(call.asker)]
+    if call.asker.reads_all and not names.account_id(name):
+        raise wrong_field("account", f"{name!r} does not exist", code="NOT_FOUND")
+    return call.venue.account_id(call.asker, name)
+
+
+def _dates(given: dict[str, str | None]) -> tuple[int, int]:
+    """The first and the last date of a request, each 0 if it was not given. Raises: Refusal."""
+    dates = dict.fromkeys(("date", "from", "to"), 0)
+    for field in dates:
+        text = given[field]
+        try:
+            dates[field] = 0 if text is None else parse_date(text)
+        except ValueError:
+            raise wrong_field(field, f"must be a date such as 2026-12-22, not {text!r}") from None
+    if dates["date"] and (dates["from"] or dates["to"]):
+        raise wrong_field("date", "cannot be combined with from or to")
+    return dates["date"] or dates["from"], dates["date"] or dates["to"]
+
+
+def _prefers_csv(accept: bytes | None) -> bool:
+    """Choose the format by the header `Accept`. JSON wins a tie. Raises: Refusal."""
+    weights: dict[str, float] = {}
+    for item in (accept or b"*/*").decode("latin-1").lower().split(","):
+        media_range, *parameters = (part.strip() for part in item.split(";"))
+        weight = next((one[2:] for one in parameters if one.startswith("q=")), "1")
+        try:
+            weights[media_range] = float(weight)
+        except ValueError:
+            raise Refusal("MALFORMED", f"the header Accept has the weight {weight!r}") from None
+
+    def rank(media_type: str) -> tuple[float, int]:
+        """The weight of the most specific range that matches, and how specific that range is."""
+        ranges = (media_type, f"{media_type.partition('/')[0]}/*", "*/*")
+        matches = ((weights[one], -nth) for nth, one in enumerate(ranges) if one in weights)
+        return next(matches, (0.0, 0))
+
+    of_json, of_csv = rank(_JSON), rank(_CSV)
+    if not max(of_json, of_csv)[0] > 0:
+        raise Refusal("NOT_ACCEPTABLE", f"the header Accept must allow {_JSON} or {_CSV}")
+    return of_csv > of_json
+
+
+def _document(name: str, page: PageRead, *, is_csv: bool) -> Document:
+    headers = {
+        "content-type": f"{_CSV}; charset=utf-8" if is_csv else _JSON,
+        "x-content-type-options": "nosniff",
+        "vary": "Accept",
+        "quorate-log-index": str(page.log_index),
+    }
+    if page.next is not None:
+        headers["quorate-next"] = page.next
+    if is_csv:
+        headers["content-disposition"] = f'attachment; filename="{name}.csv"'
+    return Document(page.body, [(key.encode(), text.encode()) for key, text in headers.items()])
