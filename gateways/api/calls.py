@@ -101,6 +101,13 @@ class Call(msgspec.Struct, frozen=True):
         raise TypeError(kind)
 
 
+class Document(msgspec.Struct, frozen=True):
+    """A response body that its route has encoded itself, with its headers. It is only for HTTP."""
+
+    body: bytes
+    headers: list[Header]
+
+
 class Answer(msgspec.Struct, frozen=True):
     """What a route answers. `is_repeat`: the same request had come before."""
 
@@ -123,6 +130,7 @@ class Route(msgspec.Struct, frozen=True):
     counts_as: str = "reads"  # the user's limit that it counts against; empty: none
     statuses: tuple[int, ...] = (200,)
     problems: tuple[str, ...] = ()
+    text_types: tuple[str, ...] = ()  # the media types of its `Document`, besides JSON
     roles: tuple[str, ...] = ()  # `handle` requires one of these roles
     headers: tuple[Mapping[str, object], ...] = ()  # OpenAPI's parameter objects
     extensions: Mapping[str, object] = {}  # further fields of OpenAPI's operation object

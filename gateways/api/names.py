@@ -46,11 +46,6 @@ class Asker(NamedTuple):
         """Whether the user has a grant on the account. The engine accepts no request without it."""
         return bool(account_id and self.user.entitlements.get(account_id))
 
-    @property
-    def reads_all(self) -> bool:
-        """Whether the user is an administrator or an auditor."""
-        return self.may(0, _READS_ALL)
-
 
 class Names:
     """An index of one state of the directory; `asking` is the name of the gateway's own session."""

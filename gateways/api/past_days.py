@@ -28,6 +28,7 @@ _SIDE_CODES: Final = words.SIDES.codes()
 _E4: Final = 4  # digits of every amount in the tables
 _BUSY_S: Final = 1.0
 _CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
+FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuously
 _POLL_S: Final = 0.05
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
@@ -105,6 +106,7 @@ class PastDays:
     def __init__(self, tables: Path, event_seq: Callable[[], int] = lambda: 0) -> None:
         # It starts the tables' writer and returns True, if the venue runs it only on demand.
         self.start_writer: Callable[[], bool] = lambda: False
+        self.is_on_demand: Callable[[], bool] = lambda: False
         self._tables = tables
         self._event_seq = event_seq
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
@@ -144,10 +146,11 @@ class PastDays:
         return [standing_of(*row) for row in rows]
 
     def _read_some(self, query: str, value: str) -> list[sqlite3.Row]:
-        with closing(self._connect()) as db:
+        with closing(self.connect()) as db:
             return db.execute(query, (value,)).fetchall()
 
-    def _connect(self) -> sqlite3.Connection:
+    def connect(self) -> sqlite3.Connection:
+        """Open the tables for reading. This blocks, so it is called in a thread."""
         address = f"{self._tables.absolute().as_uri()}?mode=ro"
         db = sqlite3.connect(address, timeout=_BUSY_S, uri=True)
         db.row_factory = sqlite3.Row
@@ -162,18 +165,42 @@ class PastDays:
 
     async def _wait_for_writer(self, event_seq: int) -> None:
         """Wait until the tables contain this event. Raises: Refusal."""
+        if await self._seq_reached(event_seq, _CATCH_UP_S) < event_seq:
+            raise Refusal("NOT_YET", "the reporting database is still being built", retry_after_s=1)
+
+    @property
+    def is_offered(self) -> bool:
+        """Whether the tables exist, or will be written when they are needed."""
+        return self._tables.exists() or self.is_on_demand()
+
+    async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
+        """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment
+        for all other events that the gateway has read. Raises: Refusal.
+        """
+        wanted = max(min_seq, self._event_seq() if is_fresh else 0)
+        if await asyncio.to_thread(self.start_writer):
+            await self._wait_for_writer(wanted)
+        elif not self._tables.exists():
+            text = "reports require the reporting database, which this gateway does not have"
+            raise Refusal("NOT_OFFERED", f"{text}; see docs/reports.md, Reports by REST")
+        elif (seq := await self._seq_reached(wanted, FRESH_WITHIN_S)) < min_seq:
+            text = f"min_seq is {min_seq}, but the reporting database is at event {seq}"
+            raise Refusal("NOT_YET", text, retry_after_s=1)
+
+    async def _seq_reached(self, event_seq: int, within_s: float) -> int:
+        """Wait for the tables to reach this event, and return their last one."""
         loop = asyncio.get_running_loop()
-        until = loop.time() + _CATCH_UP_S
-        while await asyncio.to_thread(self._written_seq) < event_seq:
-            if loop.time() > until:
-                text = "the reporting database is still being built"
-                raise Refusal("NOT_YET", text, retry_after_s=1)
+        until = loop.time() + within_s
+        while True:
+            seq = await asyncio.to_thread(self._written_seq)
+            if seq >= event_seq or loop.time() > until:
+                return seq
             await asyncio.sleep(_POLL_S)
 
     def _written_seq(self) -> int:
         """The last event in the tables, or 0 while they are being created."""
         try:
-            with closing(self._connect()) as db:
+            with closing(self.connect()) as db:
                 found = db.execute("SELECT event_seq FROM progress").fetchone()
         except sqlite3.Error:
             return 0
@@ -186,7 +213,7 @@ class PastDays:
             raise Refusal("NOT_OFFERED", text)
         values: dict[str, int | None] = wanted._replace(limit=wanted.limit + 1)._asdict()
         try:
-            with closing(self._connect()) as db:
+            with closing(self.connect()) as db:
                 found = db.execute(_IS_WHOLE, values).fetchone()
                 if found is None or not found[0]:
                     text = f"day {wanted.date} has not ended, or its reporting data is incomplete"

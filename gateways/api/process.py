@@ -58,6 +58,7 @@ class ApiProcess(process.GatewayProcess):
         )
         service.venue.timetable = self._timetable
         service.venue.past_days.start_writer = lambda: history_on_demand.start_if_allowed(self.data)
+        service.venue.past_days.is_on_demand = lambda: history_on_demand.is_allowed(self.data)
         return service
 
     def newest_api_keys(self) -> bytes | None:

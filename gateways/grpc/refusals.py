@@ -23,6 +23,7 @@ _STATUS: Final = {  # by HTTP's
     403: StatusCode.PERMISSION_DENIED,
     404: StatusCode.NOT_FOUND,
     405: StatusCode.UNIMPLEMENTED,
+    406: StatusCode.INVALID_ARGUMENT,
     409: StatusCode.FAILED_PRECONDITION,
     412: StatusCode.UNAVAILABLE,
     413: StatusCode.RESOURCE_EXHAUSTED,

@@ -13,7 +13,17 @@ import msgspec
 from starlette.types import Receive, Scope, Send
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.calls import Answer, Asked, Call, Route, Shared, convert, fault, identify
+from oms.gateways.api.calls import (
+    Answer,
+    Asked,
+    Call,
+    Document,
+    Route,
+    Shared,
+    convert,
+    fault,
+    identify,
+)
 from oms.gateways.api.faults import read_json, read_query
 from oms.gateways.api.limits import Header
 from oms.gateways.api.logins import Login
@@ -66,6 +76,9 @@ class Endpoint:
             return reply_problem(fault(self._shared, self._route.path, error), extra)
         if answer.is_repeat:
             extra.append((b"idempotent-replayed", b"true"))
+        if isinstance(answer.said, Document):
+            headers = [*answer.said.headers, *extra, self._seq_header()]
+            return Reply(answer.status, answer.said.body, headers)
         return Reply(answer.status, _encode(answer.said), [JSON, *extra, self._seq_header()])
 
     def _seq_header(self) -> Header:

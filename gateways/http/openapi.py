@@ -188,7 +188,10 @@ def _responses(route: Route) -> Json:
         by_status.setdefault(CODES[code].status, []).append(code)
     success: Json = {
         "description": route.answers.__doc__,
-        "content": {"application/json": {"schema": _ref_to(route.answers)}},
+        "content": {
+            "application/json": {"schema": _ref_to(route.answers)},
+            **{media_type: {"schema": {"type": "string"}} for media_type in route.text_types},
+        },
     }
     if route.answers is Order:  # what may be done with it next
         success["links"] = {

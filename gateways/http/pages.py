@@ -15,6 +15,7 @@ from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.operation_routes import operation_routes
 from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.control_routes import ControlRoutes
+from oms.gateways.http.reports.routes import report_routes
 
 _FOLDER: Final = Path(__file__).with_name("web")
 _TYPES: Final = {
@@ -49,7 +50,13 @@ PAGES: Final = {
 @cache
 def openapi_json() -> bytes:
     """The body of `/openapi.json`."""
-    routes = (*ROUTES, *READ_ROUTES, *operation_routes(None), *ControlRoutes(None).routes)
+    routes = (
+        *ROUTES,
+        *report_routes(),
+        *READ_ROUTES,
+        *operation_routes(None),
+        *ControlRoutes(None).routes,
+    )
     return msgspec.json.encode(openapi.describe(routes))
 
 

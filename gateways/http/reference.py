@@ -78,8 +78,7 @@ class _Body(msgspec.Struct):
 
     @property
     def schema(self) -> _Schema:
-        (media,) = self.content.values()
-        return media.schema
+        return next(iter(self.content.values())).schema  # JSON comes first.
 
 
 class _Parameter(msgspec.Struct):

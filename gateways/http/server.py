@@ -44,6 +44,7 @@ from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
 from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
 from oms.gateways.http.provoked import user_of, with_faults
+from oms.gateways.http.reports.routes import report_routes
 from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
 from oms.gateways.provoked import Provoked
 from oms.gateways.tcp.acceptor import Acceptor
@@ -93,7 +94,7 @@ class HttpServer:
         for route in (*routes, *(() if controls is None else ControlRoutes(controls).routes)):
             paths.setdefault(route.path, _Methods()).does[route.method] = Endpoint(route, shared)
         performer = Performer(service.venue, host)
-        for route in (*READ_ROUTES, *operation_routes(performer)):
+        for route in (*report_routes(), *READ_ROUTES, *operation_routes(performer)):
             paths[route.path] = _Methods(**{route.method: Endpoint(route, shared)})
         self._plain = {  # paths without variables, which need no router
             (method.encode(), path.encode()): endpoint.answer

@@ -7,6 +7,7 @@ when the venue has traded since the previous page. The caller provides the read 
 import sqlite3
 from collections.abc import Iterator
 from itertools import islice
+from operator import itemgetter
 from typing import Final
 
 from oms.history import reports
@@ -60,8 +61,9 @@ def _rows_after(
     db: sqlite3.Connection, report: Report, wanted: Selection, after: Key, most: int
 ) -> Iterator[KeyedRow]:
     if report is TICKET:
-        lines = sorted(reports.ticket_lines(db, wanted))
-        return (line for line in lines if line[0] > after)
+        lines = sorted(reports.ticket_lines(db, wanted), key=itemgetter(0))
+        start = tuple(value for value in after if isinstance(value, int))
+        return (line for line in lines if line[0] > start)
     if not report.key_length:
         numbered = (((nth,), row) for nth, row in enumerate(reports.rows(db, report, wanted), 1))
         return islice(numbered, int(after[0] or 0) if after else 0, None)

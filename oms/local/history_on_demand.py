@@ -22,9 +22,13 @@ def forbid(data: Path) -> None:
     (data / _MARKER).unlink(missing_ok=True)
 
 
+def is_allowed(data: Path) -> bool:
+    return (data / _MARKER).exists()
+
+
 def start_if_allowed(data: Path) -> bool:
     """Start the process unless it is running. Returns False if the venue has no marker."""
-    if not (data / _MARKER).exists():
+    if not is_allowed(data):
         return False
     folder, settings = open_folder(data), data / f"{HISTORY}.toml"
     processes = Processes(folder.run, folder.logs)

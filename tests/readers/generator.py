@@ -21,11 +21,25 @@ class Generator(random.Random):
         self.names = {}  # carol's client order IDs, by `Life`
         self._number = self._step = 0
         self._later = []
+        self._acts = random.Random(f"acts {seed}")
         self._second_share = self.choice((0, 0, 0.3))
         self._weights = [weight * self.choice((0, 1, 1, 3)) for weight in KINDS.values()]
 
     def lines(self, count):
         """Yield lines. Each one must be played before the next one is requested."""
+        acts = self._acts
+        for line in self._plain_lines(count):
+            if not line.startswith("admin ") or line.startswith("admin makes room"):
+                yield line  # Only the owner can raise a capacity.
+                continue
+            if acts.random() < 0.15:
+                yield f"denied {line}"
+            yield f"act {line}" if acts.random() < 0.4 else line
+            if acts.random() < 0.1 and self.truth.lives:
+                order_id = acts.choice([*self.truth.lives][-5:])
+                yield f"{acts.choice(('act', 'act', 'denied'))} admin cancels order {order_id}"
+
+    def _plain_lines(self, count):
         while self._step < count:
             self._step += 1
             due = [one for one in self._later if one[0] <= self._step]

@@ -7,6 +7,8 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.lab.events import Events
 from oms.lab.venue import Venue
 from oms.link.directory import DirectoryIndex
+from oms.messages.admin_commands import AdminCancelOrder
+from oms.messages.commands import Act, Login
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
 from oms.messages.records import RULES_KNOWN
@@ -14,6 +16,8 @@ from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 
 GATEWAY_NAME = "api"
+CAROL, ADMINISTRATOR, ACTING = 5, 7, 8  # HTTP sessions. The last one sends the acts.
+NEVER = 1 << 62
 SETUP = world.Setup(
     venue=world.VenueSetup(
         rule_version=RULES_KNOWN - 1, orders_max=256, trades_max=256, client_order_ids_max=1024
@@ -51,14 +55,33 @@ class Stage(Venue):
         self.listeners = []
         self.command_kinds = set()  # of the entries in which no administrative command was rejected
         self._numbering = Numbering()
+        self._act_count = 0
         self.play(enumerate(world.opening_entries(SETUP), 1))
 
     def say(self, line):
         """Append the command of a line to the log, or let the time of a `tick` pass."""
         if line.startswith("tick "):
             self.wait(int(line.split()[1]) * world.STEP_NS)
+        elif line.startswith(("act ", "denied ")):
+            self._act(*line.split(" ", 1))
         else:
             self.submit([parse(line, self._numbering, self.now_ns)])
+
+    def _act(self, how, line):
+        """Send an administrative command as an act, of an administrator or (`denied`) of carol."""
+        if not self._act_count:
+            self.say(f"admin opens session {ADMINISTRATOR} for admin protocol=HTTP")
+            self.say(f"admin opens session {ACTING} for admin protocol=HTTP options=4 name=acts")
+        self._act_count += 1
+        if line.startswith("admin cancels order "):
+            command = AdminCancelOrder(0, 0, 0, 0, int(line.split()[-1]))
+        else:
+            command = parse(line, Numbering(), self.now_ns)
+        # The session logs in for each act, because a new day may have ended its login.
+        self.submit([Login(ACTING, self._act_count, 1)])
+        epoch = self.engine.directory().sessions[ACTING - 1].conn_epoch
+        asker = ADMINISTRATOR if how == "act" else CAROL
+        self.submit([Act(ACTING, epoch, 1, NEVER, (command,), asker, self._act_count, 0, NEVER)])
 
     def _append_entry(self, entry, log_index):
         self._entry = entry

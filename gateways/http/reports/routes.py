@@ -4,7 +4,6 @@ Promises: a user receives only rows of the accounts that the user may read. The 
 account or its order is the same as for one that does not exist.
 """
 
-from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -13,7 +12,7 @@ from oms.admin.trading_day import parse_date
 from oms.gateways.api.calls import Answer, Call, Document, Route
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.roles import Role, require_role, roles_of
+from oms.gateways.api.roles import Role, oversees_all, require_role, roles_of
 from oms.gateways.api.venue import has_right
 from oms.gateways.http.reports import contract
 from oms.gateways.http.reports.cursors import mark_of, read_cursor
@@ -46,7 +45,9 @@ the fields `next` and `log_index`.
 """
 
 
-def report_routes(reader: Callable[[], Reader]) -> list[Route]:
+def report_routes() -> list[Route]:
+    """The routes of one gateway, which share its limits on reports in progress."""
+    reader = Reader()
     routes = [_route(name, report, reader) for name, report in REPORTS.items()]
     return [Route("GET", _PATH, _list_reports, contract.Reports), *routes]
 
@@ -69,7 +70,7 @@ def _may_read(asker: Asker, report: Report) -> bool:
     return not roles or any(role in roles for role in roles_of(asker))
 
 
-def _route(name: str, report: Report, reader: Callable[[], Reader]) -> Route:
+def _route(name: str, report: Report, reader: Reader) -> Route:
     roles = _ROLES[report.audience]
 
     async def handle(call: Call) -> Answer:
@@ -78,7 +79,7 @@ def _route(name: str, report: Report, reader: Callable[[], Reader]) -> Route:
         request, venue = _page_request(call, name, report), call.venue
         await venue.past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
         user_id = call.asker.user.user_id
-        page = await reader().read(venue.past_days, venue.names.directory, user_id, request)
+        page = await reader.read(venue.past_days, venue.names.directory, user_id, request)
         if report is TICKET and not page.row_count and request.cursor is None:
             order = request.wanted.client_order_id
             text = f"order {order!r} does not exist, or the user may not read it"
@@ -106,7 +107,7 @@ def _page_request(call: Call, name: str, report: Report) -> PageRequest:
         wanted = Selection(*_dates(given), account_id, instrument_id)
     mark = mark_of(name, wanted, names.directory.cluster_id, names.directory.history)
     cursor = None if asked.cursor is None else read_cursor(asked.cursor, mark, key_length(report))
-    if not asker.reads_all:
+    if not oversees_all(asker):
         readable = [one for one in asker.rights if has_right(asker, one, reads=True)]
         wanted = wanted._replace(readable=tuple(readable))
     return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv)
@@ -118,7 +119,7 @@ def _account_id(call: Call, name: str | None, *, is_required: bool) -> int:
         return 0
     if name is None:
         name = names.accounts[names.own_account(call.asker)]
-    if call.asker.reads_all and not names.account_id(name):
+    if oversees_all(call.asker) and not names.account_id(name):
         raise wrong_field("account", f"{name!r} does not exist", code="NOT_FOUND")
     return call.venue.account_id(call.asker, name)
 

@@ -52,7 +52,7 @@ class FakeVenue:
         for event in events:
             if event.kind == EventKind.DAY_STARTED:
                 self.stream = []
-        self.stream += [event for event in events if event.session_id == 1 and event.out_seq]
+        self.stream += [event for event in events if event.out_seq]
         return events
 
     def submit(self, command: Login | AdminCommand) -> bytes:
@@ -83,8 +83,9 @@ class FakeVenue:
                     node_id, "leader", 1, self.leader, node_id == self.leader, 1, 1, 1, "",
                     self.now_ns + self.clock_ahead_ns, 1, "disk", 0, 1, 5,
                 )  # fmt: skip
-            case link.ReplaySession(_, from_out_seq):
-                data = b"".join(EVENT.pack(*event) for event in self.stream[from_out_seq - 1 :])
+            case link.ReplaySession(session_id, from_out_seq):
+                own = [event for event in self.stream if event.session_id == session_id]
+                data = b"".join(EVENT.pack(*event) for event in own[from_out_seq - 1 :])
                 reply = link.Records(data, self.engine.applied_index, 1, is_end=True)
             case link.GetDirectory():
                 reply = self.engine.directory()

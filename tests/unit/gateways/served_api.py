@@ -18,6 +18,7 @@ import websockets.asyncio.client as ws
 
 from oms.admin.genesis import ADMIN_USER_ID
 from oms.admin.operation import ApiSecrets
+from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
 from oms.gateways.http.admin.performing import HostFacts
@@ -38,6 +39,7 @@ RATES = {"orders": 1_000, "cancels": 1_000, "reads": 1_000}
 class ApiVenue(LinkVenue):
     """Its nodes answer what gateways of the API ask besides."""
 
+    tables = NO_TABLES  # The reporting database of the gateways that start from now on.
     seal_keys = ()  # The gateway may administer while it has one.
 
     def allow_administration(self) -> None:
@@ -183,6 +185,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
         gateway=GATEWAY,
         secret=b"s" * 40,
         rates=rates,
+        tables=getattr(venue, "tables", NO_TABLES),
     )
 
 

@@ -1,0 +1,102 @@
+"""In random logs with acts, the reports agree with the engine, and their pages with the whole."""
+
+import random
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+
+from oms.errors import StorageError
+from oms.history import checks, reports
+from oms.history.following import follow, open_projector
+from oms.history.pages import Page
+from oms.history.store import Store
+from oms.messages import words
+from oms.messages.enums import CommandKind, EventKind, LaterKind
+from oms.messages.event_records import unpack_events
+from oms.reference.engine import Engine
+from tests.properties.generator import Generator
+from tests.properties.steps import pack
+from tests.support.seeds import seed_of_this_run
+
+ENTRIES = 500
+OUTCOMES_WANTED = 25  # Of commands in acts, both applied and rejected.
+ALL_DAYS = reports.Selection(0, 1 << 40)
+COMMANDS = words.Words(CommandKind, LaterKind)
+ANSWERS = (EventKind.ADMIN_APPLIED, EventKind.ADMIN_REJECTED)
+
+
+def log_with_acts(seed: str) -> tuple[list[bytes], list, Engine] | None:
+    """A log, the answers to its administrative commands, and its engine. None: it has no acts."""
+    generator, engine, entries, answers = Generator(random.Random(seed)), Engine(), [], []
+    for log_index in range(1, ENTRIES + 1):
+        entries.append(pack(generator.next_step(engine._venue), engine._venue))
+        engine.apply(log_index, entries[-1])
+        events = unpack_events(engine.events())
+        answers += [(log_index, event) for event in events if event.kind in ANSWERS]
+        if log_index == ENTRIES // 3 and all(event.conn_epoch for _, event in answers):
+            return None
+    return entries, answers, engine
+
+
+def check_admin_rows(db, answers: list) -> None:
+    """The applied commands are exactly those that the engine has answered so."""
+    stored = db.execute("SELECT log_index, session_id, command, result FROM admin").fetchall()
+    expected = Counter(
+        (
+            log_index, event.session_id, COMMANDS[event.qty],
+            "APPLIED" if event.kind == EventKind.ADMIN_APPLIED else words.REFUSALS[event.reason],
+        )
+        for log_index, event in answers
+    )  # fmt: skip
+    assert not expected - Counter(stored)
+    assert not [row for row in Counter(stored) - expected if row[1] and row[3] == "APPLIED"]
+    assert len(list(reports.rows(db, reports.ADMIN, ALL_DAYS))) == len(stored)
+
+
+def check_balances(db, engine: Engine) -> None:
+    query = "SELECT currency_id, cash_e4 FROM balances WHERE trading_date = 0 AND account_id = ?"
+    for account in engine.directory().accounts:
+        cash = {one.currency_id: one.cash for one in engine.account(account.account_id).balances}
+        assert dict(db.execute(query, (account.account_id,))) == cash
+    assert [name for name in checks.CHECKS if checks.faults(db, name, 1)] == []
+
+
+def check_pages(db) -> None:
+    for report in reports.REPORTS.values():
+        wanted = ALL_DAYS._replace(from_date=1, order_id=1)
+        wanted = wanted._replace(account_id=int(report is reports.STATEMENT))
+        paged, after = [], ()
+        while after is not None:
+            page = Page(db, report, wanted, after, 23)
+            paged += page
+            after = page.next
+        assert paged == list(reports.rows(db, report, wanted)), report.summary
+
+
+def test_reports_agree_with_the_engine(tmp_path: Path) -> None:
+    outcomes = Counter()
+    for number in range(400):
+        seed = f"{seed_of_this_run()}.{number}"
+        found = log_with_acts(seed)
+        if found is None:
+            continue
+        print(f"QUORATE_SEED={seed_of_this_run()} number {number}")
+        entries, answers, engine = found
+
+        def read(from_index: int, entries=entries):
+            return enumerate(entries[from_index - 1 :], from_index)
+
+        with closing(Store(tmp_path / seed)) as store:
+            try:
+                follow(open_projector(store, "1", read), read, lambda _: None)
+            except StorageError as error:  # The generator also reaches the limits of numbers.
+                if "exceeds 2^63" in str(error):
+                    continue
+                raise
+            check_admin_rows(store.db, answers)
+            check_balances(store.db, engine)
+            check_pages(store.db)
+        outcomes.update(event.kind for _, event in answers if not event.conn_epoch)
+        if all(outcomes[kind] >= OUTCOMES_WANTED for kind in ANSWERS):
+            return
+    raise AssertionError(f"the logs have too few acts: {outcomes}")
