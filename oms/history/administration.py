@@ -76,7 +76,7 @@ class Administration:
     def answered(self, answer: Event) -> Command | None:
         """Find and remove the command that an event answers; None: there is none."""
         sender = answer.session_id, answer.conn_epoch, answer.client_seq
-        if not answer.conn_epoch:
+        if answer.session_id and not answer.conn_epoch:
             self._answered_place = answer.client_seq - 1
             return self._unsigned.pop(self._answered_place)._replace(sender=sender)
         for nth, command in enumerate(self._open):

@@ -5,7 +5,8 @@ when the venue has traded since the previous page. The caller provides the read 
 """
 
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
+from contextlib import closing
 from itertools import islice
 from operator import itemgetter
 from typing import Final
@@ -41,12 +42,13 @@ class Page:
 
     def __iter__(self) -> Iterator[tuple[Value, ...]]:
         last: Key = ()
-        for count, (key, row) in enumerate(self._rows):
-            if count >= self._limit and not self._is_closing(last):
-                self.next = last
-                return
-            last = key
-            yield row
+        with closing(self._rows) as rows:
+            for count, (key, row) in enumerate(rows):
+                if count >= self._limit and not self._is_closing(last):
+                    self.next = last
+                    return
+                last = key
+                yield row
 
     def _is_closing(self, key: Key) -> bool:
         return self._report is STATEMENT and int(key[0] or 0) >= _FIRST_CLOSING_PART
@@ -59,14 +61,17 @@ def key_length(report: Report) -> int:
 
 def _rows_after(
     db: sqlite3.Connection, report: Report, wanted: Selection, after: Key, most: int
-) -> Iterator[KeyedRow]:
+) -> Generator[KeyedRow]:
     if report is TICKET:
         lines = sorted(reports.ticket_lines(db, wanted), key=itemgetter(0))
         start = tuple(value for value in after if isinstance(value, int))
-        return (line for line in lines if line[0] > start)
+        yield from (line for line in lines if line[0] > start)
+        return
     if not report.key_length:
-        numbered = (((nth,), row) for nth, row in enumerate(reports.rows(db, report, wanted), 1))
-        return islice(numbered, int(after[0] or 0) if after else 0, None)
+        skipped = int(after[0] or 0) if after else 0
+        with closing(reports.rows(db, report, wanted)) as rows:
+            yield from (((nth,), row) for nth, row in islice(enumerate(rows, 1), skipped, None))
+        return
     query, values = reports.prepare(db, report, wanted)
     count = len(report.columns)
     keys = [f"k{nth}" for nth in range(report.key_length)]
@@ -84,4 +89,5 @@ def _rows_after(
         f"WITH report ({names}) AS ({query}) SELECT * FROM report"  # noqa: S608 - It has no value.
         f" WHERE {' AND '.join(conditions)} ORDER BY {', '.join(keys)} LIMIT :most"
     )
-    return ((row[count:], row[:count]) for row in db.execute(paged, values))
+    with closing(db.execute(paged, values)) as found:
+        yield from ((row[count:], row[:count]) for row in found)

@@ -8,6 +8,7 @@ amounts are exact, and an average is rounded half up once, to four digits. A rep
 import json
 import sqlite3
 from collections.abc import Generator, Iterator
+from contextlib import closing
 from enum import Enum
 from operator import itemgetter
 from typing import Final, NamedTuple
@@ -358,8 +359,8 @@ def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator
         yield from (line for _, line in ticket_lines(db, wanted))
         return
     count = len(report.columns)
-    for row in db.execute(*prepare(db, report, wanted)):
-        yield row[:count]
+    with closing(db.execute(*prepare(db, report, wanted))) as found:
+        yield from (row[:count] for row in found)
 
 
 def ticket_lines(

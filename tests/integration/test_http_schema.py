@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from oms.gateways.api import venue
+from oms.gateways.api import past_days, venue
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.administered_api import play_administered
+from tests.unit.gateways.reporting import Reporting
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_http_links import bracket
 
@@ -64,3 +65,15 @@ def test_every_answer_of_administration_is_documented_and_none_is_a_fault(monkey
         assert world.applied_count() > before
 
     play_administered(scenario)
+
+
+@pytest.mark.parametrize("user", ["AUDIT", "VIEWER"])
+def test_reports_answer_as_documented_when_there_is_a_database(user, tmp_path, monkeypatch):
+    monkeypatch.setattr(venue, "SEQ_WITHIN_S", 0.01)
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
+
+    async def scenario(api):
+        await (await Reporting.start(api, tmp_path)).use(user)
+        await fuzz(api, api.token, "--include-path-regex", "^/v1/reports")
+
+    play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})

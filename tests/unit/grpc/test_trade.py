@@ -11,10 +11,13 @@ from oms.gateways.grpc.trade import Trade
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.link.window import LoggedIn
-from oms.messages.admin_commands import SetSession
-from oms.messages.enums import EventKind, Protocol, SelfTrade, SessionOption
+from oms.messages.admin_commands import DepositCash, Grant, OpenSession, SetSession
+from oms.messages.commands import Act
+from oms.messages.commands import Login as LoginCommand
+from oms.messages.enums import Entitlement, EventKind, Protocol, SelfTrade, SessionOption
 from oms.messages.event_records import pick, unpack_terms
 from oms.plane.link import Window
+from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.test_http_who import administrator
 from tests.unit.grpc.served_grpc import ServedGrpc, order, play
 
@@ -253,5 +256,31 @@ def test_what_happens_right_behind_a_login_is_not_missed() -> None:
         trade.deliver(events, at, number)
         assert (await logging_in).seq == str(number - 1)
         assert [event.seq for event in trade._out] == [str(number)]
+
+    play(scenario)
+
+
+def test_the_answers_to_acts_take_numbers_and_leave_the_stream_working() -> None:
+    async def scenario(served: ServedGrpc) -> None:
+        venue, never = served.venue, 1 << 62
+        sessions = venue.engine.directory().sessions
+        asker = next(one for one in sessions if (one.user_id, one.protocol) == (2, Protocol.HTTP))
+        gateway = len(sessions) + 1
+        as_owner(
+            venue,
+            (Grant, 2, 0, Entitlement.ADMIN),
+            (OpenSession, gateway, 1, 0, Protocol.HTTP, SessionOption.ASKS_FOR_OTHERS),
+        )
+        await served.log_in()
+        trading = served.trade(enter("a"))
+        await trading.until("ACCEPTED")
+        deposits = tuple(DepositCash(0, 0, 0, 0, account_id, 1) for account_id in (1, 1, 99))
+        act = Act(gateway, 1, 1, never, deposits, asker.session_id, 0, 0, never)
+        venue.apply([LoginCommand(gateway, 1, 1), act])
+        await trading.send(enter("b"))
+        assert [one.event for one in await trading.until("ACCEPTED")] == [
+            "ADMIN_APPLIED", "ADMIN_APPLIED", "ADMIN_REJECTED", "ACCEPTED",
+        ]  # fmt: skip
+        trading.stream.cancel()
 
     play(scenario)

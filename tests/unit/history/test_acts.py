@@ -11,11 +11,19 @@ from oms.history.following import follow, open_projector
 from oms.history.pages import Page
 from oms.history.store import Store
 from oms.messages import words
-from oms.messages.enums import CommandKind, EventKind, LaterKind
+from oms.messages.admin_commands import Grant
+from oms.messages.enums import (
+    CommandKind,
+    Entitlement,
+    EventKind,
+    LaterKind,
+    Protocol,
+    SessionOption,
+)
 from oms.messages.event_records import unpack_events
 from oms.reference.engine import Engine
 from tests.properties.generator import Generator
-from tests.properties.steps import pack
+from tests.properties.steps import Planned, Step, pack
 from tests.support.seeds import seed_of_this_run
 
 ENTRIES = 500
@@ -26,15 +34,33 @@ ANSWERS = (EventKind.ADMIN_APPLIED, EventKind.ADMIN_REJECTED)
 
 
 def log_with_acts(seed: str) -> tuple[list[bytes], list, Engine] | None:
-    """A log, the answers to its administrative commands, and its engine. None: it has no acts."""
+    """A log, the answers to its administrative commands, and its engine.
+
+    The result is None if the seed's venue cannot take acts, or has so many orders that it is slow.
+    """
     generator, engine, entries, answers = Generator(random.Random(seed)), Engine(), [], []
-    for log_index in range(1, ENTRIES + 1):
-        entries.append(pack(generator.next_step(engine._venue), engine._venue))
-        engine.apply(log_index, entries[-1])
-        events = unpack_events(engine.events())
-        answers += [(log_index, event) for event in events if event.kind in ANSWERS]
-        if log_index == ENTRIES // 3 and all(event.conn_epoch for _, event in answers):
-            return None
+    venue = engine._venue
+
+    def apply(step: Step) -> None:
+        entries.append(pack(step, venue))
+        engine.apply(len(entries), entries[-1])
+        events = [one for one in unpack_events(engine.events()) if one.kind in ANSWERS]
+        answers.extend((len(entries), one) for one in events if one.session_id)
+
+    while generator._opening:
+        apply(generator.next_step(venue))
+    http = [one for one in venue.sessions if one.protocol == Protocol.HTTP]
+    askers = [one for one in http if not one.options & SessionOption.ASKS_FOR_OTHERS]
+    has_gateway = any(one.options & SessionOption.ASKS_FOR_OTHERS for one in venue.sessions)
+    if not (venue.has_rules_9 and askers and has_gateway) or generator._is_crowded:
+        return None
+    generator._acting._share = 0.9
+    grant = Grant(1, 0, 0, 1 << 62, askers[0].user_id, 0, Entitlement.ADMIN)
+    while len(entries) < ENTRIES:
+        step = generator.next_step(venue)
+        apply(step)
+        if len(entries) % 40 == 0:  # The generator also takes roles away.
+            apply(Step(step.timestamp_ns, (Planned(grant),)))
     return entries, answers, engine
 
 
@@ -75,7 +101,7 @@ def check_pages(db) -> None:
 
 def test_reports_agree_with_the_engine(tmp_path: Path) -> None:
     outcomes = Counter()
-    for number in range(400):
+    for number in range(2_000):
         seed = f"{seed_of_this_run()}.{number}"
         found = log_with_acts(seed)
         if found is None:

@@ -13,9 +13,17 @@ from pathlib import Path
 
 import pytest
 
-from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
-from oms.messages.commands import GatewayLost, Login
-from oms.messages.enums import EventKind, Phase
+from oms.messages.admin_commands import (
+    AddUser,
+    AdminCommand,
+    EndDay,
+    Grant,
+    OpenSession,
+    SetPhase,
+    StartDay,
+)
+from oms.messages.commands import Act, GatewayLost, Login
+from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import unpack_event
 from oms.messages.packing import pack_batch
 from oms.metrics.sheet import Sheet
@@ -31,6 +39,7 @@ from tests.unit.admin.test_session import FakeVenue
 
 MONDAY = (2026, 9, 21)  # the first day of the venue, which is open and CONTINUOUS
 DAY = ["PRE_OPEN", "OPENING_AUCTION", "CONTINUOUS", "CLOSING_AUCTION", "CLOSED", "END"]
+NOBODY = (0, 0, 0, 0)
 ONE, TWO = 1, 2  # instruments
 
 
@@ -83,6 +92,22 @@ class Venue(FakeVenue):
         before = list(self.given)
         admin.session(self).execute(command)
         self.given = before
+
+    def add_administrator(self) -> int:
+        """Add a user with the role, and a gateway's session. Returns the user's session ID."""
+        directory = self.engine.directory()
+        user_id, session_id = len(directory.users) + 1, len(directory.sessions) + 1
+        for command in (
+            AddUser(*NOBODY, user_id, 1, b"BOSS", b"salt", b"hash"),
+            Grant(*NOBODY, user_id, 0, Entitlement.ADMIN),
+            OpenSession(*NOBODY, session_id, user_id, 0, Protocol.HTTP),
+            OpenSession(
+                *NOBODY, session_id + 1, 1, 0, Protocol.HTTP, SessionOption.ASKS_FOR_OTHERS
+            ),
+        ):
+            self.by_hand(command)
+        self.apply(pack_batch(self.now_ns, [Login(session_id + 1, 1, 1)]))
+        return session_id
 
     def go(self, *when: int) -> list[str]:
         """Set the time, and let the process do what is due; returns the commands given."""
@@ -140,6 +165,21 @@ def test_days_and_phases_change_when_they_are_due(venue: Venue) -> None:
     assert venue.phase(ONE) == "PRE_OPEN"
     assert venue.engine.directory().midnight_ns == at(2026, 9, 22)
     assert venue.go(2026, 9, 22, 8, 50) == ["OPENING_AUCTION"]
+
+
+@pytest.mark.parametrize("loses_role", [False, True])
+def test_a_late_change_leaves_out_an_instrument_that_an_act_has_halted(
+    venue: Venue, *, loses_role: bool
+) -> None:
+    venue.go(*MONDAY, 16, 30)
+    venue.now_ns = at(*MONDAY, 17, 31)
+    asker, never = venue.add_administrator(), 1 << 62
+    act = Act(asker + 1, 1, 1, never, (set_phase(ONE, Phase.HALTED),), asker, 0, 0, never)
+    venue.apply(pack_batch(venue.now_ns, [act]))
+    if loses_role:
+        venue.by_hand(Grant(*NOBODY, len(venue.engine.directory().users), 0, 0))
+    venue.settle()
+    assert (venue.phase(ONE), venue.phase(TWO)) == ("HALTED", "CLOSING_AUCTION")
 
 
 def test_metrics_know_the_day_its_phases_and_the_next_change(venue: Venue) -> None:
