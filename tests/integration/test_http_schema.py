@@ -61,7 +61,9 @@ def test_every_answer_of_administration_is_documented_and_none_is_a_fault(monkey
 
     async def scenario(world):
         before = world.applied_count()
-        await fuzz(world.api, world.token("ADA"), "--include-path-regex", "^/v1/(admin/|me$)")
+        paths = "--include-path-regex", "^/v1/(admin/|me$)"
+        phases = "--phases", "examples,coverage,fuzzing"  # These routes have no OpenAPI links.
+        await fuzz(world.api, world.token("ADA"), *paths, *phases)
         assert world.applied_count() > before
 
     play_administered(scenario)

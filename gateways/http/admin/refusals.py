@@ -104,7 +104,7 @@ def rejected(
     field = _field_for(kind, answer.bad_field)
     errors = (Fault(f"/{field}", detail),) if field else ()
     if answer.applied:
-        detail += f"; the {answer.applied} commands before it were applied{_done(plan, answer)}"
+        detail += f"; earlier commands were applied: {answer.applied}{_done(plan, answer)}"
     return Refusal(
         code, detail, errors=errors, reason=reason.name, applied=answer.applied,
         is_replayed=answer.is_repeat,

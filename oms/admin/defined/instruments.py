@@ -198,6 +198,8 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
         steps, tick = [], now.tick_size
         if self.tick_size is not None:
             tick = price_of(self.tick_size, now, "tick_size")
+            if tick <= 0:  # The engine would take 0 for no change, and remove the tick table.
+                raise wrong("invalid tick size", "it must be above 0", "tick_size")
             sentence = f"{self.symbol} has a tick size of {self.tick_size}"
             steps.append(Step([ac.SetTicks(*UNSIGNED, 0, now.instrument_id, tick)], sentence))
         if self == SetInstrument(symbol=self.symbol, tick_size=self.tick_size):

@@ -4,14 +4,17 @@ Each is aimed at the callers' own participant and at another one. An operation t
 the table fails the test.
 """
 
+import itertools
 from typing import NamedTuple
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from oms.admin import fields, passwords
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.admin.operations import OPERATIONS
+from oms.gateways.http.admin import performing
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
 from tests.unit.gateways.administered_api import play_administered
@@ -210,5 +213,43 @@ def test_only_an_administrator_lists_credentials_and_gets_no_verifier():
         ]
         for user in ("RITA", "AUDI", "SAM"):
             assert (await world.get(user, "credentials?user=SAM")).status == 403
+
+    play_administered(scenario)
+
+
+ODD_TEXTS = ["", " ", "é\0", "x" * 300, "-1", "0", "9" * 14, "9" * 40, "1e9", "0.000001"]
+ODD_VALUES = {
+    str: ODD_TEXTS,
+    int: [-1, 0, 255, 70_000, (1 << 32) - 1, (1 << 63) - 1, 1 << 64],
+    float: [-1.0, 1e-12, 9e9, 1e300],
+    bool: [True, False],
+    list[str]: [[], *([text] for text in ODD_TEXTS)],
+    dict[str, str]: [{"": ""}, *({"OAK": text} for text in ODD_TEXTS)],
+}
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize("name", sorted(OPERATIONS.keys() - OWNER_ONLY))
+def test_one_odd_field_in_a_valid_request_is_applied_or_changes_nothing(name, monkeypatch):
+    """Unlike schemathesis, this passes the lookup of names, and reaches the later checks."""
+    monkeypatch.setattr(passwords, "hash_password", lambda *_, **__: bytes(range(32)))
+    monkeypatch.setattr(performing, "hash_password", lambda *_, **__: bytes(range(32)))
+
+    async def scenario(world):
+        valid, wrong = REQUESTS[name](OWN, await prepare(world, name, OWN)), []
+        count = itertools.count()
+        for field in fields.fields_of(OPERATIONS[name]):
+            for value in ODD_VALUES[field.kind]:
+                new = f"N{next(count)}"
+                body = {
+                    key: new if one in ("NEW", "FIR", "DESK") else one for key, one in valid.items()
+                }
+                before = world.applied_count()
+                found = await world.post("ADA", name, **body | {field.name: value})
+                is_unchanged = 400 <= found.status < 500 and world.applied_count() == before
+                is_full = found.body.get("reason") == "CAPACITY"
+                if found.status != 200 and not is_unchanged and not is_full:
+                    wrong.append((field.name, value, found.body["detail"]))
+        assert wrong == []
 
     play_administered(scenario)
