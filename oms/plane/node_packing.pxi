@@ -111,10 +111,10 @@ cdef object pack_request(OrderRecord* record, request, bint is_named):
         record.account_id = request.account_id
         record.instrument_id = request.instrument_id
         record.side = request.side
-        record.ord_type = request.ord_type
         record.capacity = request.capacity
         record.cross_type = request.cross_type
         put_text(&record.firm, sizeof(record.firm), request.firm)
+    record.ord_type = request.ord_type
     record.time_in_force = request.time_in_force
     record.price = request.price
     put_text(record.cl_ord_id, sizeof(record.cl_ord_id), request.cl_ord_id)

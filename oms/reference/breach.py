@@ -29,7 +29,7 @@ def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
 
 
 def is_against_trip(venue: Venue, order: Order) -> bool:
-    """Whether a trip cancels the order. Stop orders and legs that fit the position stay.
+    """Whether a trip cancels or reduces the order. Stop orders and legs that fit the position stay.
 
     A dormant leg follows its entry, and is checked again when it is released.
     """
@@ -43,6 +43,13 @@ def is_against_trip(venue: Venue, order: Order) -> bool:
         return False
     protects = order.link.is_leg or order.ord_type in STOP_TYPES
     return (order.leaves if protects else max(on_offer, order.leaves)) > held
+
+
+def kept_by_trip(venue: Venue, order: Order) -> int:
+    """What stays of an order against a trip. A stop order or a leg keeps covering the position."""
+    held = venue.position(order.account_id, order.instrument_id).qty
+    protects = order.link.is_leg or order.ord_type in STOP_TYPES
+    return max(-held if order.side == Side.BUY else held, 0) if protects else 0
 
 
 def _is_beyond(venue: Venue, order: Order) -> bool:

@@ -143,12 +143,14 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
             continue
         yield from (t.match_id, t.price, t.qty, t.instrument_id, t.is_busted)
         if t.price_before is not None:
-            yield from (t.price_before, t.is_from_call)
+            yield from (t.price_before, t.is_from_call, t.is_sale_first)
         for s in (t.buy, t.sell):
             yield from (
                 s.order_id, s.fee, s.fee_account_id, s.account_id, s.user_ref_num, s.session_id,
                 s.side,
             )  # fmt: skip
+            if t.price_before is not None:
+                yield from (s.qty_before, s.cost_before)
             if s.entry_of in venue.instruments[t.instrument_id - 1].dormant.links:
                 yield s.entry_of
             if s.name_root:

@@ -27,7 +27,7 @@ from oms.messages.enums import (
     StatusFlag,
 )
 from oms.messages.reasons import CancelReason, RejectReason
-from oms.reference import breach, matcher, numbering
+from oms.reference import breach, links, matcher, numbering, removal
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order, OrderSummary
@@ -212,8 +212,7 @@ def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:
 
 def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) -> None:
     if task.breach == breach.OF_TRIP:
-        why = RejectReason.DAY_LIMIT
-        matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), why)
+        _cancel_for_trip(venue, events, order)
         return
     reason, flag = CancelReason.SUPERVISORY, EventFlag.MASS_CANCELED
     if task.is_disconnect:
@@ -221,6 +220,18 @@ def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) 
     elif not task.is_admin and task.asked_by == order.session_id:
         reason = CancelReason.USER
     matcher.take_away(venue, events, order, reason, flag)
+
+
+def _cancel_for_trip(venue: Venue, events: Events, order: Order) -> None:
+    why, cut = RejectReason.DAY_LIMIT, order.leaves - breach.kept_by_trip(venue, order)
+    if cut == order.leaves:
+        matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), why)
+        return
+    before = events.top(order.instrument_id)
+    removal.shorten(venue, order, cut)
+    events.canceled(order, cut, CancelReason.SYSTEM, None, reject_reason=why)
+    events.book_top_if_changed(order.instrument_id, before)
+    links.settle(venue, events)
 
 
 def _report_state(events: Events, task: CancelTask, summary: OrderSummary, flags: int = 0) -> None:

@@ -39,7 +39,7 @@ def waits_for_call(instrument: Instrument, time_in_force: int) -> bool:
     return instrument.phase not in phases or bool(instrument.dormant.list_of(time_in_force))
 
 
-def accepts_order(venue: Venue, instrument: Instrument, record: OrderRecord) -> bool:
+def accepts_order(venue: Venue, instrument: Instrument, record: OrderRecord, ord_type: int) -> bool:
     """Whether an order's terms suit the present phase, or the call for which it waits."""
     phases = _PHASES_OF_TIME.get(record.time_in_force)
     if phases is not None and instrument.phase not in phases and not venue.has_rules_9:
@@ -48,7 +48,7 @@ def accepts_order(venue: Venue, instrument: Instrument, record: OrderRecord) -> 
         return True
     return not (
         record.time_in_force in _AT_ONCE
-        or record.ord_type == OrdType.MARKET_TO_LIMIT
+        or ord_type == OrdType.MARKET_TO_LIMIT
         or record.post_only
         or record.min_qty
     )

@@ -7,6 +7,23 @@ from tests.mutants.planting import Change
 # fmt: off
 CORRECTIONS: Final = [
     Change(
+        "bust as a trade", "a bust is booked as an opposite trade", "bust.pxd",
+        "is_replayable(state, trade)", "0", "if not is_replayable(state, trade):",
+    ),
+    Change(
+        "second bust forgets the first", "later trades keep the positions from before a bust",
+        "cost_replay.pxd", "before[which] = PositionBefore(now.qty, now.cost)", "pass",
+    ),
+    Change(
+        "type ignored", "a replace with another order type is confirmed", "replace_type.pxd",
+        "same_as(record.ord_type) == same_as(kept)", "1",
+        "kept if same_as(record.ord_type) == same_as(kept) else 0",
+    ),
+    Change(
+        "trip removes the stop", "a trip cancels a stop order that exceeds the position",
+        "mass_cancel.pxd", "kept == 0", "1", "if kept == 0:",
+    ),
+    Change(
         "stop rest canceled", "the rest of a triggered stop order leaves the book",
         "late_entry.pxd", "state.numbers.rule_version >= RULES_PROTECT_STOPS", "0",
         "and state.numbers.rule_version >= RULES_PROTECT_STOPS",

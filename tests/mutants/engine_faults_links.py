@@ -8,7 +8,7 @@ from tests.mutants.planting import Change
 LINKS: Final = [
     Change(
         "replace leaves the auction", "an OUCH replace makes a day order of an order for a call",
-        "changes.pxd", "for_auction.time_in_force = order.time_in_force", "pass",
+        "changes.pxd", "amended.time_in_force = order.time_in_force", "pass",
     ),
     Change(
         "both legs held", "a link holds for both of its legs", "link_holds.pxd",

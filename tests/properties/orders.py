@@ -17,6 +17,7 @@ from oms.messages.enums import (
     TimeInForce,
 )
 from oms.reference.instrument import Instrument
+from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties import pegging, waiting
 from tests.properties.dice import DEEP_TICKS, I64_MAX, I64_MIN, U32_MAX, Dice
@@ -163,6 +164,8 @@ def replace(dice: Dice, venue: Venue) -> c.Command:
         qty = max(rng.choice((qty, order.cum + dice.qty(instrument))), 0)
         price = rng.choice((order.price, dice.price(venue, instrument, order.side)))
         extras = _extras(dice, instrument, tif, is_market=False)
+        if venue.has_rules_9 and order.ord_type == OrdType.MARKET and qty % 4:
+            tif, extras = order.time_in_force, {}
     made = c.ReplaceOrder(
         *sign,
         policy=rng.choice(POLICIES),
@@ -174,10 +177,18 @@ def replace(dice: Dice, venue: Venue) -> c.Command:
         cl_ord_id=rng.randbytes(rng.choice((0, 14))),
         display=rng.choice(b"YN"),
         iso=rng.choice(b"YN"),
+        ord_type=_stated_type(venue, order, qty + price),
         **extras,
     )
     made = waiting.as_replace(rng, venue, order, made)
     return pegging.as_replace(rng, venue, order, made)
+
+
+def _stated_type(venue: Venue, order: Order | None, number: int) -> int:
+    """The order type in a replace. It draws nothing, so that older rules keep their commands."""
+    if order is None or not venue.has_rules_9:
+        return 0
+    return (0, order.ord_type, order.ord_type, order.ord_type, 0, 0, number % 12)[number % 7]
 
 
 def cancel(dice: Dice, venue: Venue) -> c.Command:

@@ -65,5 +65,5 @@ def test_engines_agree_on_a_climb_and_a_fall() -> None:
         oracle, core = (venue.engine for venue in venues)
         assert oracle.state_digest() == core.state_digest()
         assert oracle.is_work_pending == core.is_work_pending
-    stops = {order.stop_price for order in venues[1].engine.session_orders(ALICE)}
-    assert not stops, "all of them were elected, and found nobody to trade with"
+    types = [order.ord_type for order in venues[1].engine.session_orders(ALICE)]
+    assert types == [OrdType.LIMIT] * TRAILING_STOPS_MAX, "all rest at their protection price"

@@ -62,17 +62,33 @@ cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogi
 
 
 cdef inline bint is_against_trip(const State* state, const Order* order) noexcept nogil:
-    """Whether a trip cancels the order. Stop orders and legs that fit the position stay.
+    """Whether a trip cancels or reduces the order. Stop orders and legs that fit the position stay.
 
     A dormant leg follows its entry, and is checked again when it is released.
     """
-    cdef const Position* position = &state.positions.positions[order.position]
-    cdef int64_t held = -position.qty if order.side == SIDE_BUY else position.qty
-    cdef size_t slot = <size_t>(order - <const Order*>state.pool.orders)
+    cdef int64_t on_offer = state.positions.positions[order.position].open_qty[side_of(order.side)]
     if not state.day_usage.limits[order.account_id].tripped_by:
         return False
-    if is_leg(&state.links, &state.pool, order):
-        return order.leaves > held and not order.flags & ORDER_DORMANT
-    if order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type):
-        return order.leaves > held
-    return max(position.open_qty[side_of(order.side)], <int64_t>order.leaves) > held
+    if is_leg(&state.links, &state.pool, order) and order.flags & ORDER_DORMANT:
+        return False
+    if is_protective(state, order):
+        return order.leaves > closable_by(state, order)
+    return max(on_offer, <int64_t>order.leaves) > closable_by(state, order)
+
+
+cdef inline uint32_t kept_by_trip(const State* state, const Order* order) noexcept nogil:
+    """What stays of an order against a trip. A stop order or a leg keeps covering the position."""
+    return <uint32_t>max(closable_by(state, order), 0) if is_protective(state, order) else 0
+
+
+cdef inline bint is_protective(const State* state, const Order* order) noexcept nogil:
+    cdef size_t slot = <size_t>(order - <const Order*>state.pool.orders)
+    return is_leg(&state.links, &state.pool, order) or (
+        order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type)
+    )
+
+
+cdef inline int64_t closable_by(const State* state, const Order* order) noexcept nogil:
+    """The position that orders on this side close. It is negative if they enlarge it."""
+    cdef int64_t held = state.positions.positions[order.position].qty
+    return -held if order.side == SIDE_BUY else held

@@ -14,9 +14,7 @@ from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, exposure_of, is_short, take_rate
 from oms._core.checks.link_holds cimport Claim, leg_claims, needs, needs_of, new_claim
 from oms._core.checks.refusals cimport Refusal, measure
-from oms._core.checks.risk cimport (
-    check_admission, check_new_funds, check_new_terms, has_no_limit, limit_reach,
-)
+from oms._core.checks.risk cimport check_admission, check_admitted, has_no_limit, limit_reach
 from oms._core.checks.risk_replace cimport (
     check_replace, check_replace_admission, check_replace_terms, slot_of,
 )
@@ -146,6 +144,7 @@ cdef inline bint is_member_refused(
     cdef const OrderRecord* entry = &link.records[0]
     cdef Terms* terms = &link.terms[place]
     cdef bint has_entry = first_leg(link.policy)
+    cdef bint is_entry = has_entry and place == 0
     cdef Instrument* instrument = &state.instruments[0]  # Scratch, unless the leg is dormant.
     cdef Market market = Market(0, 0)
     cdef uint32_t gate = 0
@@ -158,10 +157,8 @@ cdef inline bint is_member_refused(
         )
     swap_market(instrument, &market)
     if reason == REJECT_NONE:
-        reason = check_new_terms(state, record, gate, terms)
-    if reason == REJECT_NONE and has_entry and place == 0:
-        reason = check_new_funds(state, session, record, gate, terms)
-    elif reason == REJECT_NONE and gate & (GATE_LIMITS | GATE_RATE):
+        reason = check_admitted(state, session, record, gate, terms, is_entry)
+    if reason == REJECT_NONE and not is_entry and gate & (GATE_LIMITS | GATE_RATE):
         reason = check_recent(state, session, record, has_no_limit(record))
     link.refusal.reason = reason
     if reason:

@@ -15,6 +15,7 @@ from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport exposure_of
 from oms._core.checks.phases cimport is_for_phase
+from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport is_side_restricted
 from oms._core.checks.risk_replace cimport slot_of
 from oms._core.checks.stop_terms cimport (
@@ -112,14 +113,11 @@ cdef inline void fill_case(const State* state, Case* case) noexcept nogil:
         case.account_id = original.account_id
         case.instrument_id = original.instrument_id
         case.side = original.side
-        case.ord_type = TYPE_LIMIT
+        case.ord_type = type_after(state, original, record)
         case.qty = max(case.qty - original.cum, 0)
         case.freed = original.leaves
         if original.flags & ORDER_STOP:
             case.stop = &state.triggers.stops[slot_of(state, original)]
-            case.ord_type = case.stop.ord_type
-        elif original.flags & ORDER_PEG:
-            case.ord_type = state.pegs.pegs[slot_of(state, original)].ord_type
     case.is_buy = case.side == SIDE_BUY
     case.account = &state.accounts[case.account_id]
     case.instrument = &state.instruments[case.instrument_id]

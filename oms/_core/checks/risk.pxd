@@ -189,11 +189,20 @@ cdef inline uint8_t check_new(
     cdef uint32_t gate = 0
     cdef uint8_t reason = check_admission(state, session, record, terms, &gate)
     if reason == REJECT_NONE:
-        reason = check_new_terms(state, record, gate, terms)
-    if reason == REJECT_NONE:
-        reason = check_new_funds(state, session, record, gate, terms)
+        reason = check_admitted(state, session, record, gate, terms, True)
     if UNLIKELY(gate != 0) and reason == REJECT_NONE:
         limit_new_reach(state, record, terms)
+    return reason
+
+
+cdef inline uint8_t check_admitted(
+    State* state, const Session* session, const OrderRecord* record, uint32_t gate, Terms* terms,
+    bint needs_funds,
+) noexcept nogil:
+    """Check a new order's terms, and then its funds, unless its link checks them for all legs."""
+    cdef uint8_t reason = check_new_terms(state, record, gate, terms)
+    if reason == REJECT_NONE and needs_funds:
+        reason = check_new_funds(state, session, record, gate, terms)
     return reason
 
 

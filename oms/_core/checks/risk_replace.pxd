@@ -10,6 +10,7 @@ from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.limit_checks cimport check_value, take_rate
 from oms._core.checks.lots cimport change_closes_odd_lot
+from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.risk cimport asks_for_more, check_entry, check_funds, check_terms, limit_reach
 from oms._core.checks.stop_terms cimport check_stop_terms, follows_trigger, is_full_of_shown
@@ -82,8 +83,10 @@ cdef inline uint8_t check_replace_terms(
     """Check all that depends only on the order's new terms."""
     cdef const Instrument* instrument = &state.instruments[original.instrument_id]
     cdef bint is_buy = original.side == SIDE_BUY
-    cdef uint8_t ord_type = TYPE_LIMIT
+    cdef uint8_t ord_type = type_after(state, original, record)
     cdef uint8_t reason
+    if ord_type == 0:
+        return REJECT_TYPE_CHANGED
     if (
         record.time_in_force < TIF_DAY or record.time_in_force > TIF_AT_THE_CLOSE
         or record.time_in_force == TIF_FOK
@@ -94,15 +97,13 @@ cdef inline uint8_t check_replace_terms(
     )
     if UNLIKELY(original.flags & ORDER_STOP):
         return check_stop_replace(state, original, record, terms)
-    if UNLIKELY(original.flags & ORDER_PEG):
-        ord_type = state.pegs.pegs[slot_of(state, original)].ord_type
     if UNLIKELY(asks_for_more(record) or gate != 0 or ord_type != TYPE_LIMIT):
         reason = check_entry(state, original.instrument_id, record, ord_type, is_buy, NULL, terms)
         if reason:
             return reason
     return check_terms(
-        state, &state.accounts[original.account_id], instrument, is_buy, False, record.price,
-        record.order_qty, terms,
+        state, &state.accounts[original.account_id], instrument, is_buy, ord_type == TYPE_MARKET,
+        record.price, record.order_qty, terms,
     )
 
 

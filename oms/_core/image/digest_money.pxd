@@ -9,7 +9,9 @@ from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, take
 from oms._core.state.order_names cimport NAME_HAD_ECHO, OrderName
 from oms._core.state.state cimport State
-from oms._core.state.state_parts cimport KeyedPosting, TickTable, TradeRecord, TradeSide
+from oms._core.state.state_parts cimport (
+    KeyedPosting, PositionBefore, TickTable, TradeRecord, TradeSide,
+)
 from oms._core.state.trades cimport ended_by, link_of_fill, side_place, trade_find
 
 
@@ -48,6 +50,7 @@ cdef inline void hash_trades(
 ) noexcept nogil:
     cdef const TradeRecord* trade
     cdef const TradeSide* side
+    cdef const PositionBefore* before
     cdef uint64_t match_id
     cdef uint32_t i
     for match_id in range(first, last + 1):
@@ -59,13 +62,16 @@ cdef inline void hash_trades(
             trade.is_busted,
         )
         if trade.has_price_before:
-            each(take, hash_, trade.price_before, trade.is_from_call)
+            each(take, hash_, trade.price_before, trade.is_from_call, trade.is_sale_first)
         for i in range(2):
             side = &trade.sides[i]
             each(
                 take, hash_, side.order_id, side.fee, side.fee_account_id, side.account_id,
                 side.user_ref_num, side.session_id, side.side,
             )
+            if trade.has_price_before:
+                before = &state.positions_before[side_place(state, match_id, i)]
+                each(take, hash_, before.qty, before.cost)
             if link_of_fill(state, match_id, i) != NULL:
                 take(hash_, link_of_fill(state, match_id, i).link_id)
             if side.name:

@@ -19,6 +19,7 @@ from oms._core.image.restore_orders cimport read_orders, read_pegs
 from oms._core.image.snapshot cimport (
     SNAPSHOT_HEADER_WORDS, SNAPSHOT_MAGIC, SNAPSHOT_VERSION, SNAPSHOT_VERSION_OLDEST, checksum,
 )
+from oms._core.image.snapshot_busts cimport read_positions_before
 from oms._core.image.snapshot_identities cimport begin_identities, read_identities
 from oms._core.image.snapshot_links cimport read_day_limits, read_links
 from oms._core.image.snapshot_names cimport pass_last_names, read_names
@@ -129,6 +130,7 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
     if reader.is_sound and state.numbers.rule_version >= RULES_LINKS:
         read_links(state, &reader)
         read_day_limits(state, &reader)
+        read_positions_before(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_ACTS:
         read_acts(state, &reader)
     if not reader.is_sound or reader.at != reader.count:

@@ -105,7 +105,8 @@ cdef inline void read_trades(State* state, Reader* reader) noexcept nogil:
         expect(reader, state.trades_max != 0 and has_instrument(state, image.instrument_id))
         expect(reader, image.match_id >= first_trade(state))
         expect(reader, image.match_id <= state.numbers.match_id and image.is_busted <= 1)
-        expect(reader, image.is_from_call <= image.has_price_before <= 1 and image.reserved == 0)
+        expect(reader, image.is_from_call <= image.has_price_before <= 1)
+        expect(reader, image.is_sale_first <= image.has_price_before)
         expect(reader, image.price_before <= <uint32_t>PRICE_MAX * image.has_price_before)
         for i in range(2):
             side = &image.sides[i]

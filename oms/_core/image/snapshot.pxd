@@ -18,6 +18,7 @@ from oms._core.books.peg_list cimport Peg
 from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
+from oms._core.image.snapshot_busts cimport write_positions_before
 from oms._core.image.snapshot_identities cimport write_identities
 from oms._core.image.snapshot_links cimport write_day_limits, write_links
 from oms._core.image.snapshot_names cimport pass_last_names, write_names
@@ -103,6 +104,7 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
         if state.numbers.rule_version >= RULES_LINKS:
             write_links(writer, state)
             write_day_limits(writer, state)
+            write_positions_before(writer, state)
         if state.numbers.rule_version >= RULES_ACTS:
             each(put, writer, state.directory_changes, state.acts_taken)
             put_block(writer, state.acts, acts_count(state) * sizeof(ActOutcome))

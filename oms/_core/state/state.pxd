@@ -30,7 +30,7 @@ from oms._core.state.order_names cimport OrderNames, order_names_close, order_na
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
     ActOutcome, Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving, Naming,
-    Restating, Tasks, TickTable, TradeRecord,
+    PositionBefore, Restating, Tasks, TickTable, TradeRecord,
 )
 
 cdef struct Capacities:
@@ -134,6 +134,7 @@ cdef struct State:
     Links links
     Dormant* dormant  # by instrument id
     EntryFill* entry_fills  # by side of a trade
+    PositionBefore* positions_before  # likewise
     DayUsage day_usage
     ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
     uint64_t acts_taken
@@ -242,6 +243,9 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
         state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
         state.entry_fills = <EntryFill*>take_pages(2 * <size_t>trades_max * sizeof(EntryFill))
+        state.positions_before = <PositionBefore*>take_pages(
+            2 * <size_t>trades_max * sizeof(PositionBefore)
+        )
 
 
 cdef inline void state_close(State* state) noexcept nogil:
@@ -311,6 +315,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
         release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
+        release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
     state_clear(state)
 
 

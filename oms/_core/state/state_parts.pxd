@@ -127,6 +127,11 @@ cdef struct TradeSide:
     uint32_t side
     uint32_t name  # the place of its order's first client order id; 0: none
 
+# The position in which one side of a trade was booked.
+cdef struct PositionBefore:
+    int64_t qty
+    int64_t cost
+
 # A trade that can be busted. 112 bytes.
 cdef struct TradeRecord:
     uint64_t match_id
@@ -136,7 +141,7 @@ cdef struct TradeRecord:
     uint8_t is_busted
     uint8_t has_price_before  # This and the next three are 0 before rule version 9.
     uint8_t is_from_call
-    uint8_t reserved
+    uint8_t is_sale_first  # The order in which the sides were booked.
     uint32_t price_before  # The instrument's last price without this trade.
     TradeSide sides[2]  # the buy, the sale
 

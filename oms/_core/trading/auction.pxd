@@ -27,6 +27,7 @@ from oms._core.state.ledger cimport ledger_hold, ledger_settle
 from oms._core.state.state cimport State, add_event
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.call_price cimport CallPrice, find_call_price
+from oms._core.trading.cost_replay cimport note_position
 from oms._core.trading.links cimport settle_links
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sum_changes
@@ -172,6 +173,11 @@ cdef inline void fill_one(
         &instrument.balances[order.account_id], &state.positions.positions[order.position], order,
         -<int64_t>qty,
     )
+    if state.trades_max:
+        note_position(
+            state, state.numbers.match_id, &state.positions.positions[order.position],
+            order.side == SIDE_BUY,
+        )
     ledger_settle(
         &instrument.balances[order.account_id], &state.positions.positions[order.position],
         order.side == SIDE_BUY, price, qty,

@@ -13,11 +13,12 @@ from oms._core.events.order_events cimport number_in_account, number_in_session
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
-from oms._core.state.ledger cimport Account, ledger_settle, position_find
+from oms._core.state.ledger cimport Account, ledger_pay, position_find, position_move
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
 from oms._core.state.state cimport State, add_event
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
 from oms._core.state.trades cimport link_of_fill, side_place, trade_find
+from oms._core.trading.cost_replay cimport is_replayable, take_out
 from oms._core.trading.last_price cimport take_price_back
 
 
@@ -47,7 +48,8 @@ cdef inline void note_trade(
 ) noexcept nogil:
     """Record the trade with the last match_id; later trades overwrite it when the ring is full.
 
-    The instrument still has the last price from before the trade, and gets the trade's price.
+    `one` was booked first. The instrument still has the last price from before the trade, and gets
+    the trade's price.
     """
     cdef uint64_t match_id = state.numbers.match_id
     cdef size_t place = match_id % state.trades_max
@@ -61,6 +63,7 @@ cdef inline void note_trade(
     if LIKELY(state.numbers.rule_version >= RULES_LAST_PRICE):  # The version is never lowered.
         trade.has_price_before = 1
         trade.is_from_call = instrument.is_crossable
+        trade.is_sale_first = not is_buy
         trade.price_before = <uint32_t>instrument.last_price
     instrument.last_price = price
     state.traded_instruments[place] = one.instrument_id
@@ -78,10 +81,14 @@ cdef inline void return_side(State* state, const TradeRecord* trade, uint32_t wh
     cdef Order* order
     if link != NULL and link.closes:
         change_of(&state.links, link).busted += trade.qty
-    ledger_settle(
-        &balances[side.account_id], &state.positions.positions[slot], which == 1,
-        trade.price, trade.qty,
-    )
+    ledger_pay(&balances[side.account_id], which == 1, trade.price * trade.qty)
+    if not is_replayable(state, trade):
+        position_move(
+            &state.positions.positions[slot], <int64_t>trade.qty if which else -<int64_t>trade.qty,
+            trade.price,
+        )
+    elif which == 0 or side.account_id != trade.sides[0].account_id:
+        take_out(state, trade, &state.positions.positions[slot])
     state.accounts[side.account_id].may_owe = 1
     if side.fee_account_id:
         balances[side.account_id].cash += side.fee

@@ -10,7 +10,7 @@ from oms._core.books.order_book cimport reach_to, tradable_level
 from oms._core.books.order_index cimport index_add, index_find, index_remove
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_FOR_CALL, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_KEPT,
-    ORDER_LINKED, ORDER_PEG, ORDER_STOP, Order, has_time, is_lasting,
+    ORDER_LINKED, ORDER_MARKET, ORDER_PEG, ORDER_STOP, Order, has_time, is_lasting,
 )
 from oms._core.books.timers cimport timer_drop
 from oms._core.checks.fees cimport settle_terms
@@ -21,6 +21,7 @@ from oms._core.checks.lots cimport change_closes_odd_lot
 from oms._core.checks.numbering cimport use_number
 from oms._core.checks.phases cimport waits_for_call
 from oms._core.checks.refusals cimport Refusal, measure
+from oms._core.checks.replace_type cimport stays_market
 from oms._core.checks.risk_replace cimport check_replace
 from oms._core.checks.terms cimport Terms
 from oms._core.events.order_events cimport (
@@ -34,8 +35,8 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, may_enter
 from oms._core.trading.mass_cancel cimport is_doomed, take_away
 from oms._core.trading.matcher cimport (
-    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_dormant, rest_order,
-    start_timer,
+    cancel_remainder, match_order, needs_another_slice, opposite_of, rest_dormant, rest_in_call,
+    rest_order, start_timer,
 )
 from oms._core.trading.pegs cimport replace_peg
 from oms._core.trading.placing cimport slide, stay_behind
@@ -177,15 +178,20 @@ cdef inline void replace_found(
     cdef Terms terms
     cdef Top before
     cdef uint32_t best
-    cdef bint had_fees, is_dormant
-    cdef OrderRecord for_auction
+    cdef bint had_fees, is_dormant, is_market
+    cdef OrderRecord amended
     if UNLIKELY(state.work.count != 0) and is_doomed(state, order) or waits_for_slice(state, slot):
         superfluous(state, record)
         return
     if UNLIKELY(order.time_in_force >= TIF_AT_THE_OPEN) and keeps_auction(state, record):
-        for_auction = record[0]
-        for_auction.time_in_force = order.time_in_force
-        record = &for_auction
+        amended = record[0]
+        amended.time_in_force = order.time_in_force
+        record = &amended
+    is_market = stays_market(state, order, record)
+    if UNLIKELY(is_market):
+        amended = record[0]
+        amended.price = 0
+        record = &amended
     instrument = &state.instruments[order.instrument_id]
     top_of(&before, state, instrument)
     if UNLIKELY(not is_replace_accepted(state, session, slot, &terms, record)):
@@ -228,8 +234,8 @@ cdef inline void replace_found(
     order.time_in_force = record.time_in_force
     order.price = <uint32_t>record.price
     order.leaves = record.order_qty - order.cum if record.order_qty > order.cum else 0
-    if UNLIKELY(is_dormant):
-        replace_dormant(state, slot, record)
+    if UNLIKELY(is_dormant or is_market):
+        replace_waiting(state, slot, is_dormant, is_market, &terms, record)
         top_changed(state, instrument, order.instrument_id, &before)
         return
     best = tradable_level(
@@ -289,18 +295,26 @@ cdef inline bint is_replace_accepted(
     return True
 
 
-cdef inline void replace_dormant(
-    State* state, uint32_t slot, const OrderRecord* record
+cdef inline void replace_waiting(
+    State* state, uint32_t slot, bint is_dormant, bint is_market, const Terms* terms,
+    const OrderRecord* record,
 ) noexcept nogil:
-    """Let a replaced order wait for its entry or its call, unless nothing of it is left."""
+    """Let a dormant order or a market order in a call wait again, unless nothing of it is left."""
     cdef Order* order = &state.pool.orders[slot]
+    cdef uint8_t ord_type = TYPE_MARKET if is_market else TYPE_LIMIT
     rare()
-    order.flags |= ORDER_DORMANT
-    order_opened(state, EVENT_ORDER_REPLACED, order, TYPE_LIMIT, record.orig_user_ref_num, record)
-    if order.leaves:
-        rest_dormant(state, slot, record)
-    else:
+    if is_dormant:
+        order.flags |= ORDER_DORMANT
+    order_opened(state, EVENT_ORDER_REPLACED, order, ord_type, record.orig_user_ref_num, record)
+    if order.leaves == 0:
         order_freed(state, slot)
+    elif not is_dormant:
+        rest_in_call(state, &state.instruments[order.instrument_id], slot, terms, record)
+    else:
+        if is_market:
+            order.flags |= ORDER_MARKET
+            order.price = <uint32_t>terms.worst
+        rest_dormant(state, slot, record)
 
 
 cdef inline void replace_post_only(

@@ -18,6 +18,7 @@ from oms._core.state.ledger cimport Account, Position, ledger_fill, ledger_pay, 
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, may_match
 from oms._core.trading.bust cimport note_trade
+from oms._core.trading.cost_replay cimport note_position
 from oms._core.trading.removal cimport give_slot
 
 # The incoming order of a run of fills, and the words that all its events share.
@@ -124,6 +125,7 @@ cdef inline void fill(
     cdef uint32_t side = <uint32_t>(resting.terms >> 32) & 0xFF
     cdef uint64_t out_seq = session.out_seq + 1
     cdef uint64_t topic_seq = account.topic_seq + 1
+    cdef Position* position = &state.positions.positions[<uint32_t>resting.terms]
     state.numbers.match_id = match_id
     session.out_seq = out_seq
     account.topic_seq = topic_seq
@@ -162,10 +164,11 @@ cdef inline void fill(
     put_pair(&trade[WORD_CLIENT_SEQ], paired(0, 0))
     trade[WORD_ORDER_ID] = 0
     write_match(trade, price, qty, match_id)
-    ledger_fill(
-        &instrument.balances[<uint32_t>resting.owner],
-        &state.positions.positions[<uint32_t>resting.terms], <uint8_t>side, price, qty,
-    )
+    if UNLIKELY(state.trades_max != 0):
+        note_position(state, match_id, position, not taker.is_buy)
+    ledger_fill(&instrument.balances[<uint32_t>resting.owner], position, <uint8_t>side, price, qty)
+    if UNLIKELY(state.trades_max != 0):
+        note_position(state, match_id, taker.position, taker.is_buy)
     position_move(taker.position, qty if taker.is_buy else -<int64_t>qty, price)
 
 

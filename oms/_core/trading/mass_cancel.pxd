@@ -10,7 +10,7 @@ entries, in order of arrival.
 from libc.string cimport memcpy, memmove, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
-from oms._core.checks.breach cimport BREACH_OF_TRIP, is_against_trip, is_breach_meant
+from oms._core.checks.breach cimport BREACH_OF_TRIP, is_against_trip, is_breach_meant, kept_by_trip
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.known_names cimport standing_at
 from oms._core.events.name_events cimport root_of
@@ -27,7 +27,7 @@ from oms._core.state.state cimport (
 )
 from oms._core.state.state_parts cimport CancelTask, TASKS_MAX
 from oms._core.trading.links cimport settle_links
-from oms._core.trading.removal cimport remove_order
+from oms._core.trading.removal cimport reduce_in_place, remove_order
 
 
 # ---- adding tasks
@@ -289,10 +289,28 @@ cdef inline uint8_t apply_admin_cancel_order(
     return REJECT_NONE
 
 
+cdef inline void cancel_for_trip(State* state, uint32_t slot) noexcept nogil:
+    cdef Order* order = &state.pool.orders[slot]
+    cdef Instrument* instrument = &state.instruments[order.instrument_id]
+    cdef uint32_t kept = kept_by_trip(state, order)
+    cdef uint32_t cut = order.leaves - kept
+    cdef EventRecord* event
+    cdef Top before
+    if kept == 0:
+        take_away_for(state, slot, CANCELED_SYSTEM, 0, REJECT_DAY_LIMIT)
+        return
+    top_of(&before, state, instrument)
+    reduce_in_place(state, order, slot, cut)
+    event = order_canceled(state, order, order.price, cut, kept, CANCELED_SYSTEM, NULL)
+    event.reject_reason = REJECT_DAY_LIMIT
+    top_changed(state, instrument, order.instrument_id, &before)
+    settle_links(state)
+
+
 cdef inline void cancel_for(State* state, const CancelTask* task, uint32_t slot) noexcept nogil:
     cdef uint8_t reason = CANCELED_SUPERVISORY
     if task.breach == BREACH_OF_TRIP:
-        take_away_for(state, slot, CANCELED_SYSTEM, 0, REJECT_DAY_LIMIT)
+        cancel_for_trip(state, slot)
         return
     if task.is_disconnect:
         take_away(state, slot, CANCELED_SYSTEM, FLAG_DISCONNECTED)

@@ -26,6 +26,7 @@ from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport ledger_hold, ledger_settle
 from oms._core.state.state cimport State, balance_of, may_match, spend_matches
 from oms._core.trading.bust cimport note_trade
+from oms._core.trading.cost_replay cimport note_position
 from oms._core.trading.fills cimport Taker, fill_level, taker_start
 from oms._core.trading.open_sums cimport sum_changes
 from oms._core.trading.peg_book cimport leave_peg_list
@@ -65,10 +66,14 @@ cdef inline void match_once(
         &instrument.balances[resting.account_id], &state.positions.positions[resting.position],
         resting, -<int64_t>qty,
     )
+    if state.trades_max:
+        note_position(state, match_id, &state.positions.positions[resting.position], not is_buy)
     ledger_settle(
         &instrument.balances[resting.account_id], &state.positions.positions[resting.position],
         not is_buy, price, qty,
     )
+    if state.trades_max:
+        note_position(state, match_id, &state.positions.positions[incoming.position], is_buy)
     ledger_settle(
         &instrument.balances[incoming.account_id], &state.positions.positions[incoming.position],
         is_buy, price, qty,

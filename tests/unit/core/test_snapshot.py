@@ -274,7 +274,7 @@ admin busts 1
 > bob as y-1: filled, 0 of 30 @ 10.00
 > bob echoes desk-1
 > bob busted #1 match 1: sell 30 AAPL @ 10.01
-> bust AAPL 30 @ 10.01, match 1
+> bust AAPL 30 @ 10.01, match 1, last price 0.00
 > admin applied BUST_TRADE 1
 """
 

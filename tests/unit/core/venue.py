@@ -33,6 +33,8 @@ class Venue:
         tick: int = TICK,
         phase: Phase = Phase.CONTINUOUS,
         client_order_ids_max: int = 0,
+        trades_max: int = 0,
+        sessions_max: int = 2,
         more: tuple[c.Command, ...] = (),
     ) -> None:
         """`more`: further fields of the genesis."""
@@ -42,10 +44,11 @@ class Venue:
         self.seq = {BUYER: 0, SELLER: 0}
         self.urn = {BUYER: 0, SELLER: 0}
         genesis = [*_identities(instruments, tick, phase), *more]
-        capacities = (orders_max, instruments, 2, 2, 2, 2, positions_max)
+        capacities = (orders_max, instruments, 2, 2, 2, sessions_max, positions_max)
         first = c.Genesis(
-            7, RULES_KNOWN, len(genesis), *capacities, client_order_ids_max=client_order_ids_max
-        )
+            7, RULES_KNOWN, len(genesis), *capacities, client_order_ids_max=client_order_ids_max,
+            trades_max=trades_max,
+        )  # fmt: skip
         self.apply(first, *genesis)
         self.apply(c.Login(BUYER, 1, 9), c.Login(SELLER, 1, 9))
 

@@ -1,0 +1,55 @@
+"""Takes a busted trade out of a position, as if it had never happened.
+
+Each side of a trade records the position that it started from. The account's later trades in the
+instrument are booked again, once as they were and once without the busted trade. The difference
+between the two corrects the position's cost and realized profit. Whatever else has changed the
+position in between, such as a deposit, keeps its own effect on the quantity and the cost.
+"""
+
+from oms.bounds import BUST_REPLAY_MAX
+from oms.reference import ledger
+from oms.reference.money import Position, Trade, TradeSide
+from oms.reference.state import Venue
+
+
+def is_possible(venue: Venue, trade: Trade) -> bool:
+    """Whether the trade has its starting positions, and few enough trades have followed it."""
+    later = venue.numbers.next_match_id - 1 - trade.match_id
+    return trade.price_before is not None and later <= BUST_REPLAY_MAX
+
+
+def take_out(venue: Venue, busted: Trade, account_id: int) -> None:
+    was, now = Position(), Position()
+    for match_id in range(busted.match_id, venue.numbers.next_match_id):
+        trade = venue.trades.get(match_id)  # Some match IDs belong to no trade.
+        if trade is None or trade.instrument_id != busted.instrument_id:
+            continue
+        if trade.is_busted and trade is not busted:
+            continue
+        for side, shares in _in_booking_order(trade):
+            if side.account_id != account_id:
+                continue
+            _catch_up(was, now, side.qty_before, side.cost_before)
+            ledger.move(was, shares, shares * trade.price)
+            if trade is not busted:
+                side.qty_before, side.cost_before = now.qty, now.cost
+                ledger.move(now, shares, shares * trade.price)
+    position = venue.positions[account_id, busted.instrument_id]
+    _catch_up(was, now, position.qty, position.cost)
+    position.qty, position.cost = now.qty, now.cost
+    position.realised = ledger.within_money(position.realised + now.realised - was.realised)
+
+
+def _in_booking_order(trade: Trade) -> list[tuple[TradeSide, int]]:
+    """The sides with their signed quantities. The order matters if both have the same account."""
+    sides = [(trade.buy, trade.qty), (trade.sell, -trade.qty)]
+    return sides[::-1] if trade.is_sale_first else sides
+
+
+def _catch_up(was: Position, now: Position, qty: int, cost: int) -> None:
+    """Bring `was` to a recorded position, and change `now` by as much."""
+    now.qty += qty - was.qty
+    now.cost = ledger.within_money(now.cost + cost - was.cost)
+    was.qty, was.cost = qty, cost
+    if now.qty * now.cost <= 0:  # A cost that no shares are left for is a realized loss.
+        now.realised, now.cost = ledger.within_money(now.realised - now.cost), 0

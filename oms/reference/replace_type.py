@@ -1,0 +1,40 @@
+"""Decides the order type of a replacement.
+
+A replace keeps the type of a waiting stop order or a pegged order, and otherwise results in a limit
+order. From rule version 9 on, a replace can state the type that it expects. It is then rejected
+instead of having another effect, and a market order for an auction can stay a market order.
+"""
+
+from typing import Final
+
+from oms.messages.enums import OrdType
+from oms.reference import phases
+from oms.reference.order import Order
+from oms.reference.records import OrderRecord
+from oms.reference.state import Venue
+
+# Some protocols use one code for both types of a pair.
+_SAME_AS: Final[dict[int, int]] = {
+    OrdType.TRAILING_STOP: OrdType.STOP,
+    OrdType.TRAILING_STOP_LIMIT: OrdType.STOP_LIMIT,
+    OrdType.MARKET_TO_LIMIT: OrdType.LIMIT,
+}
+
+
+def type_after(venue: Venue, order: Order, record: OrderRecord) -> int:
+    """The replacement's order type, or 0 if it cannot be the one that the replace states."""
+    if stays_market(venue, order, record):
+        return OrdType.MARKET
+    kept = order.ord_type if order.is_waiting() or order.is_peg() else OrdType.LIMIT
+    asked = record.ord_type if record.ord_type and venue.has_rules_9 else kept
+    return kept if _SAME_AS.get(asked, asked) == _SAME_AS.get(kept, kept) else 0
+
+
+def stays_market(venue: Venue, order: Order, record: OrderRecord) -> bool:
+    instrument = venue.instruments[order.instrument_id - 1]
+    return (
+        venue.has_rules_9
+        and record.ord_type == order.ord_type == OrdType.MARKET
+        and record.time_in_force == order.time_in_force
+        and bool(instrument.is_crossable or phases.waits_for_call(instrument, order.time_in_force))
+    )
