@@ -17,7 +17,7 @@ from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
-from oms.local import control_on_demand
+from oms.local import control_on_demand, reset_mark
 from oms.process_log import Log
 
 
@@ -37,10 +37,11 @@ class Gateway(ApiProcess):
     def make_server(self, directory: DirectoryIndex) -> HttpServer:
         service = self.make_service(directory)
         service.shared.logins.identity.seal_keys = self._own_key.seal_keys
+        host = HostFacts(self.time_zone, self._api_secrets, partial(reset_mark.current, self.data))
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
             controls=self._controls(), tls=self.certificate, provoked=self.provoked,
-            secret_of=self.secret_of, host=HostFacts(self.time_zone, self._api_secrets),
+            secret_of=self.secret_of, host=host,
         )  # fmt: skip
 
     def _controls(self) -> ControlClient | None:

@@ -2,8 +2,8 @@
 
 An HTTP gateway starts it when it is needed (`oms/local/control_on_demand.py`), so a venue that is
 never controlled by REST does not pay for it. It is a separate process because it outlives the
-gateways that it restarts, and because no gateway may hold the administrator's key. It exits when it
-has been idle for a minute, or at SIGTERM, and first finishes the control that is running.
+gateways that it restarts, and because a reset needs the owner's key. It exits when it has been idle
+for a minute, or at SIGTERM, and first finishes the control that is running.
 """
 
 import asyncio

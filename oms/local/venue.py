@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final, Self, Unpack
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
-from oms.local import history_on_demand, listening
+from oms.local import history_on_demand, listening, reset_mark
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
@@ -260,6 +260,7 @@ class LocalVenue(VenueLayout):
             reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
         finally:
             self.kill(ROBOTS, signal.SIGCONT)
+            reset_mark.advance(self.folder.path)  # Even an incomplete reset undoes operations.
         if has_robots:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 

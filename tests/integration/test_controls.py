@@ -4,6 +4,7 @@ import http.client
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 from typing import get_args
 
 import pytest
@@ -130,6 +131,21 @@ def test_a_reset_is_complete_when_it_is_answered(venue, venue_admin, root, guest
     second = guest.post("/v1/orders", named)
     assert second.status == 201
     assert second.body["order_id"] != first["order_id"]
+
+
+def test_an_idempotency_key_ends_with_any_reset(venue, root, guest):
+    def cash():
+        return Decimal(guest.get("/v1/accounts/GST").body["balances"][0]["cash"])
+
+    def deposit():
+        body = {"account": "GST", "amount": "7"}
+        return root.post("/v1/admin/deposit", body, Idempotency_Key="again").body["is_repeat"]
+
+    before = cash()
+    for reset in (venue.reset, lambda: root.post("/v1/test/reset"), venue.reset):
+        assert [deposit(), deposit()] == [False, True]
+        assert cash() == before + 7
+        reset()
 
 
 def test_the_leader_is_killed_and_restarted(venue, root, guest):

@@ -49,6 +49,7 @@ class HostFacts(NamedTuple):
 
     time_zone: Callable[[], str] = lambda: "UTC"
     api_secrets: Callable[[], ApiSecrets | None] = lambda: None
+    reset_mark: Callable[[], int] = lambda: 0  # Each reset of a test venue makes all keys new.
 
 
 NO_HOST: Final = HostFacts()
@@ -86,7 +87,7 @@ class Performer:
         if version < RULES_OF_ACTS:  # The engine would ignore the act, and never answer it.
             raise refusals.rules_too_old(version)
         try:
-            request = await _prepare(call, operation, key)
+            request = await _prepare(call, operation, key, self._host.reset_mark())
             async with self._taking_turn():
                 for _ in range(PLANS_MAX):
                     if (performed := await self._attempt(request)) is not None:
@@ -238,8 +239,9 @@ class Performer:
         return None
 
 
-async def _prepare(call: Call, operation: Operation[Result], key: str) -> _Request:
-    digest = hashlib.sha256(f"{call.venue.venue_id} {call.asker.user.user_id} {key}".encode())
+async def _prepare(call: Call, operation: Operation[Result], key: str, reset_mark: int) -> _Request:
+    whose = f"{call.venue.venue_id} {reset_mark} {call.asker.user.user_id}"
+    digest = hashlib.sha256(f"{whose} {key}".encode())
 
     def work() -> _Request:
         prepared = operation.prepare()
