@@ -13,4 +13,4 @@ COPY config/dev.toml /venue.toml
 ENV PATH=/opt/quorate/bin:$PATH OMS_DATA=/venue/data
 USER quorate
 EXPOSE 9000 9001 9002 9003
-ENTRYPOINT ["python3", "/opt/quorate/container.py", "/venue", "/venue.toml"]
+ENTRYPOINT ["python3", "/opt/quorate/container.py", "/venue", "/venue.toml", "/tls"]

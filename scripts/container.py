@@ -1,12 +1,15 @@
 """What a container of the Containerfile runs: a test venue at fixed ports, until it is stopped.
 
-Arguments: the folder that it has for itself, and the file that describes the venue. HTTP and
-gRPC have a certificate of the venue's own, for `localhost`, `quorate` and the container's name:
-clients trust `certificate.pem` in that folder.
+The arguments are the container's own directory, the venue's configuration file, and optionally a
+directory that may contain `certificate.pem` and `key.pem` for HTTP and gRPC. Without those files,
+the venue makes a certificate for `localhost`, `quorate` and the container's name, and clients trust
+`certificate.pem` in the first directory. Users who have a role can administer the venue by HTTP.
 """
 
+import contextlib
 import datetime as dt
 import ipaddress
+import os
 import signal
 import socket
 import sys
@@ -18,12 +21,14 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from oms.config import SettingsError, VenueConfig, load
+from oms.errors import InvalidConfiguration
 from oms.local.folder import load_gateway, to_toml, write_whole
 from oms.local.processes import TIMETABLE
 from oms.local.venue import LocalVenue
 
 PORTS = {"binary": 9000, "fix": 9001, "http": 9002, "grpc": 9003}
 NAMES = ("localhost", "quorate", socket.gethostname())
+CERTIFICATE, KEY = "certificate.pem", "key.pem"
 VALID_DAYS = 3_650
 LOOK_S = 1.0  # between two looks at the timetable's process
 
@@ -57,26 +62,65 @@ def make_certificate(certificate_file: Path, key_file: Path) -> None:
     write_whole(certificate_file, certificate.public_bytes(serialization.Encoding.PEM))
 
 
-def make_venue(home: Path, config_file: Path) -> LocalVenue:
+def names_of_mounted(tls: Path) -> list[str] | None:
+    """The host names of the mounted certificate, or None without one. Raises: SettingsError."""
+    try:
+        if not tls.exists() or not any(tls.iterdir()):
+            return None
+        (tls / KEY).read_bytes()  # The gateways must be able to read it.
+        certificate = x509.load_pem_x509_certificate((tls / CERTIFICATE).read_bytes())
+        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except (OSError, ValueError, x509.ExtensionNotFound) as error:
+        raise InvalidConfiguration(
+            what=f"cannot use the certificate in {tls}",
+            why=str(error),
+            do=f"mount {CERTIFICATE} and {KEY}, readable for user ID {os.getuid()}; the certificate"
+            " must list its host names as subject alternative names",
+            read="docs/testing.md, Use your own certificate",
+        ) from error
+    addresses = map(str, names.get_values_for_type(x509.IPAddress))
+    return [*names.get_values_for_type(x509.DNSName), *addresses]
+
+
+def make_venue(home: Path, config_file: Path, tls: Path | None = None) -> LocalVenue:
     """In a container that was stopped and starts again, the one that it had."""
-    data, certificate, key = home / "data", home / "certificate.pem", home / "key.pem"
+    mounted_names = None if tls is None else names_of_mounted(tls)
+    data = home / "data"
     if data.exists():
-        return LocalVenue.open(data)
-    config = load(config_file, VenueConfig)
-    listen = {protocol: f"0.0.0.0:{port}" for protocol, port in PORTS.items()}
-    others = [protocol for protocol in PORTS if protocol != "binary"]
-    venue = LocalVenue.format(data, config, others=others, listen=listen, is_test=True)
-    make_certificate(certificate, key)
+        venue = LocalVenue.open(data)
+    else:
+        config = load(config_file, VenueConfig)
+        listen = {protocol: f"0.0.0.0:{port}" for protocol, port in PORTS.items()}
+        others = [protocol for protocol in PORTS if protocol != "binary"]
+        venue = LocalVenue.format(
+            data, config, others=others, listen=listen, is_test=True, administers=True
+        )
+    if not (home / CERTIFICATE).exists():
+        make_certificate(home / CERTIFICATE, home / KEY)
+    source = home if tls is None or mounted_names is None else tls
     for gateway in venue.folder.venue.gateways:
-        if gateway.protocol in {"http", "grpc"}:
+        settings = load_gateway(venue.folder, gateway.name)
+        # A certificate elsewhere was configured by the user, and stays.
+        is_ours = not settings.tls_certificate or Path(settings.tls_certificate).parent in {
+            home,
+            tls,
+        }
+        if gateway.protocol in {"http", "grpc"} and is_ours:
             settings = msgspec.structs.replace(
-                load_gateway(venue.folder, gateway.name),
-                tls_certificate=str(certificate),
-                tls_key=str(key),
-                hosts=list(NAMES),
+                settings,
+                tls_certificate=str(source / CERTIFICATE),
+                tls_key=str(source / KEY),
+                hosts=list(dict.fromkeys([*settings.hosts, *NAMES, *(mounted_names or ())])),
             )
             write_whole(venue.folder.gateway_settings(gateway.name), to_toml(settings))
     return venue
+
+
+def reap() -> None:
+    """Collect exited processes. As the container's first process, this one inherits all orphans."""
+    with contextlib.suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
 
 
 def main() -> int:
@@ -84,10 +128,11 @@ def main() -> int:
     ends = {signal.SIGTERM, signal.SIGINT}
     signal.pthread_sigmask(signal.SIG_BLOCK, ends)
     try:
-        with make_venue(*map(Path, sys.argv[1:])) as venue:
+        with make_venue(*(Path(word).absolute() for word in sys.argv[1:])) as venue:
             venue.start()
             print("the venue takes orders", flush=True)
             while signal.sigtimedwait(ends, LOOK_S) is None:
+                reap()
                 with venue.locked():  # no init system is here to see to it
                     if venue.pids().get(TIMETABLE, 0) is None:
                         venue.start_node(TIMETABLE)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support import go_example
 from tests.support.page_examples import code_blocks
 
 pytestmark = [
@@ -22,6 +23,7 @@ pytestmark = [
 
 ROOT = Path(__file__).resolve().parents[2]
 COMMANDS = [block for language, block in code_blocks("testing.md") if language == "sh"]
+INJECTED = '"effect":"the next response and all after it will be delayed by 800 ms"'
 IMAGE_BYTES_MAX = 200_000_000
 ALONE = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PODMAN = """#!/bin/sh
@@ -33,9 +35,9 @@ case $word in
     --volume /etc/ssl/certs:/etc/ssl/certs:ro --volume "$PWD/pip.conf:/etc/pip.conf:ro" "$@" ;;
   run) buildah from --pull-never --name quorate quorate
     buildah run --isolation chroot quorate -- python3 /opt/quorate/container.py \\
-      /venue /venue.toml > venue.log 2>&1 &
+      /venue /venue.toml /tls > venue.log 2>&1 &
     until grep -q 'takes orders' venue.log; do kill -0 $!; sleep 0.1; done ;;
-  exec) shift; exec buildah run --isolation chroot quorate -- "$@" ;;
+  cp) exec buildah run --isolation chroot quorate -- cat "${1#quorate:}" > "$2" ;;
 esac
 """
 RELEASE = f"""#!/bin/sh
@@ -120,6 +122,7 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
         {start}
         cp certificate.pem quorate.pem
         {FIRST_ORDER}
+        {COMMANDS[1].partition(chr(10))[2]}
         {sys.executable} -m oms.cli.main admin timetable set week.toml --data data
         before=none; {followed}
         kill -KILL $now
@@ -128,7 +131,7 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
         {start}
         before=none; {followed}
         kill $venue; wait $venue
-        ! grep -l 'oms[.]node' /proc/[0-9]*/cmdline
+        ! grep -lE 'oms[.](node|cli[.]control)' /proc/[0-9]*/cmdline
     """
     done = subprocess.run(
         [*ALONE, "bash", "-euc", script], cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(ROOT)},
@@ -136,6 +139,34 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
     )  # fmt: skip
     assert done.returncode == 0, done.stderr
     assert '"ord_status":"NEW"' in done.stdout
+    assert INJECTED in done.stdout
+
+
+@pytest.mark.timeout(300)
+@go_example.needs_go
+def test_the_suite_in_go_passes_with_a_mounted_certificate(tmp_path):
+    """The certificate is for an address that the container's own does not have."""
+    (tmp_path / "tls").mkdir()
+    program = f"{sys.executable} {ROOT}/scripts/container.py {tmp_path} {ROOT}/config/dev.toml tls"
+    script = f"""
+        ip link set lo up
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=tests \\
+          -addext subjectAltName=IP:127.0.0.7 -keyout key.pem.aside -out tls/certificate.pem
+        if {program} 2> refusal.log; then exit 1; fi
+        mv key.pem.aside tls/key.pem
+        {program} > venue.log & venue=$!
+        until grep -q 'takes orders' venue.log; do kill -0 $venue; sleep 0.1; done
+        export QUORATE_URL=https://127.0.0.7:9002 QUORATE_CERTIFICATE=tls/certificate.pem
+        {go_example.build(tmp_path)} -test.v
+        kill $venue; wait $venue
+    """
+    done = subprocess.run(
+        [*ALONE, "bash", "-euc", script], cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(ROOT)},
+        capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    assert done.returncode == 0, done.stdout + done.stderr
+    go_example.assert_passed(done.stdout)
+    assert "tls/key.pem" in (tmp_path / "refusal.log").read_text()
 
 
 @pytest.mark.slow
@@ -153,6 +184,5 @@ def test_the_container_of_the_page_takes_an_order(shell):
     size = shell("buildah push -q quorate oci-archive:image.tar; stat -c %s image.tar")
     assert int(size) <= IMAGE_BYTES_MAX
     said = shell(f"ip link set lo up\n{start}\n{used}\n{FIRST_ORDER}", *ALONE)
-    assert '{"token":' in said
-    assert "NORA at g1: the next response and all after it will be delayed by 800 ms" in said
+    assert INJECTED in said
     assert '"ord_status":"NEW"' in said

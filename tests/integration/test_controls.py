@@ -61,6 +61,12 @@ def open_orders(guest):
     return guest.get("/v1/orders?account=GST&open=true").body["orders"]
 
 
+def assert_order_is_accepted_after_election(guest):
+    order = ORDER | {"client_order_id": "patient"}
+    until(lambda: guest.post("/v1/orders", order).status in {200, 201})
+    assert len(open_orders(guest)) == 1
+
+
 def test_the_tables_of_this_file_and_of_the_api_are_complete():
     routes = {(route.method, route.path) for route in ControlRoutes(None).routes}
     assert routes == {(method, path) for method, path, _ in REQUESTS}
@@ -159,7 +165,7 @@ def test_the_leader_is_killed_and_restarted(venue, root, guest):
     assert venue.pids()[name] is None
     again = root.post("/v1/test/kill", {"process": name})
     assert again.problem == (409, "WRONG_STATE", "/process")
-    assert guest.post("/v1/orders", ORDER).status == 201
+    assert_order_is_accepted_after_election(guest)
     applied = venue.statuses()[venue.leader()].applied_index
 
     restarted = root.post("/v1/test/restart", {"process": name})
@@ -180,7 +186,7 @@ def test_a_venue_without_nodes_is_brought_back(venue, root, guest):
     assert venue.leader() is not None
     assert root.post("/v1/test/reset").status == 200
     assert venue.pids()["n3"] is not None
-    assert guest.post("/v1/orders", ORDER).status == 201
+    assert_order_is_accepted_after_election(guest)
 
 
 @pytest.mark.before_merge

@@ -1,4 +1,4 @@
-"""examples/, as somebody has it who copied it: the last step of its workflow passes."""
+"""examples/, as somebody has it who copied it: the tests of each example pass."""
 
 import os
 import re
@@ -8,6 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
+
+from oms.config import VenueConfig, load
+from oms.local.processes import CONTROL
+from oms.local.venue import LocalVenue
+from tests.support import go_example
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -30,3 +35,22 @@ def test_the_workflow_of_the_bot_passes(tmp_path):
         capture_output=True, text=True, timeout=100, check=False,
     )  # fmt: skip
     assert "3 passed" in run.stdout, run.stdout + run.stderr
+
+
+@pytest.mark.before_merge
+@pytest.mark.timeout(300)
+@go_example.needs_go
+def test_the_suite_in_go_passes_twice_on_one_venue(tmp_path):
+    program = go_example.build(tmp_path)
+    config = load(ROOT / "config/dev.toml", VenueConfig)
+    with LocalVenue.temporary(config, others=["http"], administers=True) as venue:
+        host, port = venue.addresses_of("http")[0]
+        for _ in range(2):
+            run = subprocess.run(
+                [program, "-test.v"], env={"QUORATE_URL": f"http://{host}:{port}"},
+                capture_output=True, text=True, check=False,
+            )  # fmt: skip
+            go_example.assert_passed(run.stdout + run.stderr)
+        assert not venue.wait_gone(CONTROL, 0)
+        venue.stop()
+        assert venue.wait_gone(CONTROL, 0)

@@ -1,0 +1,3 @@
+module example.com/quorate-tests
+
+go 1.21
