@@ -156,6 +156,8 @@ class AdminWords:
         """A command in words, such as "deposit cash: account GST, amount 100"."""
         stored = _decode(text)
         fields, verb = _shown_fields(command, stored), _verb(command, stored)
+        if fields.get("currency_id") == 1 and ("currency_id", 1) not in self._names:
+            del fields["currency_id"]  # The venue's first currency has no code.
         scale = self._scale(command, stored, (log_index, place))
         parts = [
             f"{_label(name)} {self._value(command, name, value, scale)}"

@@ -391,6 +391,8 @@ def prepare(
         admin_words.add_functions(db)
     query, values = report.query, wanted._asdict()
     values["readable"] = 0 if wanted.readable is None else json.dumps(wanted.readable)
+    if wanted.readable is not None and wanted.account_id not in (0, *wanted.readable):
+        values["account_id"] = -1  # No row has it.
     for name, value in values.items():
         if value:  # lets SQLite use an index
             query = query.replace(f":{name} = 0 OR ", "")

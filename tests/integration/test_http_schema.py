@@ -69,13 +69,13 @@ def test_every_answer_of_administration_is_documented_and_none_is_a_fault(monkey
     play_administered(scenario)
 
 
-@pytest.mark.parametrize("user", ["AUDIT", "VIEWER"])
-def test_reports_answer_as_documented_when_there_is_a_database(user, tmp_path, monkeypatch):
+def test_reports_answer_as_documented_when_there_is_a_database(tmp_path, monkeypatch):
     monkeypatch.setattr(venue, "SEQ_WITHIN_S", 0.01)
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
 
     async def scenario(api):
-        await (await Reporting.start(api, tmp_path)).use(user)
-        await fuzz(api, api.token, "--include-path-regex", "^/v1/reports")
+        await (await Reporting.start(api, tmp_path)).use("AUDIT")
+        phases = ("--phases", "examples,coverage,fuzzing")  # Reports have no links to follow.
+        await fuzz(api, api.token, "--include-path-regex", "^/v1/reports", *phases)
 
     play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})

@@ -99,6 +99,15 @@ def check_pages(db) -> None:
         assert paged == list(reports.rows(db, report, wanted)), report.summary
 
 
+def check_unreadable(db) -> None:
+    """A reader of no account gets no row, whichever account or order the request names."""
+    for account_id in (0, 1):
+        wanted = ALL_DAYS._replace(account_id=account_id, order_id=1, readable=())
+        for report in reports.REPORTS.values():
+            if report.audience is not reports.Audience.VENUE and report is not reports.MARKET:
+                assert list(reports.rows(db, report, wanted)) == [], report.summary
+
+
 def test_reports_agree_with_the_engine(tmp_path: Path) -> None:
     outcomes = Counter()
     for number in range(2_000):
@@ -122,6 +131,7 @@ def test_reports_agree_with_the_engine(tmp_path: Path) -> None:
             check_admin_rows(store.db, answers)
             check_balances(store.db, engine)
             check_pages(store.db)
+            check_unreadable(store.db)
         outcomes.update(event.kind for _, event in answers if not event.conn_epoch)
         if all(outcomes[kind] >= OUTCOMES_WANTED for kind in ANSWERS):
             return
