@@ -18,8 +18,8 @@ from oms.backup.source import current_status, most_advanced
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.errors import InvalidArgument
+from oms.history.safe_text import utc_text
 from oms.local.venue import LocalVenue
-from oms.messages.safe_text import utc_text
 from oms.node.snapshot_shelf import NodeFolder, stopped
 
 NICE: Final = 19  # Of the copying thread, so that orders have priority.

@@ -7,9 +7,9 @@ import typer
 from oms.cli.report.places import Data, File, ReportPaths
 from oms.cli.report.tables import log_of
 from oms.errors import InvalidArgument
+from oms.history.safe_text import plain
 from oms.lab import Market
 from oms.lab.why import explain
-from oms.messages.safe_text import plain
 
 app = typer.Typer()
 

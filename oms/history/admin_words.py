@@ -15,8 +15,8 @@ from typing import Final
 import msgspec
 
 from oms.history.cells import decimal_text
+from oms.history.safe_text import date_text, utc_text
 from oms.messages import enums as e
-from oms.messages.safe_text import date_text, utc_text
 
 Fields = dict[str, int | str]
 Place = tuple[int, int]  # A log index, and the place in that entry.

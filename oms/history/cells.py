@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from enum import Enum
 from typing import Final
 
-from oms.messages.safe_text import date_text, utc_text
+from oms.history.safe_text import date_text, utc_text
 
 Value = int | str | None
 _DIGITS: Final = 4

@@ -22,7 +22,7 @@ from oms.messages.terms import TERMS_BY_NAME, Unit
 
 
 class Audience(Enum):
-    """Who may read a report through the REST API."""
+    """The users who may read a report through the REST API."""
 
     ACCOUNTS = "accounts"  # Every user. The query limits the rows to the readable accounts.
     ROLES = "roles"  # Likewise, but only users who have a role.

@@ -6,7 +6,7 @@ are described in `columns.toml`.
 
 import tomllib
 from importlib import resources
-from typing import Annotated, Final, Literal
+from typing import Annotated, Any, Final, Literal
 
 import msgspec
 from msgspec import Meta
@@ -20,17 +20,20 @@ _COLUMNS: Final[dict[str, dict[str, str]]] = tomllib.loads(
     (resources.files(__package__) / "columns.toml").read_text(encoding="utf-8")
 )
 
-Field = tuple[str, object, object]
+Field = tuple[str, Any, Any]  # A name, a type and a default.
 
 
-def _text(description: str, max_length: int | None = None, example: str = "") -> object:
-    limits = {} if max_length is None else {"min_length": 1, "max_length": max_length}
-    meta = Meta(description=description, examples=[example] if example else None, **limits)  # type: ignore[arg-type]
+def _text(description: str, most: int | None = None, example: str = "") -> Any:
+    """The type of a described text. With a maximum length, it must not be empty."""
+    meta = Meta(
+        description=description, examples=[example] if example else None,
+        min_length=None if most is None else 1, max_length=most,
+    )  # fmt: skip
     return Annotated[str, meta]
 
 
-def _optional(name: str, kind: object) -> Field:
-    return name, kind | None, None  # type: ignore[operator]
+def _optional(name: str, kind: Any) -> Field:
+    return name, kind | None, None
 
 
 _DATE_LENGTH: Final = 10
@@ -88,7 +91,7 @@ def selecting_fields(report: Report) -> list[Field]:
 
 def parameters_type(name: str, report: Report) -> type[PageWanted]:
     kind = msgspec.defstruct(
-        f"{name.title()}ReportWanted", selecting_fields(report),  # type: ignore[arg-type]
+        f"{name.title()}ReportWanted", selecting_fields(report),
         bases=(PageWanted,), frozen=True, kw_only=True,
     )  # fmt: skip
     assert issubclass(kind, PageWanted)
@@ -100,17 +103,18 @@ def page_type(name: str, report: Report) -> type[msgspec.Struct]:
     texts = _COLUMNS["all"] | _COLUMNS.get(name, {})
     row = msgspec.defstruct(
         f"{name.title()}ReportRow",
-        [(column, _text(texts.get(column, "")) | None) for column in report.columns],  # type: ignore[operator]
+        [(column, _text(texts.get(column, "")) | None) for column in report.columns],
         namespace={"__doc__": f"A row of the report `{name}`. Null means that it does not apply."},
     )
-    rows = Annotated[list[row], Meta(description="The rows of this page.")]  # type: ignore[valid-type]
-    fields: list[tuple[str, object]] = [
+    meta = Meta(description="The rows of this page.")
+    rows = Annotated[list[row], meta]  # type: ignore[valid-type]
+    fields: list[tuple[str, Any]] = [
         ("rows", rows),
         ("next", str | None),
         ("log_index", _text("The last log entry that the reporting database contained.")),
         ("seq", _text("The last event that the reporting database contained.")),
     ]
     return msgspec.defstruct(
-        f"{name.title()}Report", fields,  # type: ignore[arg-type]
+        f"{name.title()}Report", fields,
         namespace={"__doc__": f"A page of the report `{name}`."},
     )  # fmt: skip

@@ -25,8 +25,8 @@ from oms.history import reports
 from oms.history.cells import Value, formatter
 from oms.history.pages import Page
 from oms.history.reports import Report, Selection
+from oms.history.safe_text import date_text, inert
 from oms.history.store import LAYOUT
-from oms.messages.safe_text import date_text, inert
 from oms.messages.views import Directory
 
 READERS_MAX: Final = 2  # The loop's other threads stay free for the lookups of order requests.

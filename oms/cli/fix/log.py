@@ -18,10 +18,10 @@ from oms.cli.log.events import file_of, no_day, wait_written
 from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.errors import InvalidArgument
+from oms.history.safe_text import date_text, plain, utc_text
 from oms.local.folder import load_gateway, open_folder
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
-from oms.messages.safe_text import date_text, plain, utc_text
 from oms.node.event_file import EventFile
 
 _TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond

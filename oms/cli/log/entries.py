@@ -17,8 +17,8 @@ from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
+from oms.history.safe_text import plain, utc_text
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
-from oms.messages.safe_text import plain, utc_text
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import make_engine
 from oms.node.event_file import AllEvents

@@ -23,10 +23,10 @@ from oms.cli.options import Folder, JsonLines, NodeOfOutputs, with_options
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
+from oms.history.safe_text import date_text
 from oms.messages import views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of, unpack_event, whole_end
-from oms.messages.safe_text import date_text
 from oms.node.event_file import EventFile, archived
 from oms.node.snapshot_shelf import NodeFolder
 

@@ -19,7 +19,7 @@ import msgspec
 from oms.cli.report.places import wrong
 from oms.history.cells import Holds, Value, formatter
 from oms.history.reports import Report
-from oms.messages.safe_text import inert, plain
+from oms.history.safe_text import inert, plain
 from oms.output_files import new_file
 
 TABLE_ROWS_MAX: Final = 10_000  # a table is aligned in memory; longer reports: csv or json

@@ -9,8 +9,8 @@ from oms.admin.suggestions import there_are
 from oms.cli.options import VENUE
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
+from oms.history.safe_text import date_text
 from oms.history.store import FILE, tables_of
-from oms.messages.safe_text import date_text
 
 _READ: Final = "docs/reports.md"
 

@@ -19,8 +19,8 @@ from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.reports import REPORTS, Selection, order_selection, period, rows
+from oms.history.safe_text import date_text
 from oms.history.store import Store, is_older
-from oms.messages.safe_text import date_text
 
 FAULTS_SHOWN: Final = 5
 _NAMED: Final = {"account": "account", "instrument": "symbol"}  # option: its column

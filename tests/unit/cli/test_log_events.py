@@ -14,12 +14,12 @@ from oms.cli.log.directory import kept_directory, rescalings
 from oms.cli.log.event_lines import EventLine, LogNames, event_line, row, text_line
 from oms.cli.log.events import EventFilter, Form
 from oms.config import SettingsError
+from oms.history.safe_text import inert, plain
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Command
 from oms.messages.enums import CommandKind, EventKind, LaterKind, Phase, Side
 from oms.messages.event_records import EVENT, unpack_event
 from oms.messages.packing import pack_batch
-from oms.messages.safe_text import inert, plain
 from oms.node.event_log import EventLog
 from oms.node.snapshot_shelf import NodeFolder
 from oms.reference.engine import Engine
