@@ -137,7 +137,7 @@ LINKS: Final = [
     Change(
         "trip cancels a stop leg", "a trip treats legs like other orders", "breach.pxd",
         "is_leg(&state.links, &state.pool, order)", "0",
-        "if is_leg(&state.links, &state.pool, order):",
+        "return is_leg(&state.links, &state.pool, order) or (",
     ),
     Change(
         "trip lets orders in", "a tripped account is not close-only", "restriction.pxd",

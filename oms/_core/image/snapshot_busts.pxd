@@ -9,7 +9,7 @@ from oms._core.state.trades cimport first_trade, side_place, trade_find
 
 
 cdef inline PositionBefore* before_trade(const State* state, uint64_t match_id) noexcept nogil:
-    """The positions of both sides, or NULL if the trade is not kept or older than rule version 9."""
+    """The positions of both sides, or NULL if the trade is not kept or predates rule version 9."""
     cdef const TradeRecord* trade = trade_find(state, match_id)
     if trade == NULL or not trade.has_price_before:
         return NULL
