@@ -6,7 +6,7 @@ are described in `columns.toml`.
 
 import tomllib
 from importlib import resources
-from typing import Annotated, Any, Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 from msgspec import Meta
@@ -20,10 +20,10 @@ _COLUMNS: Final[dict[str, dict[str, str]]] = tomllib.loads(
     (resources.files(__package__) / "columns.toml").read_text(encoding="utf-8")
 )
 
-Field = tuple[str, Any, Any]  # A name, a type and a default.
+Field = tuple[str, object, object]  # A name, a type and a default.
 
 
-def _text(description: str, most: int | None = None, example: str = "") -> Any:
+def _text(description: str, most: int | None = None, example: str = "") -> object:
     """The type of a described text. With a maximum length, it must not be empty."""
     meta = Meta(
         description=description, examples=[example] if example else None,
@@ -32,8 +32,12 @@ def _text(description: str, most: int | None = None, example: str = "") -> Any:
     return Annotated[str, meta]
 
 
-def _optional(name: str, kind: Any) -> Field:
-    return name, kind | None, None
+def _optional(name: str, kind: object) -> Field:
+    return name, _or_null(kind), None
+
+
+def _or_null(kind: object) -> object:
+    return kind | None  # type: ignore[operator]
 
 
 _DATE_LENGTH: Final = 10
@@ -103,12 +107,12 @@ def page_type(name: str, report: Report) -> type[msgspec.Struct]:
     texts = _COLUMNS["all"] | _COLUMNS.get(name, {})
     row = msgspec.defstruct(
         f"{name.title()}ReportRow",
-        [(column, _text(texts.get(column, "")) | None) for column in report.columns],
+        [(column, _or_null(_text(texts.get(column, "")))) for column in report.columns],
         namespace={"__doc__": f"A row of the report `{name}`. Null means that it does not apply."},
     )
     meta = Meta(description="The rows of this page.")
     rows = Annotated[list[row], meta]  # type: ignore[valid-type]
-    fields: list[tuple[str, Any]] = [
+    fields: list[tuple[str, object]] = [
         ("rows", rows),
         ("next", str | None),
         ("log_index", _text("The last log entry that the reporting database contained.")),
