@@ -59,7 +59,7 @@ def price_of(venue: Venue, order: Order) -> int:
             bounds.append(ticks.price_down(instrument, opposite))
         return min(bounds)
     price = -(-max(sum(followed) - 2 * order.peg_offset, 0) // 2)
-    price = price if is_middle else ticks.price_ceil(instrument, price)
+    price = price if is_middle or not price else ticks.price_ceil(instrument, price)
     bounds = [price, order.price]
     if opposite and not is_middle:
         bounds.append(ticks.price_up(instrument, opposite))
