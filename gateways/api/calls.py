@@ -133,7 +133,7 @@ class Route(msgspec.Struct, frozen=True):
     text_types: tuple[str, ...] = ()  # the media types of its `Document`, besides JSON
     roles: tuple[str, ...] = ()  # `handle` requires one of these roles
     headers: tuple[Mapping[str, object], ...] = ()  # OpenAPI's parameter objects
-    extensions: Mapping[str, object] = {}  # further fields of OpenAPI's operation object
+    extensions: Mapping[str, object] | None = None  # further fields of OpenAPI's operation object
 
     @property
     def summary(self) -> str:

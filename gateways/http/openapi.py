@@ -115,7 +115,7 @@ def _operation(route: Route, schemas: dict[str, Json], texts: Descriptions) -> J
             *route.headers,
         ],
         "responses": _responses(route),
-        **route.extensions,
+        **(route.extensions or {}),
     }
     if route.is_open:
         operation["security"] = [{}, {"token": []}]

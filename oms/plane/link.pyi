@@ -10,7 +10,7 @@ from typing import Final, Generic, ParamSpec, TypeAlias, final
 
 from oms.gateways.tcp.actions import Action
 from oms.link.window import Listener
-from oms.messages.commands import Command, OrderCommand
+from oms.messages.commands import Act, Command, OrderCommand
 from oms.plane.clocks import Clocks
 
 _P = ParamSpec("_P")
@@ -133,7 +133,7 @@ class VenueLinkBase:
     def not_after_ns(self) -> int:
         """The log time until which a command that is pushed now may be executed."""
 
-    def submit(self, window: Window, commands: list[OrderCommand]) -> None:
+    def submit(self, window: Window, commands: Sequence[OrderCommand | Act]) -> None:
         """Push commands after the session's earlier ones.
 
         They are pushed at once if nothing was pushed for PUSH_AT_ONCE_AFTER_NS, and otherwise at
@@ -161,7 +161,7 @@ class ConnectionBase(RunListener):
         """Write the queued output. A client that does not read is disconnected."""
 
     def _carry_out(self, actions: Iterable[object]) -> None: ...
-    def _submit(self, commands: list[OrderCommand]) -> None:
+    def _submit(self, commands: Sequence[OrderCommand | Act]) -> None:
         """Submit the commands and clear the list."""
 
     def _send(self, packet: bytes) -> None: ...

@@ -4,9 +4,11 @@ import asyncio
 
 import pytest
 
+from oms.gateways.api import past_days
 from tests.support.browser import DRIVER, browser
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
-from tests.unit.gateways.served_api import order
+from tests.unit.gateways.reporting import Reporting
+from tests.unit.gateways.served_api import order, play
 
 pytestmark = [
     pytest.mark.before_merge,
@@ -117,7 +119,10 @@ def test_each_role_gets_its_own_page(tmp_path):
     def look(url, world):
         with browser(tmp_path) as page:
             administer(page, url, world)
-            page.picture(tmp_path / "administrator.png")
+            page.screen(390, 800, "dark")
+            page.wait(lambda: page.run("return innerWidth") == 390)
+            assert page.run("return document.querySelector('main').scrollWidth") <= 390
+            page.screen(1280, 800)
             supervise(page, url, world)
             log_in(page, url, "AUDI")
             page.wait(lambda: len(page.run(FIRST_CELLS)) == 4)
@@ -134,3 +139,35 @@ def test_each_role_gets_its_own_page(tmp_path):
         await asyncio.to_thread(look, f"http://127.0.0.1:{world.api.server.port}/", world)
 
     play_administered(scenario)
+
+
+ONE_ROW_PER_PAGE = """
+    const real = window.fetch;
+    window.fetch = (path, options) => real(path.replace("limit=10000", "limit=1"), options);
+"""
+
+
+def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, monkeypatch):
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
+    file = tmp_path / "downloads" / "orders.csv"
+
+    def download(url):
+        with browser(tmp_path) as page:
+            page.open(url)
+            where = {"behavior": "allow", "downloadPath": str(file.parent)}
+            page.devtools("Browser.setDownloadBehavior", **where)
+            page.wait(lambda: page.run("return report.options.length"))
+            show(page, "Reports")
+            page.run(f"{ONE_ROW_PER_PAGE} report.value = 'orders'; report.onchange()")
+            page.press("#download", 10)
+            page.wait(file.exists)
+
+    async def scenario(api):
+        api.venue.allow_administration()
+        reporting = await Reporting.start(api, tmp_path)
+        expected = (await reporting.get("BOSS", "orders?format=csv")).body["text"]
+        assert len(expected.splitlines()) > 2
+        await asyncio.to_thread(download, f"http://127.0.0.1:{api.server.port}/#token={api.token}")
+        assert file.read_text() == expected
+
+    play(scenario)
