@@ -90,7 +90,7 @@ class AskingSession:
 
     def _submit(self, window: Window, requests: list[tuple[Request, Decided]]) -> None:
         not_after_ns = self._link.not_after_ns()
-        commands = []
+        commands: list[Request] = []
         for request, decided in requests:
             self._client_seq += 1
             command = msgspec.structs.replace(

@@ -15,6 +15,7 @@ from oms.admin.invalid import nothing_named, usable, wrong
 from oms.admin.limits_and_fees import smallest_units
 from oms.admin.names import BLANKS, price_of, quantity_of
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
+from oms.bounds import PRICE_MAX
 from oms.config import InstrumentConfig
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
@@ -195,11 +196,13 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
         if self == SetInstrument(symbol=self.symbol):
             raise nothing_named(self.about.words)
         now = facts.names.instrument(self.symbol)
-        steps, tick = [], now.tick_size
+        steps = []
         if self.tick_size is not None:
             tick = price_of(self.tick_size, now, "tick_size")
-            if tick <= 0:  # The engine would take 0 for no change, and remove the tick table.
-                raise wrong("invalid tick size", "it must be above 0", "tick_size")
+            # The engine would take 0 for no change, and remove the tick table.
+            if not 0 < tick <= PRICE_MAX:
+                why = "it must be above 0, and at most the highest price"
+                raise wrong("invalid tick size", why, "tick_size")
             sentence = f"{self.symbol} has a tick size of {self.tick_size}"
             steps.append(Step([ac.SetTicks(*UNSIGNED, 0, now.instrument_id, tick)], sentence))
         if self == SetInstrument(symbol=self.symbol, tick_size=self.tick_size):
@@ -217,7 +220,7 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
             *UNSIGNED,
             now.instrument_id,
             lot_size=quantity_of(lot, now, "lot_size") if lot else now.lot_size,
-            tick_size=tick,
+            tick_size=now.tick_size,
             reference_price=(
                 now.reference_price
                 if reference is None
@@ -228,7 +231,8 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
             price_collar_ticks=price_ticks,
             market_collar_ticks=market_ticks,
         )
-        return Plan([*steps, Step([command], f"changed instrument {self.symbol}")], Result())
+        # The engine can still reject this command, so it goes first and nothing is half applied.
+        return Plan([Step([command], f"changed instrument {self.symbol}"), *steps], Result())
 
 
 def _collar(given: tuple[int | None, int | None], now: tuple[int, int]) -> tuple[int, int]:

@@ -271,3 +271,19 @@ def test_a_secret_is_in_no_fingerprint_or_command_line():
     assert fields.fingerprint(one) != fields.fingerprint(AddTrader(name="NORA", cash="5"))
     assert fields.command_line(one) == "oms admin trader add NORA --cash 5 --password-stdin"
     assert "first" not in repr(one) + repr(one.prepare())
+
+
+@pytest.mark.parametrize(
+    "values",
+    [
+        {"tick_size": "0.05", "reference_price": "9000000"},
+        {"tick_size": "0.05", "market_collar_bps": 0},
+        {"tick_size": "300000", "lot_size": 10},
+    ],
+)
+def test_an_instrument_is_changed_completely_or_not_at_all(values):
+    admin = Market().administrator
+    before = admin.directory().instruments
+    with pytest.raises((AdminRejected, InvalidField)):
+        admin.set_instrument("ALDER", **values)
+    assert admin.directory().instruments == before
