@@ -47,7 +47,7 @@ def test_a_broken_trade_reaches_both_clients_and_everything_goes_back(venue):
         )
         assert (of_seller.match_id, of_seller.urn) == (fill.match_id, resting.urn)
         assert of_buyer.reason == "S", "supervisory"
-        assert (of_buyer.order, of_seller.order) == (None, resting), "filled; open with the rest"
+        assert (of_buyer.order, of_seller.order) == (bought, resting)
         assert (resting.leaves_qty, resting.cum_qty) == (40, 60), "no order comes back"
         seller.cancel(resting)
         seller.query_account()

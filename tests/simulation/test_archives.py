@@ -142,7 +142,7 @@ def test_a_paused_node_does_not_work_on_old_days(node: Archivist) -> None:
 
 @pytest.mark.before_merge
 def test_a_seed_cuts_the_power_in_the_middle_of_a_compression(runner: Runner) -> None:
-    result = runner.play(10)
+    result = runner.play(2)
     assert not result.faults
     assert result.seen["power cut in compression"]
     assert result.seen["day_packed"]

@@ -71,7 +71,8 @@ class SetCurrencyRate(Operation[Result], frozen=True, kw_only=True):
 
 def _currency_command(code: str, rate: str, number: int) -> ac.AddCurrency:
     if not (len(code) == _CODE_LETTERS and code.isascii() and code.isalpha()):
-        raise wrong("invalid currency", f"the code {code} does not have three letters", "code")
+        why = f"the code must consist of three capital letters, such as USD, but is {code!r}"
+        raise wrong("invalid currency", why, "code")
     with usable("invalid currency", "rate"):
         return add_currency(CurrencyConfig(code.upper(), rate), number)
 
