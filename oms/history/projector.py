@@ -50,8 +50,8 @@ _ANSWERED: Final = int(_K.ANSWERED)
 _REASONS: Final = {  # of order events; the others have none, or in another column
     int(_K.ORDER_CANCELED): words.CANCELS,
     int(_K.ORDER_RESTATED): words.RESTATEMENTS,
-    int(_K.ORDER_REJECTED): words.REFUSALS,
-    int(_K.CANCEL_REJECTED): words.REFUSALS,
+    int(_K.ORDER_REJECTED): words.EXACT_REFUSALS,
+    int(_K.CANCEL_REJECTED): words.EXACT_REFUSALS,
 }
 _ORDER_EVENTS: Final = frozenset(words.ORDER_EVENTS)
 _ANSWERS: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))
@@ -207,6 +207,8 @@ class Projector:
             explanation = refusal_at(data, offset, row.scales).text
         self._changed[first_seq] = row
         reason = _REASONS[kind][event.reason] if kind in _REASONS else ""
+        if kind == _K.ORDER_REJECTED and event.event_seq == first_seq:
+            row.order.reason = reason
         line = (
             first_seq, event.event_seq, place, event.order_id, words.ORDER_EVENTS[kind], reason,
             e4(event.price, price), event.qty * quantity, event.leaves_qty * quantity,

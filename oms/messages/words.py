@@ -41,6 +41,7 @@ EVENTS: Final = Words(e.EventKind)
 CANCELS: Final = Words(CancelReason)
 RESTATEMENTS: Final = Words(RestatedReason)
 # With the names that older programs know; refusals.py has sentences.
+EXACT_REFUSALS: Final = Words(RejectReason, NameReject)
 REFUSALS: Final = Words(RejectReason, NameReject)
 REFUSALS.update({code: REFUSALS[earlier(code)] for code in REFUSALS})
 
