@@ -20,7 +20,7 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
-from oms.lab import why_links
+from oms.lab import why_auctions, why_links
 from oms.lab.tape import Rows, fills_of, play_alone
 from oms.messages import words
 from oms.messages.enums import CommandKind, EventKind, OrdType, Side
@@ -178,6 +178,7 @@ class Why:
         self._ahead: int | None = -1
         self._is_dormant = False
         self._others = why_links.OtherOrders(order, self._quantity)
+        self._collar = why_auctions.Collar(order, self._price)
         self._level: set[tuple[int, int]] = set()  # orders at the same price
         if book := engine.book(order.instrument_id, 1):
             bid, ask = (
@@ -239,6 +240,8 @@ class Why:
                 self._others.note(events, nth * EVENT_BYTES)
                 if kind == BUSTED:
                     self._note_bust(unpack_event(events, nth * EVENT_BYTES))
+                if kind == EventKind.AUCTION_TRADE:
+                    self._collar.note_auction(unpack_event(events, nth * EVENT_BYTES))
                 if kind not in _CHANGES:
                     continue
                 touched |= {(session_id, number), (session_id, before)}
@@ -328,6 +331,8 @@ class Why:
         event = unpack_event(events, offset)
         if event.reason == CancelReason.LINKED:
             return self._others.cause_of_cancel(events, offset)
+        if event.reason == CancelReason.CROSS:
+            return self._collar.cause_of_cancel(engine)
         account = engine.account(event.account_id) if is_canceled_by_trip(event) else None
         trip = None if account is None else trip_of(account)
         return "" if trip is None else trip.text
@@ -344,6 +349,7 @@ class Why:
             self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
         elif event.reason == RestatedReason.RELEASED:
             self._is_dormant = False
+            self._collar.note_release(event)
             self._add_line(event.timestamp_ns, why_links.release_text(self._order))
         elif event.reason == RestatedReason.ELECTED:
             text = f"triggered, and can trade at {self._price(event.price)} or better"
@@ -358,6 +364,7 @@ class Why:
         found = [order for one in sessions for order in engine.session_orders(one)]
         orders = {(one.session_id, one.user_ref_num): one for one in found}
         mine = orders[self._own]
+        self._collar.worst_price = mine.price
         ahead, place = quantity_ahead(mine, found), (mine.instrument_id, stands_at(mine))
         self._level = {
             name for name, one in orders.items() if (one.instrument_id, stands_at(one)) == place
