@@ -19,6 +19,7 @@ from oms.messages.commands import CancelOrder, MassCancel, Meant, NewOrder, Repl
 from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce
 from oms.messages.order import OrderState
 from oms.messages.reasons import RejectReason
+from oms.messages.records import RULES_OF_STATED_TYPES
 from oms.messages.terms import STAYING, TERMS, Unit, asked_by
 from oms.messages.views import InstrumentView
 from oms.messages.words import NS_PER_MS
@@ -38,6 +39,7 @@ _NEEDED: Final = {  # fields, with the order types that need them
     "trail": ("TRAILING_STOP", "TRAILING_STOP_LIMIT"),
 }
 _WITHOUT_PRICE: Final = ("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP")
+_STOP_MARKET: Final = (OrdType.STOP, OrdType.TRAILING_STOP)
 _FOR_MARKET_ORDER: Final = '; for a market order, send "ord_type": "MARKET"'
 
 
@@ -125,8 +127,35 @@ def check_changeable(order: OrderState, described: Order | None = None) -> None:
     raise Refusal("NOT_OFFERED", text, order=described)
 
 
+def check_price_change(change: OrderChange, order: OrderState) -> None:
+    """Reject a limit price for a stop order that has none. Raises: Refusal."""
+    if change.price is not None and order.ord_type in _STOP_MARKET and not order.is_over:
+        detail = (
+            f"is not allowed for a {words.ORD_TYPES[order.ord_type]} order, which has no limit"
+            " price; set stop_price, or cancel the order and enter a stop-limit order"
+        )
+        raise wrong_field("price", detail)
+
+
+def _stated_type(change: OrderChange, order: OrderState, names: Names) -> int:
+    """MARKET for a market order that gets no price, and otherwise 0. Raises: Refusal."""
+    is_market = order.ord_type == OrdType.MARKET and not order.is_triggered
+    if not is_market or order.is_over or change.price is not None:
+        return 0
+    version = names.directory.rule_version
+    if version < RULES_OF_STATED_TYPES:
+        text = (
+            f"changing a market order requires rule version {RULES_OF_STATED_TYPES}, but the venue"
+            f" uses version {version}; cancel the order and enter a new one"
+        )
+        raise Refusal("NOT_OFFERED", text)
+    return int(OrdType.MARKET)
+
+
 def replace_order(change: OrderChange, order: OrderState, names: Names) -> ReplaceOrder:
     """A change; fields that are not named stay as they are. Raises: Refusal, naming the field."""
+    check_price_change(change, order)
+    ord_type = _stated_type(change, order, names)
     units = _Units(names.instruments[order.instrument_id])
     time_in_force = change.time_in_force or TimeInForce(order.time_in_force).name
     expire_ns = order.terms.expire_ns
@@ -154,7 +183,8 @@ def replace_order(change: OrderChange, order: OrderState, names: Names) -> Repla
         user_ref_num=0,
         time_in_force=_TIME_IN_FORCE[time_in_force],
         order_qty=order_qty,
-        price=price,
+        ord_type=ord_type,
+        price=0 if ord_type else price,
         cl_ord_id=b"",
         display=_HIDES if order.is_hidden else _SHOWS,
         iso=_HIDES,

@@ -168,6 +168,7 @@ class Venue:
         if self.repeats.changed(states, state, change, view):
             return describe.order(state, self.names), True
         translate.check_changeable(state, order)
+        translate.check_price_change(change, state)
         if not change.client_order_id and await self._changes_nothing(asker, state, change, view):
             return describe.order(state, self.names), False
         if state.ord_type == OrdType.TRAILING_STOP_LIMIT:  # Its limit has moved without an event.

@@ -25,7 +25,7 @@ _R = RejectReason
 _N = NameReject
 _OTHER_44: Final = 99
 # These reasons are sent under an older code, whose words do not describe them.
-_OWN_WORDS: Final = frozenset((_R.BAD_LINK, _R.LINK_REFUSED, _R.DAY_LIMIT))
+_OWN_WORDS: Final = frozenset((_R.BAD_LINK, _R.LINK_REFUSED, _R.DAY_LIMIT, _R.TYPE_CHANGED))
 
 
 class _Codes(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -18,6 +18,7 @@ from oms.messages import commands as c
 from oms.messages import kept_terms
 from oms.messages.enums import NameOption, OrdType, Policy, PostOnly, Side, TimeInForce
 from oms.messages.reasons import RejectReason
+from oms.messages.records import RULES_OF_STATED_TYPES
 from oms.messages.views import OrderView
 from oms.wire.fix import SOH
 from oms.wire.fix_values import read_decimal, read_time
@@ -54,6 +55,8 @@ TIME_OF: Final = {
     b"6": TimeInForce.GTD,
     b"7": TimeInForce.AT_THE_CLOSE,
 }
+_AUCTION_TIMES: Final = (TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE)
+_WITHOUT_PRICE: Final = (OrdType.MARKET, OrdType.STOP)
 _PEGS: Final = {b"R": OrdType.PEG_PRIMARY, b"P": OrdType.PEG_MARKET, b"M": OrdType.PEG_MIDPOINT}
 _TRAILS: Final = b"a"
 _POST_ONLY: Final = b"6"
@@ -116,6 +119,14 @@ class _Terms:
         """Reject the order because the venue does not offer the value of this field."""
         self.unsupported_tag = self.unsupported_tag or tag
         self._refuse(RejectReason.NOT_OFFERED)
+
+    def check_replace(self, *, has_rules_9: bool) -> None:
+        """Reject a replace whose price or type the engine would not apply."""
+        if self.price and self.ord_type in _WITHOUT_PRICE:
+            self._refuse(RejectReason.TYPE_CHANGED if has_rules_9 else RejectReason.BAD_ORDER_TYPE)
+        is_for_auction = self.time_in_force in _AUCTION_TIMES
+        if self.ord_type == OrdType.MARKET and is_for_auction and not has_rules_9:
+            self._refuse(RejectReason.NOT_OFFERED)
 
     def _wait_for_close(self, fields: Fields) -> None:
         if self.time_in_force != TimeInForce.DAY:
@@ -278,10 +289,12 @@ class Translator:
         _, terms = self._read_terms(fields)
         if b"55" not in fields:  # the units of its numbers are unknown
             terms.refuse = terms.refuse or int(RejectReason.UNKNOWN_INSTRUMENT)
+        terms.check_replace(has_rules_9=self.names.views.rule_version >= RULES_OF_STATED_TYPES)
         request = c.ReplaceOrder(
             0, 0, 0, 0, POLICY, 0, 0, terms.time_in_force, terms.qty, terms.price, b"",
             terms.display, ord("N"), terms.refuse, terms.min_qty, 0, terms.post_only,
             terms.expire_ns, terms.display_qty, terms.stop_price, 0, terms.trail, terms.peg_offset,
+            terms.ord_type,
         )  # fmt: skip
         return self._command(request, fields, not_after_ns, self._meant(fields))
 

@@ -344,12 +344,21 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
         self._flush()
 
     def _be_ready(self) -> None:
-        """Log in again if the venue has logged out this client because it was silent."""
+        """Log in again if the trading day has ended, or the venue has logged out this idle client.
+
+        A request that is made after the end of a day has been read belongs to the new day.
+        """
         super()._be_ready()
-        is_forgotten = self.session.connection.is_forgotten(self.outside.monotonic_ns())
-        if not self._reconnect or not is_forgotten:
+        if not self._reconnect:
             return
-        self._drop("the venue logged out this client because it was idle")
+        is_forgotten = self.session.connection.is_forgotten(self.outside.monotonic_ns())
+        was_midnight = self.session.midnight.is_now
+        while self._line is not None and self._line.has_ended():
+            self._read_events(self._line)
+        if is_forgotten and self._line is not None:
+            self._drop("the venue logged out this client because it was idle")
+        if not is_forgotten and (was_midnight or not self.session.midnight.is_now):
+            return
         deadline = self.outside.monotonic() + DIAL_S
         while not self.is_live and self.outside.monotonic() < deadline:
             self.pump(deadline)

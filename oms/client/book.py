@@ -12,11 +12,12 @@ from weakref import WeakValueDictionary
 from msgspec.structs import replace
 
 from oms.client import orders as o
+from oms.client.link_causes import LinkCauses
 from oms.client.links import Link
 from oms.client.orders import Order, OrderState, cancel_text
 from oms.client.prices import PriceUnits
 from oms.client.reject_codes import RejectCode
-from oms.client.rejections import cause_text, explain_rejected
+from oms.client.rejections import cause_text, explain_rejected, replace_cause_text
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
@@ -43,6 +44,7 @@ class OrderTable:
         make_link: Callable[[LinkFields], Link[Order]] = Link,
     ) -> None:
         self._make_link = make_link
+        self._link_causes = LinkCauses()
         self._links: WeakValueDictionary[int, Link[Order]] = WeakValueDictionary()  # by link ID
         self._make_order = make_order
         self._orders: dict[int, Order] = {}
@@ -90,6 +92,12 @@ class OrderTable:
 
     def apply(self, message: m.Outbound, seq: int) -> o.AnyEvent:
         """Update the order that a message is about; returns the message as an event."""
+        event = self._event_of(message, seq)
+        if isinstance(event, o.EventOfKnownOrder) and event.order.link is not None:
+            self._link_causes.note(event, event.order.link)
+        return event
+
+    def _event_of(self, message: m.Outbound, seq: int) -> o.AnyEvent:
         place: _Place = {"seq": seq, "timestamp_ns": message.timestamp_ns}
         match message:
             case m.Accepted():
@@ -176,7 +184,7 @@ class OrderTable:
         order.reject_reason = code
         order.why = (
             "the venue rejected the replace, and the original order is unchanged: "
-            + cause_text(order, code, said)
+            + replace_cause_text(order, code, said)
         )
         return o.CancelRejected(**place, order=order.original, reason=code, replacement=order)
 
@@ -191,6 +199,8 @@ class OrderTable:
         said, display_qty = numbers_of(message.appendage), order.terms.display_qty
         order.time_in_force = TIME_OF_CROSS.get(said.get(Tag.CROSS_TYPE, 0), "DAY")
         order.terms = terms_of_message(message.display, message.appendage)
+        if not (order.terms.stop_price or order.terms.trail):  # It was triggered meanwhile.
+            order.has_stop_limit = None
         if display_qty > order.order_qty:  # It was not sent, but applies if the order grows again.
             order.terms = replace(order.terms, display_qty=display_qty)
         order.original = original
@@ -287,8 +297,9 @@ class OrderTable:
         said, reason = numbers_of(message.appendage), message.reason
         is_users = reason == CancelReason.USER
         is_part = reason == CancelReason.SELF_TRADE or (is_users and not order.is_leaving)
+        is_part = is_part or bool(said.get(Tag.DISPLAY_QUANTITY))
         if said.get(Tag.VENUE_REASON) == CancelReason.LINKED:
-            reason, is_part = CancelReason.LINKED, bool(said.get(Tag.DISPLAY_QUANTITY))
+            reason = CancelReason.LINKED
         if order.order_id == 0 and not is_part:  # its size is unknown, but nothing is left of it
             order.state, order.leaves_qty = OrderState.CANCELED, 0
         if order.state is OrderState.CANCELED:
@@ -327,7 +338,8 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
             if replacement.urn == replace_urn:
                 replacement.reject_reason = code
                 replacement.why = (
-                    f"the venue rejected the replace and canceled the original order: {cause}"
+                    "the venue rejected the replace and canceled the original order: "
+                    + replace_cause_text(replacement, code, said)
                 )
 
 

@@ -140,6 +140,8 @@ class Order:
     link: "Link[Order] | None" = field(default=None, kw_only=True)
     is_dormant: bool = field(default=False, kw_only=True)
     # for the session's own use
+    # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
+    has_stop_limit: bool | None = field(default=None, kw_only=True)
     is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link
     fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
     kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades

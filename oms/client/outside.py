@@ -41,6 +41,9 @@ class Line(Protocol):
     def receive(self) -> bytes:
         """The received bytes; b"": the other side has closed. Raises: OSError, BlockingIOError."""
 
+    def has_ended(self) -> bool:
+        """Whether the other side has closed the connection. There may still be unread bytes."""
+
     def close(self) -> None:
         """Close the connection."""
 
@@ -66,6 +69,11 @@ class _Socket:
         self._connection = connection
         self.send: Callable[[bytes], int] = connection.send
         self.close = connection.close
+        self._hang_up = select.poll()
+        self._hang_up.register(connection, getattr(select, "POLLRDHUP", select.POLLHUP))
+
+    def has_ended(self) -> bool:
+        return bool(self._hang_up.poll(0))
 
     def wait(self, wait_s: float, *, wants_room: bool) -> tuple[bool, bool]:
         poll = select.poll()  # `select.select` ends at descriptor 1,023

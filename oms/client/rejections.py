@@ -9,17 +9,25 @@ from typing import Final
 
 from oms.client.links import default_names
 from oms.client.orders import Order
+from oms.client.prices import limit_units
 from oms.client.reject_codes import RejectCode, reject_text
+from oms.client.terms import CROSS_OF_TIME, NO_TERMS
 from oms.messages.event_records import Figures
-from oms.messages.reasons import RejectReason
+from oms.messages.printing import price_text
+from oms.messages.reasons import LinkFault, RejectReason
 from oms.messages.refusals import refusal_of
 from oms.messages.words import MONEY_DIGITS
 from oms.wire.appendage import Tag
 from oms.wire.link_fields import read_link_fields
+from oms.wire.ouch_messages import PRICE_MARKET
 
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
 _NO_LINKS: Final = (
     "NOT_OFFERED: linked orders require rule version 9, which an operator enables with "
+    "`oms admin rules`"
+)
+_NO_MARKET_REPLACE: Final = (
+    "NOT_OFFERED: replacing a market order requires rule version 9, which an operator enables with "
     "`oms admin rules`"
 )
 _INCOMPLETE: Final = "BAD_LINK: the gateway did not receive all orders of the link in succession"
@@ -34,6 +42,17 @@ def cause_text(order: Order, code: int, numbers: Mapping[int, int]) -> str:
     scale = order.quantity_scale
     refusal = refusal_of(reason, figures, (MONEY_DIGITS - scale, scale))
     return f"{refusal.reason}: {refusal.text}"
+
+
+def replace_cause_text(replacement: Order, code: int, numbers: Mapping[int, int]) -> str:
+    """The cause of a rejected replace, which may need a newer rule version."""
+    reason = numbers.get(Tag.REJECT_REASON, RejectReason.BAD_ORDER_TYPE)
+    is_for_auction = replacement.time_in_force in CROSS_OF_TIME
+    is_plain_market = replacement.price == PRICE_MARKET and replacement.terms == NO_TERMS
+    is_type_rejected = code == RejectCode.NOT_OFFERED and reason == RejectReason.BAD_ORDER_TYPE
+    if is_for_auction and is_plain_market and is_type_rejected:
+        return _NO_MARKET_REPLACE
+    return cause_text(replacement, code, numbers)
 
 
 def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> None:
@@ -51,12 +70,25 @@ def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> Non
     order.is_rejected_for_other = reason == RejectReason.LINK_REFUSED
     if not order.is_rejected_for_other:
         order.why = f"{names[fields.place - 1]} of the link: {cause_text(order, code, numbers)}"
+        if (reason, numbers.get(Tag.REJECT_NEEDED)) == (RejectReason.BAD_LINK, LinkFault.SWAPPED):
+            order.why += _leg_prices(order)
     elif 1 <= (place := numbers.get(Tag.REJECT_NEEDED, 0)) <= len(names):
         cause = cause_text(order, code, {Tag.REJECT_REASON: numbers.get(Tag.REJECT_HAD, 0)})
         order.why = f"{names[place - 1]} of the link: {cause}"
     else:
         order.why = cause_text(order, code, numbers)
     _share_cause([] if order.link is None else order.link.orders)
+
+
+def _leg_prices(order: Order) -> str:
+    """The prices of the limit leg and the stop leg, which the rejection does not contain."""
+    legs = [] if order.link is None else order.link.legs
+    limits = [leg.price for leg in legs if not (leg.terms.stop_price or leg.terms.trail)]
+    stops = [limit_units(leg.terms.stop_price) for leg in legs if leg.terms.stop_price]
+    if not (limits and stops):
+        return ""
+    limit, stop = (price_text(one[0], order.quantity_scale) for one in (limits, stops))
+    return f": limit price {limit}, stop price {stop}"
 
 
 def _share_cause(orders: list[Order]) -> None:

@@ -109,7 +109,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
             stop_loss: The stop price of the stop-loss leg.
             stop_limit: The limit price of the stop-loss leg. By default, it is a stop market order.
             legs_live_s: The number of seconds after acceptance at which the legs expire. By
-                default, they expire at the end of the day, even if the entry lives longer.
+                default, they expire at the end of the day. It is required if the entry has
+                `lives_s` or is for an auction.
             tif: The time in force of the entry, as for `enter`.
             firm: The account of all orders. The default is the session's default account.
             cl_ord_id: Your own order ID for the entry, up to 14 ASCII characters.
@@ -173,17 +174,19 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Send a request to replace an order, without waiting for the acknowledgment.
 
         The replacement loses the original order's time priority. It keeps the original order's
-        link, and the time in force "AT_THE_OPEN" or "AT_THE_CLOSE".
+        link, and the time in force "AT_THE_OPEN" or "AT_THE_CLOSE". A stop order and a pegged order
+        keep their type. A market order for an auction becomes a limit order if you pass a price.
 
         Args:
             order: The order to replace.
             qty: The new total quantity, including what has already been filled.
             price: The limit price as a string or Decimal, such as "90.00", or None for a market
-                order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
-                rounded.
-            terms: The attributes of the replacement. They are not inherited, so pass `order.terms`
-                to keep them. The stop terms of an order that has been triggered are left out. A
-                trailing stop keeps its present stop price, unless you pass a different one.
+                order for an auction or a stop market order. An int is read in units of 0.0001, so
+                100 means 0.01. A price is never rounded.
+            terms: The attributes of the replacement. Only a stop price, a trail and a peg are
+                inherited, so pass `order.terms` to keep the others. The stop terms of an order that
+                has been triggered are left out. A trailing stop keeps its present stop price,
+                unless you pass a different one.
 
         Returns:
             The replacement, which is a new order object. Its state becomes IGNORED if the original
@@ -192,7 +195,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
             triggered stop order. `why` contains the cause.
 
         Raises:
-            ValueError: An argument is invalid. Nothing was sent.
+            ValueError: An argument is invalid, or asks for another order type. Nothing was sent.
             ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
                 requests.
         """

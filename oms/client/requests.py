@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from oms.bounds import FIRM_BYTES, OUCH_CL_ORD_ID_BYTES, SYMBOL_BYTES_MAX
 from oms.client.orders import Order
 from oms.client.prices import price_units, whole_number
+from oms.client.replace_checks import stop_options
 from oms.client.term_fields import display, term_options
 from oms.client.terms import CROSS_OF_TIME, side_code
 from oms.wire import ouch, soupbin
@@ -57,16 +58,16 @@ def replace_packet(order: Order, original: Order) -> bytes:
     terms = order.terms
     if terms.display_qty == original.terms.display_qty > order.order_qty:
         terms = replace(terms, display_qty=0)
-    options = term_options(terms)
+    options = term_options(terms) + stop_options(order, original)
     if order.time_in_force in CROSS_OF_TIME:
         if terms.lives_s:
             raise ValueError(
                 f"the replacement of an {order.time_in_force} order cannot have lives_s"
             )
-        if order.price == m.PRICE_MARKET:
+        if order.price == m.PRICE_MARKET != original.price:
             raise ValueError(
-                f"the replacement of an {order.time_in_force} order needs a limit price; to change"
-                " a market order, reduce it, or cancel it and enter a new one"
+                f"the replacement of an {order.time_in_force} limit order needs a limit price; to"
+                " change its type, cancel it and enter a new order"
             )
         options.append(Option(Tag.CROSS_TYPE, CROSS_OF_TIME[order.time_in_force]))
     message = m.ReplaceRequest(

@@ -39,6 +39,7 @@ from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.queries import LOGIN, Queries
+from oms.client.replace_checks import check_type
 from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
@@ -200,6 +201,8 @@ class Session(Generic[OrderT]):
         order.firm = firm
         order.cl_ord_id = cl_ord_id
         order.terms = terms
+        if terms.stop_price or terms.trail:
+            order.has_stop_limit = order.price != m.PRICE_MARKET
         return order
 
     def replace(
@@ -228,6 +231,9 @@ class Session(Generic[OrderT]):
         adjusted = without_stop if order.is_triggered else with_present_stop
         replacement.terms = terms if terms is NO_TERMS else adjusted(terms, order.terms)
         replacement.original = order
+        replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
+        if order.is_open:
+            check_type(replacement, order)
         packet = requests.replace_packet(replacement, order)
         if not order.is_open:
             replacement.state = OrderState.IGNORED

@@ -52,6 +52,9 @@ class Wire(Way, Member):
         """Whether there are bytes to read, or the end of the connection."""
         return bool(self._inbox) or self._is_over
 
+    def has_ended(self) -> bool:
+        return self._is_over
+
     def wait(self, wait_s: float, *, wants_room: bool) -> tuple[bool, bool]:
         """Let the market's time pass until there is something to read. Writing never blocks."""
         if not self.has_news:

@@ -62,6 +62,7 @@ class Tag(IntEnum):
     REJECT_HAD = 214  # private
     REJECT_LIMIT = 215  # private
     CROSS_TYPE = 216  # private
+    KEEP_STOP = 217  # private
 
 
 class Option(NamedTuple):

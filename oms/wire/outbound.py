@@ -93,7 +93,9 @@ _OTHER_REASON: Final = 0x0F
 _CODES: Final[dict[int, int]] = {int(reason): code for reason, code in OUCH_REJECT_CODE.items()}
 _REJECT_CODES: Final = tuple(_CODES.get(earlier(reason), _OTHER_REASON) for reason in range(256))
 # These reasons are always sent exactly, because their reject codes would mislead.
-_EXACT_REASONS: Final = frozenset((RejectReason.BAD_LINK, RejectReason.DAY_LIMIT))
+_EXACT_REASONS: Final = frozenset(
+    (RejectReason.BAD_LINK, RejectReason.DAY_LIMIT, RejectReason.TYPE_CHANGED)
+)
 # Cancel Reject has had no appendage for these reasons since the first release.
 _WITHOUT_CODE: Final = frozenset((RejectReason.RATE_LIMIT, RejectReason.ORDER_NOT_CANCELABLE))
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
@@ -199,15 +201,16 @@ def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
     """The cause of a cancel, if OUCH's reason does not identify it."""
     if reason == CancelReason.SPLIT:
         return [Option(Tag.VENUE_REASON, reason)]
+    _flags, _order_id, leaves_qty, _traded = _OPEN.unpack_from(data, offset)
     if reason == CancelReason.LINKED:
-        _flags, _order_id, leaves_qty, _traded = _OPEN.unpack_from(data, offset)
         return [Option(Tag.DISPLAY_QUANTITY, leaves_qty), Option(Tag.VENUE_REASON, reason)]
     replace_urn, reject_reason = _CANCEL_CAUSE.unpack_from(data, offset)
     if not reject_reason:
         return []
     replace = [Option(Tag.REJECTED_USER_REF_NUM, replace_urn)] if replace_urn else []
     exact = _exact_reason(data, offset, reject_reason) if reject_reason in _EXACT_REASONS else []
-    return [Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace, *exact]
+    left = [Option(Tag.DISPLAY_QUANTITY, leaves_qty)] if leaves_qty else []  # A trip reduced it.
+    return [*left, Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace, *exact]
 
 
 def _exact_reason(data: bytes, offset: int, reason: int) -> list[Option]:

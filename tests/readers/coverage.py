@@ -21,7 +21,8 @@ EXEMPT = {
 
 SITUATIONS = {
     "a named link", "a numbered link", "a released leg", "a released order for an auction",
-    "a rejected link", "a rejection after a trip", "a cancel by a trip",
+    "a rejected link", "a rejection after a trip", "a cancel by a trip", "a reduction by a trip",
+    "a replaced market order",
 }  # fmt: skip
 
 
@@ -58,7 +59,9 @@ def _situation(event, truth):
         case EventKind.ORDER_REJECTED, RejectReason.DAY_LIMIT:
             return "a rejection after a trip"
         case EventKind.ORDER_CANCELED, _ if event.reject_reason == RejectReason.DAY_LIMIT:
-            return "a cancel by a trip"
+            return "a reduction by a trip" if event.leaves_qty else "a cancel by a trip"
+        case EventKind.ORDER_REPLACED, _ if event.ord_type == OrdType.MARKET:
+            return "a replaced market order"
     return ""
 
 

@@ -4,7 +4,7 @@ alice trades through the Python client. bob sends numbered orders, as an OUCH ga
 sends orders with client order IDs, as a FIX gateway does, or through REST or gRPC.
 """
 
-from oms.messages.enums import OrdType, Phase, Side
+from oms.messages.enums import OrdType, Phase, Side, TimeInForce
 from tests.readers.truth import WITHOUT_LIMIT
 from tests.scenarios import world
 
@@ -117,15 +117,17 @@ def _with_live_order(kind):
             return
         view = dice.choice([*dice.truth.live.values()])
         dice.instrument = dice.truth.instruments[view.instrument_id]
-        who = world.PEOPLE[view.account_id]
-        if who == "carol":
-            target = dice.names[dice.truth.lives[view.order_id]]
-        else:
-            number = dice.client.number_of(view.order_id) if who == "alice" else view.user_ref_num
-            target = f"#{number}"
-        yield from kind(dice, view, who, target)
+        yield from kind(dice, view, *_owner_and_target(dice, view))
 
     return choose
+
+
+def _owner_and_target(dice, view):
+    who = world.PEOPLE[view.account_id]
+    if who == "carol":
+        return who, dice.names[dice.truth.lives[view.order_id]]
+    number = dice.client.number_of(view.order_id) if who == "alice" else view.user_ref_num
+    return who, f"#{number}"
 
 
 def _renaming(dice, view, line, name):
@@ -145,6 +147,9 @@ def replace(dice, view, who, target):
     if view.ord_type in WITHOUT_LIMIT and view.stop_price:
         price = "0"
     route = dice.choice(ROUTES) if who == "carol" else ""
+    if view.ord_type == OrdType.MARKET and dice.chance(0.7):
+        yield from _replace_market_order(dice, view, who, target)
+        return
     terms = "" if route else lifetime(dice, who)
     if who == "alice" and dice.chance(0.6):
         terms = "terms=own"
@@ -165,11 +170,29 @@ def replace(dice, view, who, target):
         yield f"{who} replace {target} by #{number} {new}{policy}"
 
 
+def _replace_market_order(dice, view, who, target):
+    number = dice.next_number()
+    new = f"{dice.quantity()} @ 0 {TimeInForce(view.time_in_force).name.lower()} type=MARKET"
+    if who == "carol":
+        line = f"carol replace {target} {new} named c{number}{dice.choice(ROUTES)}"
+        yield from _renaming(dice, view, line, f"c{number}")
+    else:
+        yield f"{who} replace {target} by #{number} {new}"
+
+
+def change_market_order(dice):
+    """Enter a market order for an auction, and change its quantity."""
+    who, known = dice.person(), set(dice.truth.live)
+    order = f"{dice.choice(('buy', 'sell'))} {dice.quantity()} {dice.symbol} @ market"
+    yield from enter(dice, who, order, _for_an_auction(dice))
+    for view in [one for number, one in dice.truth.live.items() if number not in known]:
+        if view.ord_type == OrdType.MARKET:
+            yield from _replace_market_order(dice, view, *_owner_and_target(dice, view))
+
+
 @_with_live_order
 def repeat_own_terms(dice, view, who, target):
     number = dice.next_number()
-    if view.ord_type == OrdType.MARKET:  # A replace makes a limit order, and needs a new price.
-        return
     if who == "carol":
         line = f"carol repeats {target} as c{number}{dice.choice(ROUTES[2:])}"
         yield from _renaming(dice, view, line, f"c{number}")
@@ -250,5 +273,5 @@ def reconnect(dice):
 
 KINDS = {
     new_order: 10, gap: 4, replace: 10, repeat_own_terms: 10, reduce: 4, cancel: 3, cut: 1,
-    mass_cancel: 1, disable_entry: 0.5, session_request: 3, reconnect: 1,
+    mass_cancel: 1, disable_entry: 0.5, session_request: 3, reconnect: 1, change_market_order: 2,
 }  # fmt: skip

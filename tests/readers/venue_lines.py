@@ -2,6 +2,7 @@
 
 from oms.messages.enums import EventKind
 from tests.readers import order_lines
+from tests.scenarios import world
 
 
 def auction(dice):
@@ -108,6 +109,24 @@ def day_limits(dice):
     dice.soon(f"admin revives account {who}")
 
 
+def trip_with_stop(dice):
+    """A trip reduces a stop order that is larger than the position which it covers."""
+    who, lot = dice.person(), dice.instrument.lot_size
+    other = "alice" if who == "bob" else "bob"
+    held = dice.truth.accounts[world.account_id(who)].positions
+    qty = sum(one.qty for one in held if one.instrument_id == dice.instrument.instrument_id)
+    side, ticks = ("short", -8) if qty > 0 else ("buy", 8)
+    yield from order_lines.enter(
+        dice, who, f"{side} {abs(qty) + 5 * lot} {dice.symbol} @ market",
+        f"stop={dice.price(ticks)}",
+    )  # fmt: skip
+    yield f"admin day limits {who} fills=1"
+    for name, side in ((other, "buy"), (who, "short")):
+        yield from order_lines.enter(dice, name, f"{side} {lot} {dice.symbol} @ {dice.price(0)}")
+    dice.soon(f"admin day limits {who} default=loss,value,fills")
+    dice.soon(f"admin revives account {who}")
+
+
 def self_trade(dice):
     yield f"admin self-trade {dice.person()} self={dice.choice(('newest', 'oldest', 'decrement'))}"
 
@@ -134,5 +153,5 @@ def wait(dice):
 KINDS = {
     auction: 3, halt: 1, bands: 1, bust: 5, split: 4, new_day: 2, ticks_and_lots: 2, scales: 0.3,
     last_price: 2, fees: 2, posting: 2, kill_switch: 0.5, restriction: 0.5, limits: 0.5,
-    day_limits: 1.5, self_trade: 1, mass_cancel: 0.5, reference_data: 2, wait: 1,
+    trip_with_stop: 2, day_limits: 1.5, self_trade: 1, mass_cancel: 0.5, reference_data: 2, wait: 1,
 }  # fmt: skip

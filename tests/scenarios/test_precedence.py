@@ -105,7 +105,9 @@ ORDER = list(RULES_BROKEN)
 STOP = {"ord_type": OrdType.STOP_LIMIT}
 OTHER_WAYS: dict[str, Breaks] = {
     "CLOSE_ONLY": Breaks({}, (ac.SetRestriction(*FREE, AAPL, 0, 8),)),
-    "NOT_IN_PHASE": Breaks({"time_in_force": TimeInForce.AT_THE_OPEN}),
+    "NOT_IN_PHASE": Breaks(
+        {"time_in_force": TimeInForce.IOC}, (ac.SetPhase(*FREE, AAPL, Phase.CLOSING_AUCTION),)
+    ),
     "BAD_EXPIRE_TIME": Breaks({"time_in_force": TimeInForce.GTD}),
     "BAD_QUANTITY": Breaks({"order_qty": 0}),
     "BAD_MIN_QTY": Breaks({"min_qty": 110}),
@@ -119,7 +121,9 @@ OTHER_WAYS: dict[str, Breaks] = {
     "BAD_PRICE": Breaks({"price": 0}),
 }
 BROKEN = RULES_BROKEN | OTHER_WAYS
-BY_OTHERS = {"ENTRY_DISABLED", "STOP_REACHED"}  # an order alone does not bring them about
+BY_OTHERS = {  # An order alone does not bring these about.
+    "ENTRY_DISABLED", "STOP_REACHED", "BAD_LINK", "LINK_REFUSED", "DAY_LIMIT", "TYPE_CHANGED",
+}  # fmt: skip
 # Rules that no order breaks together: of different order types, sides, phases; and one in which the
 # second field is not looked at.
 APART = {

@@ -71,7 +71,7 @@ def test_a_bracket_from_its_entry_to_its_take_profit(market, me):
     assert stop.order_qty == 70
     trade(market, me, "BUY", 70, "110.00")
     assert (profit.state, stop.state, link.is_open) == (FILLED, CANCELED, False)
-    assert "another order of its link" in stop.why
+    assert stop.why == "order 2, a leg of its link, was filled"
     assert me.open_orders() == []
 
 
@@ -242,13 +242,12 @@ def test_a_replace_keeps_an_order_for_its_auction(market, me, tif):
 
 def test_a_market_order_for_the_close_stays_one(market, me):
     order = me.enter("ALDER", "BUY", 100, None, tif="AT_THE_CLOSE")
-    with pytest.raises(ValueError, match="needs a limit price"):
-        me.replace(order, 50, None)
+    order = me.replace(order, 100, None)
     me.settle()
     market.admin("phase", "ALDER", "HALTED")
     market.admin("split", "ALDER", "2:1")
     me.settle()
-    assert repr(order) == "Order(urn=1, BUY 200 ALDER @ market, LIVE, cum=0, leaves=200, dormant)"
+    assert repr(order) == "Order(urn=2, BUY 200 ALDER @ market, LIVE, cum=0, leaves=200, dormant)"
 
 
 def test_a_venue_with_older_rules_rejects_every_order_of_a_link(monkeypatch):

@@ -31,6 +31,7 @@ INTERNAL = {
         "kept_value",
         "unpriced_qty",
         "is_leaving",
+        "has_stop_limit",
         "is_rejected_for_other",
         "quantity_scales",
         "replacements",

@@ -318,3 +318,12 @@ def test_the_stream_reports_a_reduced_leg_as_replaced_and_not_as_canceled():
             ]
 
     play(scenario)
+
+
+def test_the_quantity_of_a_market_order_for_the_close_can_be_changed():
+    async def scenario(served):
+        made = await enter(served, SIMPLE, type="market", limit_price=None, time_in_force="cls")
+        changed = await call(served, "PATCH", f"/orders/{made['id']}", qty="5")
+        assert (changed["type"], changed["qty"], changed["limit_price"]) == ("market", "5", None)
+
+    play(scenario)

@@ -359,12 +359,8 @@ def test_an_order_for_an_auction_is_dormant_until_it_begins(version, terms, phas
         me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
         order, shown = f"21=1|55=OAK|54=1|{TIME}|{terms}", terms.replace("|", " ")
         dormant = f"{shown} 58=DORMANT" + (" 636=N" if version == b"FIX.4.4" else "")
-        if "44=" in terms:
-            me.send(f"35=D|11=a|38=20|{order}", f"35=G|11=b|41=a|38=10|{order}")
-            await me.expect(f"150=0 {dormant}", f"150=5 {dormant}")
-        else:  # A replace always requires a limit price.
-            me.send(f"35=D|11=b|38=10|{order}", f"35=G|11=c|41=b|38=5|{order}")
-            await me.expect(f"150=0 {dormant}", "35=9 58=BAD_PRICE")
+        me.send(f"35=D|11=a|38=20|{order}", f"35=G|11=b|41=a|38=10|{order}")
+        await me.expect(f"150=0 {dormant}", f"150=5 {dormant}")
         other.enter(1, _54="2", _44="100")
         await me.expect()
         administer(served, 1, ac.SetPhase, 1, phase)

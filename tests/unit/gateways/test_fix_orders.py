@@ -211,7 +211,7 @@ def test_what_the_venue_cannot_carry_is_refused_by_its_bound(
             line.send(
                 b"G", (b"11", b"far"), (b"41", b"order-2"), (b"55", b"OAK"), (b"54", b"1"),
                 (b"38", b"10"), (b"40", b"P"), (b"18", b"a"), (b"211", b"200001"),
-                (b"60", b"20260921-12:00:00"),
+                (b"44", b"101.00"), (b"60", b"20260921-12:00:00"),
             )  # fmt: skip
             refused = await answer(served, line)
             check(refused, "35=9 58=BAD_STOP")

@@ -98,7 +98,9 @@ def test_parties_stay_when_a_replace_brings_new_terms() -> None:
         order = [(b"55", b"OAK"), (b"54", b"1"), (b"38", b"10"), (b"40", b"3"), TIME]
         line.send(b"D", (b"11", b"order-1"), *order, (b"99", b"101"), *ann)
         check(await answer(served, line), "150=0 448=ANN 99=101")
-        ask(line, b"G", "11=order-2 41=order-1 38=9 40=2 44=0")  # as compiled code reads it
+        ask(line, b"G", "11=limit 41=order-1 38=9 40=2 44=0")  # as compiled code reads it
+        check(await answer(served, line), "35=9 58=BAD_ORDER_TYPE")
+        ask(line, b"G", "11=order-2 41=order-1 38=9 40=3")
         check(await answer(served, line), "150=5 448=ANN 99=101")
         ask(line, b"G", "11=order-3 41=order-2 38=9 40=3 99=102")
         check(await answer(served, line), "150=5 448=ANN 99=102")

@@ -322,6 +322,7 @@ def test_every_tag_is_tested() -> None:
     """A new tag must be decided upon."""
     decided = {tag for tag, _, _ in TAGS} | {Tag.FIRM, Tag.MIN_QTY}
     decided |= {Tag.LINK_PLACE, Tag.LINK_SIZE, Tag.LINK_OPTIONS}  # See test_ouch_links.py.
+    decided |= {Tag.KEEP_STOP}  # See test_translate_requests.py.
     assert set(Tag) <= decided
 
 

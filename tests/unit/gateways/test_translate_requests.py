@@ -12,7 +12,7 @@ from oms.messages.commands import (
     RefusedRequest,
     ReplaceOrder,
 )
-from oms.messages.enums import OUCH_POLICY, TimeInForce
+from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
 from oms.messages.reasons import RejectReason
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
@@ -35,8 +35,7 @@ def test_replace_becomes_a_replace_order() -> None:
         (m.ReplaceRequest(7, 8, 50, 1, time_in_force=m.TIF_IOC), NONE),
         (m.ReplaceRequest(7, 8, 50, 1, time_in_force=ord("5")), NOT_OFFERED),
         (m.ReplaceRequest(7, 8, 50, 1, time_in_force=ord("x")), BAD_TYPE),
-        (m.ReplaceRequest(7, 8, 50, m.PRICE_MARKET), BAD_TYPE),
-        (m.ReplaceRequest(7, 8, 50, (1 << 64) - 1), BAD_TYPE),
+        (m.ReplaceRequest(7, 8, 50, 1, appendage=b"\x02\xd9x"), NOT_OFFERED),
         (m.ReplaceRequest(7, 8, 50, (1 << 64) - 2), NONE),
         (m.ReplaceRequest(7, 8, 50, 1, display=ord("A")), NOT_OFFERED),
         (m.ReplaceRequest(7, 8, 50, 1, iso=ord("Y")), NOT_OFFERED),
@@ -48,6 +47,30 @@ def test_replaces_that_are_refused(message: m.ReplaceRequest, reason: RejectReas
     command = translate(message)
     assert isinstance(command, ReplaceOrder)
     assert command.refuse_reason == reason
+
+
+@pytest.mark.parametrize(
+    ("price", "options", "ord_type", "policy"),
+    [
+        (m.PRICE_MARKET, [], OrdType.MARKET, OUCH_POLICY),
+        ((1 << 64) - 1, [], OrdType.MARKET, OUCH_POLICY),
+        (m.PRICE_MARKET, [Option(Tag.STOP_PRICE, 0)], OrdType.STOP, OUCH_POLICY),
+        (990_000, [Option(Tag.STOP_PRICE, 0)], 0, OUCH_POLICY),
+        (990_000, [Option(Tag.KEEP_STOP, ord("Y"))], OrdType.STOP_LIMIT, Policy.UNKNOWN_IS_IGNORED),
+    ],
+)
+def test_the_type_that_a_replace_states(price, options, ord_type, policy) -> None:
+    command = translate(m.ReplaceRequest(7, 8, 50, price, appendage=build_appendage(options)))
+    assert (command.ord_type, command.policy, command.refuse_reason) == (ord_type, policy, NONE)
+
+
+def test_a_market_price_is_rejected_where_the_rules_ignore_the_type() -> None:
+    translator = Translator(
+        session_id=2, conn_epoch=3, default_account_id=1, accounts={}, instruments={},
+        rule_version=8,
+    )  # fmt: skip
+    message = ouch.encode(m.ReplaceRequest(7, 8, 50, m.PRICE_MARKET))
+    assert translator.translate(message, 0, 4, 5).refuse_reason == BAD_TYPE
 
 
 def test_cancel_and_query() -> None:

@@ -1,0 +1,47 @@
+"""Keeps a replace from asking for another order type, which OUCH cannot change. Pure.
+
+Called by `session.py` and `requests.py` before a replace is sent. The venue would ignore the price
+of such a replace, or reject it and cancel the original order.
+"""
+
+from oms.client.orders import Order, OrderState
+from oms.wire import ouch_messages as m
+from oms.wire.appendage import Option, Tag
+
+
+def check_type(replacement: Order, original: Order) -> None:
+    """Raises: ValueError if the replacement is known to have another type than the original."""
+    is_market, name = replacement.price == m.PRICE_MARKET, f"order {original.urn}"
+    remedy = "to change its type, cancel it and enter a new order"
+    if _is_waiting_stop(original):
+        if original.has_stop_limit and is_market:
+            raise ValueError(f"{name} is a stop-limit order, so it needs a limit price; {remedy}")
+        if original.has_stop_limit is False and _has_new_limit(replacement, original):
+            raise ValueError(f"{name} is a stop market order, so its price must be None; {remedy}")
+    peg = replacement.terms.peg.lower()
+    has_known_terms = original.state is OrderState.LIVE or original.original is None
+    if peg and has_known_terms and peg != original.terms.peg.lower():
+        raise ValueError(f"{name} is not a {peg} peg; {remedy}")
+
+
+def stop_options(replacement: Order, original: Order) -> list[Option]:
+    """The optional fields that the replace of a stop order needs besides those of its terms."""
+    if not _is_waiting_stop(original):
+        return []
+    is_market, terms = replacement.price == m.PRICE_MARKET, replacement.terms
+    options = []
+    if is_market and not (terms.stop_price or terms.trail):
+        options.append(Option(Tag.STOP_PRICE, 0))  # The order keeps its stop price.
+    if original.has_stop_limit is None and replacement.price != original.price:
+        options.append(Option(Tag.KEEP_STOP, ord("Y")))
+    return options
+
+
+def _is_waiting_stop(order: Order) -> bool:
+    is_stop = order.terms.stop_price or order.terms.trail or order.has_stop_limit is not None
+    return bool(is_stop) and not order.is_triggered
+
+
+def _has_new_limit(replacement: Order, original: Order) -> bool:
+    """The `price` of a stop market order is its protection price, which a program may repeat."""
+    return replacement.price not in (m.PRICE_MARKET, original.price)
