@@ -143,7 +143,10 @@ class TraderProcess(LoopProcess):
         elif orders and choice < 0.4:
             order = draw.choice(orders)
             qty = order.order_qty + draw.randrange(3)
-            self.tapes[-1].orders.append(client.replace(order, qty, self._price()))
+            price = self._price()
+            is_stop_market = order.has_stop_limit is False and not order.is_triggered
+            replacement = client.replace(order, qty, None if is_stop_market else price)
+            self.tapes[-1].orders.append(replacement)
         elif self._has_terms and choice > 0.85:
             self._enter_link(client)
         else:

@@ -29,7 +29,7 @@ def play(connect: Callable[[str], Client], config: VenueConfig, seed: int, turns
         client = draw.choice(clients)
         try:
             _act(draw, client, mine[client], config)
-        except ClientError as error:
+        except (ClientError, ValueError) as error:  # A replace may ask for another order type.
             said.append(f"{type(error).__name__}: {error}")
         client.settle(WAIT_S)
     for client in clients:
