@@ -143,10 +143,7 @@ class TraderProcess(LoopProcess):
         elif orders and choice < 0.4:
             order = draw.choice(orders)
             qty = order.order_qty + draw.randrange(3)
-            price = self._price()
-            is_stop_market = order.has_stop_limit is False and not order.is_triggered
-            replacement = client.replace(order, qty, None if is_stop_market else price)
-            self.tapes[-1].orders.append(replacement)
+            self.tapes[-1].orders.append(client.replace(order, qty, self._price()))
         elif self._has_terms and choice > 0.85:
             self._enter_link(client)
         else:
