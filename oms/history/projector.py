@@ -50,8 +50,8 @@ _ANSWERED: Final = int(_K.ANSWERED)
 _REASONS: Final = {  # of order events; the others have none, or in another column
     int(_K.ORDER_CANCELED): words.CANCELS,
     int(_K.ORDER_RESTATED): words.RESTATEMENTS,
-    int(_K.ORDER_REJECTED): words.EXACT_REFUSALS,
-    int(_K.CANCEL_REJECTED): words.EXACT_REFUSALS,
+    int(_K.ORDER_REJECTED): words.REPORTED_REFUSALS,
+    int(_K.CANCEL_REJECTED): words.REPORTED_REFUSALS,
 }
 _ORDER_EVENTS: Final = frozenset(words.ORDER_EVENTS)
 _ANSWERS: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))

@@ -40,10 +40,15 @@ PHASES: Final = Words(e.Phase)
 EVENTS: Final = Words(e.EventKind)
 CANCELS: Final = Words(CancelReason)
 RESTATEMENTS: Final = Words(RestatedReason)
-# With the names that older programs know; refusals.py has sentences.
 EXACT_REFUSALS: Final = Words(RejectReason, NameReject)
+# With the names that older programs know; refusals.py has sentences.
 REFUSALS: Final = Words(RejectReason, NameReject)
 REFUSALS.update({code: REFUSALS[earlier(code)] for code in REFUSALS})
+# Reports keep their released codes, and have the exact names of the reasons of rule version 9.
+REPORTED_REFUSALS: Final = Words(RejectReason, NameReject)
+REPORTED_REFUSALS.update(
+    {code: name for code, name in REFUSALS.items() if code < RejectReason.BAD_LINK}
+)
 
 # The names of an order's events.
 ORDER_EVENTS: Final[dict[int, str]] = {

@@ -84,10 +84,10 @@ def test_a_rejected_link_is_explained_by_the_order_that_caused_it(stage, tables)
     )  # fmt: skip
     history = rows_of(tables(), reports.TICKET, ALL_DAYS._replace(client_order_id="e"))
     assert [(row["link_id"], row["link_role"], row["reason"]) for row in history] == [
-        (None, "ENTRY", "LINK_REFUSED"), (None, "LEG", "PRICE_OFF_TICK"),
+        (None, "ENTRY", "LINK_REFUSED"), (None, "LEG", "BAD_PRICE"),
     ]  # fmt: skip
     reasons = [row["reason"] for row in rows_of(tables(), reports.ORDERS)]
-    assert reasons == ["", "LINK_REFUSED", "PRICE_OFF_TICK"]
+    assert reasons == ["", "LINK_REFUSED", "BAD_PRICE"]
     assert why(stage, "e")[0] == (
         "BUY 1 AAPL at 10.00 (the entry of a link): rejected: order 2 of the link was rejected"
         f" with PRICE_OFF_TICK ({history[1]['explanation']})"
