@@ -14,29 +14,24 @@ from typing import Final
 
 import msgspec
 
+from oms.admin.default_limits import ALL_SIZES, SIZES, UNSET_SIZES, default_sizes
+from oms.admin.reset_units import restore_units, with_other_units
 from oms.admin.session import AdminRejected, AdminSession, Asks
 from oms.admin.trading_day import next_trading_day
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link, views
-from oms.messages.enums import DayLimit, KillScope, RiskField, RiskScope
+from oms.messages.enums import DayLimit, KillScope, Phase, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
 
 TIMEOUT_S: Final = 10.0
 POLL_S: Final = 0.001
 _UNSIGNED: Final = (0, 0, 0, 0)
-_BASIC: Final = (
-    RiskField.MAX_ORDER_QTY
-    | RiskField.MAX_ORDER_VALUE
-    | RiskField.LONG_LIMIT
-    | RiskField.SHORT_LIMIT
-)
 _VALUES: Final = (  # an instrument's values that SET_INSTRUMENT sets
     "lot_size", "tick_size", "reference_price", "price_collar_bps", "market_collar_bps",
     "price_collar_ticks", "market_collar_ticks",
 )  # fmt: skip
-_LIMITS: Final = ("max_order_qty", "max_order_value", "long_limit", "short_limit")
 _FEES: Final = ("maker_rate", "taker_rate", "fee_account_id")
 _DEFAULTS: Final = (
     "short_sale", "max_open_orders", "max_exposure", "duplicate_window_ns", "order_rate",
@@ -52,6 +47,7 @@ _PASSING: Final = frozenset(  # refusals that end by themselves, as while a day 
         RejectReason.CAPACITY,
         RejectReason.AMOUNT_UNAVAILABLE,
         RejectReason.BAD_VALUE,
+        RejectReason.NOT_IN_PHASE,
     }
 )
 _READ: Final = "docs/configuration.md, Test venues"
@@ -99,7 +95,6 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
     """Reset the venue; returns when nothing differs any more. Raises: SettingsError."""
     session = AdminSession(asks)
     directory = session.read(link.GetDirectory(linearizable=True), views.Directory)
-    _check_scales(beginning, directory)
     for limits in _reset_order_counts(beginning.commands):
         session.execute(limits)
     why = "new orders keep arriving; stop the trading clients first"
@@ -146,7 +141,8 @@ def differences(
 ) -> list[ac.AdminCommand]:
     """The commands that reset a venue without live orders. Pure."""
     commands = beginning.commands
-    return [
+    # The other differences can only be computed in the original units.
+    return list(_reset_units(commands, directory, accounts)) or [
         *_reset_instruments(commands, directory),
         *_clear_last_prices(directory),
         *_reset_limits(commands, directory, accounts),
@@ -158,21 +154,22 @@ def differences(
     ]
 
 
-def _check_scales(beginning: Beginning, directory: views.Directory) -> None:
-    """Raises: SettingsError when an instrument's decimals were changed, which no reset undoes."""
-    now = {item.instrument_id: item.quantity_scale for item in directory.instruments}
-    for wanted in beginning.commands:
-        if isinstance(wanted, ac.AddInstrument) and now[wanted.instrument_id] != (
-            wanted.quantity_scale
-        ):
-            symbol = wanted.symbol.decode().strip("\0 ")
-            raise CommandRejected(
-                what="the venue was not reset",
-                why=f"the decimal places of {symbol} differ from the initial configuration",
-                do=f"halt the instrument, run `oms admin instrument scales {symbol}"
-                f" {wanted.quantity_scale}`, and repeat the reset",
-                read=_READ,
-            )
+def _reset_units(
+    commands: Sequence[_Kept], directory: views.Directory, accounts: Sequence[views.AccountView]
+) -> Iterator[ac.AdminCommand]:
+    """Halt and empty each instrument that has other units, and restore the original ones."""
+    configured = {one.instrument_id: one for one in commands if isinstance(one, ac.AddInstrument)}
+    for now in with_other_units(configured, directory):
+        yield ac.SetPhase(*_UNSIGNED, now.instrument_id, Phase.HALTED)
+        closing = (
+            change
+            for account in accounts
+            for position in account.positions
+            if position.instrument_id == now.instrument_id
+            for change in _reset_shares(account.account_id, position, None)
+        )
+        yield from sorted(closing, key=lambda change: change.amount > 0)
+        yield from restore_units(configured, now, directory.rule_version)
 
 
 def _reset_instruments(
@@ -227,15 +224,17 @@ def _reset_limits(
 ) -> Iterator[ac.AdminCommand]:
     yield from _reset_defaults(commands, RiskScope.ACCOUNT, directory.account_defaults)
     yield from _reset_defaults(commands, RiskScope.SESSION, directory.session_defaults)
+    if default_sizes(directory):  # A configuration cannot set these defaults.
+        yield ac.SetRisk(*_UNSIGNED, RiskScope.ACCOUNT, 0, ALL_SIZES, **UNSET_SIZES)
     added = {item.account_id: item for item in commands if isinstance(item, ac.AddAccount)}
     for now in accounts:
         own = now.limits.own if now.limits else 0
         if now.account_id in added:
-            values = [getattr(added[now.account_id], name) for name in _LIMITS]
-            if values != [getattr(now, name) for name in _LIMITS] or own & _BASIC != _BASIC:
+            values = [getattr(added[now.account_id], name) for name in SIZES]
+            if values != [getattr(now, name) for name in SIZES] or own & ALL_SIZES != ALL_SIZES:
                 yield ac.SetLimits(*_UNSIGNED, now.account_id, *values)
-        if own & ~_BASIC:
-            yield _follow_defaults(RiskScope.ACCOUNT, now.account_id, own & ~_BASIC)
+        if own & ~ALL_SIZES:
+            yield _follow_defaults(RiskScope.ACCOUNT, now.account_id, own & ~ALL_SIZES)
         if now.is_killed:
             yield ac.SetKill(*_UNSIGNED, KillScope.ACCOUNT, now.account_id, 0)
         for position in now.positions:

@@ -1,5 +1,8 @@
 """`LocalVenue.administrator` against a running venue."""
 
+from typer.testing import CliRunner
+
+from oms.cli.main import app
 from oms.client import Client
 
 
@@ -21,3 +24,22 @@ def test_a_trader_is_added_and_trades_after_a_failover_and_a_reset(venue):
     admin.revoke_api_key(key.key_id)
     assert key.key_id not in [one.public for one in admin.credentials(added.user).credentials]
     assert admin.totals().is_balanced
+
+
+def test_the_reports_agree_after_a_reset_has_undone_a_split_and_decimal_places(venue):
+    admin = venue.administrator
+    venue.reset()
+    first = admin.directory().instruments
+    added = admin.add_trader("SPLIT", cash=10_000, shares={"ALDER": 7})
+    with Client.connect(venue.gateway_addresses, added.user, added.password) as client:
+        client.enter("ALDER", "SELL", 2, "108").outcome(timeout=10)
+        client.enter("ALDER", "BUY", 3, "108").outcome(timeout=10)
+    admin.set_phase("all", "HALTED")
+    admin.split("ALDER", "3:2")
+    admin.set_decimals("ELM", 1)
+    admin.reset()
+    assert admin.directory().instruments == first
+    for verb in ("rebuild", "check"):
+        done = CliRunner().invoke(app, ["report", verb, "--data", str(venue.folder.path)])
+        assert done.exit_code == 0, done.output
+    assert "no  " not in done.output

@@ -129,6 +129,7 @@ class EngineVenue:
             directory.is_killed,
             directory.instruments,
             directory.account_defaults,
+            directory.default_limits,
             directory.session_defaults,
             directory.fees,
             directory.day_limit_defaults,
@@ -182,6 +183,7 @@ def test_next_test_finds_what_is_configured() -> None:
         ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, 1, RiskField.SHORT_SALE, short_sale=1),
         ac.SetRisk(*UNSIGNED, RiskScope.SESSION, 2, RiskField.OPEN_ORDERS, max_open_orders=1),
         ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, 0, RiskField.EXPOSURE, max_exposure=1),
+        ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, 0, RiskField.LONG_LIMIT, long_limit=1),
         ac.SetInstrument(*UNSIGNED, 1, 10, 100, 220_000, 7, 8),
         ac.SetPhase(*UNSIGNED, 1, Phase.HALTED),
         ac.SetPhase(*UNSIGNED, 3, Phase.CONTINUOUS),
@@ -241,15 +243,51 @@ def test_nothing_is_sent_where_nothing_differs() -> None:
     assert [type(command) for command in commands] == [ac.ForgetNames]
 
 
-def test_other_decimals_are_not_taken_for_the_first_ones() -> None:
-    """Fifty shares would come back as five."""
+@pytest.mark.parametrize(
+    "changes",
+    [
+        [ac.SplitShares(*UNSIGNED, 1, 3, 1)],
+        [ac.SplitShares(*UNSIGNED, 1, 2, 7), ac.SplitShares(*UNSIGNED, 2, 3, 2)],
+        # One split cannot undo these.
+        [ac.SplitShares(*UNSIGNED, 1, *ratio) for ratio in ((9973, 9967), (9949, 9941), (3, 1))],
+        [ac.SplitShares(*UNSIGNED, 1, 10_000, 1), ac.SetLastPrice(*UNSIGNED, 1, 2_000_000_000)],
+        [ac.SetScales(*UNSIGNED, 1, 3, 1), ac.DepositShares(*UNSIGNED, 1, 1, 5)],
+        [ac.SetScales(*UNSIGNED, 2, 4, 0), ac.SetLastPrice(*UNSIGNED, 2, 200_001)],
+        [ac.SetScales(*UNSIGNED, 1, 2, 2), ac.SplitShares(*UNSIGNED, 1, 3, 1)],
+    ],
+)
+def test_splits_and_decimal_places_are_undone(changes):
+    venue = EngineVenue()
+    first = venue.state()
+    epoch = venue.trader()
+    short = [order(epoch, 1, 2, Side.BUY, 60, 100_000), order(epoch, 2, 1, Side.SELL, 50, 100_000)]
+    short.append(order(epoch, 3, 1, Side.SELL_SHORT, 10, 100_000))
+    venue.apply(pack_batch(time.time_ns(), short))
+    administrator = reset.AdminSession(venue)
+    for command in (ac.SetPhase(*UNSIGNED, 0, Phase.HALTED), *changes):
+        administrator.execute(command)
+    venue.reset()
+    assert venue.state() == first
+    totals = venue.engine.totals()
+    assert (totals.shares_issued, totals.cash_issued) == (totals.shares_total, totals.cash_total)
+
+
+def test_the_split_of_an_added_instrument_is_undone():
     venue = EngineVenue()
     administrator = reset.AdminSession(venue)
-    administrator.execute(ac.SetPhase(*UNSIGNED, 1, Phase.HALTED))
-    administrator.execute(ac.SetScales(*UNSIGNED, 1, 3, 1))
-    with pytest.raises(SettingsError, match="oms admin instrument scales OAK 0"):
-        venue.reset()
-    assert not venue.engine.directory().is_killed
+    administrator.execute(
+        ac.AddInstrument(*UNSIGNED, 4, b"FIR", 1, 100, 100_000, 0, 500, Phase.CONTINUOUS)
+    )
+    first = venue.state()
+    for command in (
+        ac.DepositShares(*UNSIGNED, 1, 4, 7),
+        ac.SetPhase(*UNSIGNED, 4, Phase.HALTED),
+        ac.SplitShares(*UNSIGNED, 4, 3, 1),
+        ac.SetPhase(*UNSIGNED, 4, Phase.CONTINUOUS),
+    ):
+        administrator.execute(command)
+    venue.reset()
+    assert venue.state() == first
 
 
 def test_only_test_venues_can_be_reset(tmp_path: Path) -> None:

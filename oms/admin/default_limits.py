@@ -1,0 +1,42 @@
+"""Finds out which default limits a venue has set, and whom they reach. Pure."""
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from oms.admin.fields import I64_MAX
+from oms.messages import views
+from oms.messages.enums import RiskField
+
+# These are the size and position limits, in the order of `Directory.default_limits`.
+SIZES: Final = {
+    "max_order_qty": RiskField.MAX_ORDER_QTY,
+    "max_order_value": RiskField.MAX_ORDER_VALUE,
+    "long_limit": RiskField.LONG_LIMIT,
+    "short_limit": RiskField.SHORT_LIMIT,
+}
+ALL_SIZES: Final = sum(SIZES.values())
+UNSET_SIZES: Final = dict(zip(SIZES, (I64_MAX, I64_MAX, I64_MAX, 0), strict=True))
+
+
+def default_sizes(directory: views.Directory) -> dict[str, int]:
+    """Return the default size and position limits that differ from those of a new venue."""
+    present = zip(SIZES, directory.default_limits, strict=False)
+    return {name: value for name, value in present if value != UNSET_SIZES[name]}
+
+
+def reach_notes(option: str, whom: str, follows: Mapping[str, Sequence[bool]]) -> list[str]:
+    """Report how many accounts or sessions follow each changed default, and how others can."""
+    by_count = defaultdict[tuple[int, int], list[str]](list)
+    for name, answers in follows.items():
+        by_count[sum(answers), len(answers)].append(name)
+    notes = [
+        f"the default of {', '.join(names)} applies to {count} of {total} {whom}"
+        for (count, total), names in by_count.items()
+    ]
+    if missed := [name for name, answers in follows.items() if not all(answers)]:
+        notes.append(
+            f"the other {whom} keep their own limits; to make one follow the defaults, use"
+            f" `oms admin set-risk {option} NAME --follow {','.join(missed)}`"
+        )
+    return notes
