@@ -52,6 +52,10 @@ def _pattern_of(kind: object) -> re.Pattern[str]:
 _IN_WORDS: Final = (
     (re.compile(r"got `null`"), "must not be null; send a value or omit the field"),
     (
+        re.compile(r"Expected `(int \| str|str \| int).*`, got"),
+        'must be an integer or a string in quotes, such as "10"',
+    ),
+    (
         re.compile(r"Expected `str.*`, got `(int|float)`"),
         'must be a string in quotes, such as "10"',
     ),

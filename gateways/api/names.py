@@ -139,7 +139,9 @@ class Names:
         return own[0]
 
     def list_accounts(self, account_ids: Iterable[int]) -> str:
-        return ", ".join(self.accounts[one] for one in islice(account_ids, HINTS_MAX)) or "none"
+        names = [self.accounts[one] for one in account_ids]
+        more = f" and {len(names) - HINTS_MAX:,} others" if len(names) > HINTS_MAX else ""
+        return (", ".join(names[:HINTS_MAX]) or "none") + more
 
     def no_instrument(self, symbol: str) -> str:
         """The error text for an unknown symbol, with a suggestion."""

@@ -411,8 +411,14 @@ class Venue:
             return self.names.own_account(asker)
         account_id = self.names.account_id(name)
         if not has_right(asker, account_id, reads=reads):
-            others = self.names.list_accounts(self.names.readable(asker))
-            text = f"the user lacks this permission on account {name!r}; its accounts: {others}"
+            needed = "`read`" if reads else "`enter` or `cancel`"
+            usable = (
+                one for one in self.names.readable(asker) if has_right(asker, one, reads=reads)
+            )
+            text = (
+                f"the user lacks the permission {needed} on account {name!r}; its accounts:"
+                f" {self.names.list_accounts(usable)}"
+            )
             raise Refusal("NOT_ENTITLED", text)
         return account_id
 

@@ -22,7 +22,11 @@ _ALWAYS: Final = (
     "INTERNAL", "UNAVAILABLE",
 )  # fmt: skip
 _OF_LOGINS: Final = ("UNKNOWN_CREDENTIALS", "CLOCK_SKEW", "TOO_MANY_REQUESTS")
-_BASES: Final = {"OrderEntry": "LinkedOrder"}  # A schema shares the descriptions of its base.
+_BASES: Final = {  # A schema shares the descriptions of its bases.
+    "OrderEntry": ("LinkedOrder",),
+    "RiskLimits": ("SessionLimits",),
+    "AccountLimits": ("SessionLimits", "RiskLimits"),
+}
 _REJECTED: Final = "The venue rejected the request. The field `code` contains the reject reason."
 # Both are read at the start, because an upgrade can replace the files while the gateway runs.
 _DESCRIPTIONS: Final = (resources.files("oms.gateways.api") / "descriptions.toml").read_bytes()
@@ -53,8 +57,9 @@ def describe(routes: tuple[Route, ...]) -> Json:
             kinds.append(route.takes)
     _, schemas = msgspec.json.schema_components(list(dict.fromkeys(kinds)), ref_template=_REF)
     for name, schema in schemas.items():
-        inherited = texts.schemas.get(_BASES.get(name, ""), {})
-        own = texts.common | inherited | texts.schemas.get(name, {})
+        own = dict(texts.common)
+        for source in (*_BASES.get(name, ()), name):
+            own |= texts.schemas.get(source, {})
         for field, of in schema["properties"].items():
             of["description"] = _declared_description(of) or own.get(field, "")
     asked = {route.takes for route in routes}

@@ -7,6 +7,7 @@ This file is generated from the definitions in oms/admin/defined by `make refere
 
 from collections.abc import Mapping, Sequence
 from decimal import Decimal
+from typing import Literal
 
 from oms.admin.defined.controls import Kill, Restrict, SetSelfTrade, Unkill
 from oms.admin.defined.instruments import (
@@ -91,14 +92,15 @@ class Administrator(Performer):
         participant: str | None = None,
         cash: str | int | Decimal = "0",
         shares: Mapping[str, str | int | Decimal] | None = None,
-        short_limit: int = 0,
+        short_limit: int | None = None,
         password: str | None = None,
         cancel_on_disconnect: bool = False,
     ) -> TraderAdded:
         """Add a user with an account of its own, and with cash and shares.
 
         The participant is added too if it does not exist. The user gets a session for each protocol
-        of the venue. A generated password is shown only once.
+        of the venue. A generated password is shown only once. The account's limits are those of an
+        account that is added with `add_account`.
 
         The equivalent command is `oms admin trader add`.
 
@@ -152,13 +154,17 @@ class Administrator(Performer):
         *,
         participant: str,
         cash: str | int | Decimal = "0",
-        max_order_qty: int = 1000000,
-        max_order_value: str | int | Decimal = "1000000000",
-        long_limit: int = 1099511627776,
-        short_limit: int = 0,
+        max_order_qty: int | None = None,
+        max_order_value: str | int | Decimal | None = None,
+        long_limit: int | None = None,
+        short_limit: int | None = None,
         name: str = "",
     ) -> AccountAdded:
         """Add an account for a participant.
+
+        An omitted size or position limit follows the venue's default, if one has been set with
+        `set_risk` (account: default). Otherwise, the account gets its own limit: 1,000,000 shares
+        and a value of 1,000,000,000 for one order, any long position, and no short position.
 
         The equivalent command is `oms admin account add`.
 
@@ -174,7 +180,7 @@ class Administrator(Performer):
             short_limit: The maximum short position in each instrument (0: no short position), in
                 shares. If an instrument has fractional quantities, the limit counts its smallest
                 unit instead.
-            name: A name of up to 32 characters, for FIX and `oms admin` (default: none).
+            name: A name of up to 32 characters, for FIX and administration (default: none).
 
         Returns:
             The `AccountAdded`.
@@ -198,7 +204,7 @@ class Administrator(Performer):
         accounts: Sequence[str] = (),
         password: str | None = None,
         cancel_on_disconnect: bool = False,
-        role: str | None = None,
+        role: Literal["admin", "risk", "read"] | None = None,
         participant: str | None = None,
     ) -> UserAdded:
         """Add a user with sessions and permissions on accounts.
@@ -358,9 +364,9 @@ class Administrator(Performer):
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
         time_digits: int | None = None,
-        version: str | None = None,
+        version: Literal["4.4", "4.2", "either"] | None = None,
         name: str,
-        protocol: str = "fix",
+        protocol: Literal["fix", "ouch"] = "fix",
     ) -> SessionAdded:
         """Add a session for a user.
 
@@ -413,7 +419,7 @@ class Administrator(Performer):
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
         time_digits: int | None = None,
-        version: str | None = None,
+        version: Literal["4.4", "4.2", "either"] | None = None,
         name: str | None = None,
     ) -> Result:
         """Change a session's settings.
@@ -423,7 +429,7 @@ class Administrator(Performer):
         The equivalent command is `oms admin session set`.
 
         Args:
-            session: The session's name or number, as listed by `oms admin show directory`.
+            session: The session's name or number, as listed by `directory`.
             account: The default account, for orders that specify none.
             cancel_on_disconnect: Whether the session's open orders are canceled when it is logged
                 out. A new session keeps them.
@@ -549,7 +555,7 @@ class Administrator(Performer):
         }
         return self._perform(Transfer, values)
 
-    def bust(self, match_id: int) -> Result:
+    def bust(self, match_id: int | str) -> Result:
         """Bust a trade of the current trading day.
 
         The trade's cash, shares and fees are returned. Its orders are not reopened.
@@ -557,7 +563,7 @@ class Administrator(Performer):
         The equivalent command is `oms admin bust`.
 
         Args:
-            match_id: The trade's match ID, as printed by `oms log events --fills`.
+            match_id: The trade's match ID, as listed by `oms log events --fills`.
 
         Returns:
             The `Result`.
@@ -606,12 +612,13 @@ class Administrator(Performer):
         schedule: int,
         *,
         to: str,
-        maker: str | int | Decimal = "0",
-        taker: str | int | Decimal = "0",
+        maker: str | int | Decimal | None = None,
+        taker: str | int | Decimal | None = None,
     ) -> Result:
         """Add a fee schedule, or change its rates.
 
-        The rates apply to new orders. Open orders keep their rates.
+        The rates apply to new orders. Open orders keep their rates. An omitted rate keeps its
+        value, and is 0 in a new schedule.
 
         The equivalent command is `oms admin fees set`.
 
@@ -726,10 +733,9 @@ class Administrator(Performer):
             max_exposure: The maximum total value of open orders, in the venue's first currency (0:
                 no limit).
             order_rate: The rate limit, in requests per rate window (0: no limit).
-            cancel_reserve: With order_rate: how many of its requests are reserved for cancels
-                (default: 0).
-            rate_window_ms: With order_rate: the length of the rate window in milliseconds (default:
-                1000).
+            cancel_reserve: How many requests of the rate limit are reserved for cancels (new rate
+                limit: 0).
+            rate_window_ms: The length of the rate window in milliseconds (new rate limit: 1000).
             duplicate_window_ms: Reject an order that repeats another within this many milliseconds
                 (0: no check).
             short_sale: Whether short sales are allowed.
@@ -766,7 +772,11 @@ class Administrator(Performer):
         }
         return self._perform(SetRisk, values)
 
-    def kill(self, scope: str, name: str = "") -> Result:
+    def kill(
+        self,
+        scope: Literal["venue", "user", "account", "instrument"],
+        name: str = "",
+    ) -> Result:
         """Turn on a kill switch, which rejects new orders.
 
         Replace requests are also rejected. Open orders stay in the book and can be canceled.
@@ -783,7 +793,11 @@ class Administrator(Performer):
         values = {"scope": scope, "name": name}
         return self._perform(Kill, values)
 
-    def unkill(self, scope: str, name: str = "") -> Result:
+    def unkill(
+        self,
+        scope: Literal["venue", "user", "account", "instrument"],
+        name: str = "",
+    ) -> Result:
         """Turn off a kill switch.
 
         For an account, this also clears a trip by a daily limit. Raise that limit first, or the
@@ -845,8 +859,17 @@ class Administrator(Performer):
         }
         return self._perform(Restrict, values)
 
-    def set_self_trade(self, account: str, mode: str, *, group: int = 0) -> Result:
+    def set_self_trade(
+        self,
+        account: str,
+        mode: Literal["none", "newest", "oldest", "both", "decrement"],
+        *,
+        group: int = 0,
+    ) -> Result:
         """Set an account's self-trade prevention mode.
+
+        The mode and the group are replaced together, so an omitted group removes the account from
+        its group.
 
         The equivalent command is `oms admin self-trade`.
 
@@ -868,7 +891,7 @@ class Administrator(Performer):
         user: str | None = None,
         account: str | None = None,
         symbol: str | None = None,
-        side: str | None = None,
+        side: Literal["BUY", "SELL"] | None = None,
         everything: bool = False,
     ) -> Result:
         """Cancel all open orders that match the given options.
@@ -880,7 +903,8 @@ class Administrator(Performer):
             account: Cancel only this account's orders.
             symbol: Cancel only orders in this instrument.
             side: Cancel only orders on this side: BUY or SELL.
-            everything: Cancel every order in the venue, if no other option is given.
+            everything: Cancel every order in the venue. It cannot be combined with a narrower
+                scope.
 
         Returns:
             The `Result`.
@@ -894,13 +918,13 @@ class Administrator(Performer):
         }
         return self._perform(Cancel, values)
 
-    def cancel_order(self, order_id: int) -> Result:
+    def cancel_order(self, order_id: int | str) -> Result:
         """Cancel one open order.
 
         The equivalent command is `oms admin cancel-order`.
 
         Args:
-            order_id: The order's ID, as listed by `oms admin show orders`.
+            order_id: The order's ID, as listed by `orders`.
 
         Returns:
             The `Result`.
@@ -908,7 +932,16 @@ class Administrator(Performer):
         values = {"order_id": order_id}
         return self._perform(CancelOrder, values)
 
-    def set_phase(self, symbol: str, phase: str, *, seconds: float = 0.0) -> Result:
+    def set_phase(
+        self,
+        symbol: str,
+        phase: Literal[
+            "PRE_OPEN", "OPENING_AUCTION", "CONTINUOUS", "VOLATILITY_AUCTION", "CLOSING_AUCTION",
+            "HALTED", "CANCEL_ONLY", "CLOSED",
+        ],
+        *,
+        seconds: float = 0.0,
+    ) -> Result:
         """Set the trading phase of one instrument or of all.
 
         The equivalent command is `oms admin phase`.
@@ -930,7 +963,7 @@ class Administrator(Performer):
         """Start a trading day.
 
         Every session's outgoing sequence numbers restart at 1. Orders are collected but not matched
-        until you open the market with `oms admin phase all CONTINUOUS`.
+        until you open the market with `set_phase` (symbol: all, phase: CONTINUOUS).
 
         The equivalent command is `oms admin day start`.
 
@@ -966,7 +999,10 @@ class Administrator(Performer):
         price_collar_ticks: int | None = None,
         market_collar_bps: int | None = None,
         market_collar_ticks: int | None = None,
-        phase: str | None = None,
+        phase: Literal[
+            "PRE_OPEN", "OPENING_AUCTION", "CONTINUOUS", "VOLATILITY_AUCTION", "CLOSING_AUCTION",
+            "HALTED", "CANCEL_ONLY", "CLOSED",
+        ] | None = None,
         currency: str | None = None,
         decimals: int = 0,
     ) -> InstrumentAdded:
@@ -1025,7 +1061,8 @@ class Administrator(Performer):
         """Change an instrument's tick size, lot size or collars.
 
         This command also sets the reference price. Omitted options keep their values, and open
-        orders are not affected. --tick-size replaces the instrument's tick table.
+        orders are not affected. tick_size replaces the instrument's tick table. A collar in basis
+        points replaces the same collar in ticks, and the reverse.
 
         The equivalent command is `oms admin instrument set`.
 
@@ -1152,6 +1189,8 @@ class Administrator(Performer):
         seconds: float = 0.0,
     ) -> Result:
         """Set the price bands that trigger a volatility auction.
+
+        Both bands and the duration are replaced together, so an omitted band is removed.
 
         The equivalent command is `oms admin bands`.
 

@@ -42,6 +42,8 @@ def to_currency_rate(text: str, what: str) -> int:
 def _scaled(text: str, what: str, scale: int) -> int:
     try:
         number = Decimal(text)
+        if not number.is_finite():
+            raise ValueError(f"{what}: {text!r} is not a decimal number")
         if number and number.adjusted() > _DIGITS_MAX:
             raise ValueError(f"{what}: the number is out of range")
         scaled = number.scaleb(scale, _EXACT)
@@ -60,6 +62,11 @@ def to_rate(text: str, what: str) -> int:
     if rest:
         raise ValueError(f"{what}: {text!r} is not a multiple of 0.001")
     return rate
+
+
+def rate_text(rate: int) -> str:
+    """Return a fee rate in basis points. It is the inverse of `to_rate`."""
+    return to_text(rate * 10, places=0).replace(",", "")
 
 
 def to_text(units: int, places: int = 2) -> str:

@@ -1,7 +1,7 @@
 """Declares and inspects the fields of operations, and validates input against them.
 
 A field is annotated with `described`. Messages name a field as the command line does, for example
-`--order-rate`, and `with_field_names` rewords them for the callers that have no command line.
+`--order-rate`, and `interfaces.py` rewords them for the callers that have no command line.
 """
 
 import functools
@@ -12,19 +12,21 @@ import shlex
 import typing
 from collections.abc import Mapping
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Final, TypeVar
 
 import msgspec
 from msgspec import Meta
 
-from oms.admin.invalid import InvalidField, wrong
+from oms.admin.invalid import InvalidField, of_item, wrong
 from oms.admin.operation import Definition, Operation, Query
 
 U32_MAX: Final = (1 << 32) - 1
 I64_MAX: Final = (1 << 63) - 1
 TEXT_LENGTH_MAX: Final = 1_024  # This applies to every string, and exceeds every valid value.
+DIGITS: Final = "^[0-9]{1,20}$"  # An integer can also be given as a string of this form.
 _EXAMPLE: Final = "Example: "
-_OPTION: Final = re.compile(r"`[^`]*`|'[^']*'|--[a-z][a-z-]*")
+_OPTION: Final = re.compile(r"`[^`]*`|(?<!\w)'[^']*'|--[a-z][a-z-]*")
 _FIELD_IN_MESSAGE: Final = re.compile(r"at `\$\.(\w+)|field `([^`]*)`")
 
 _D = TypeVar("_D", bound=Definition)
@@ -47,18 +49,25 @@ def described(
         ge: The lowest value of a number.
         le: The highest value of a number.
         flags: The command-line spellings, if they do not follow from the field's name.
-        choices: The usual values, which a form can offer. `plan` validates the value.
-        is_decimal: Whether the string is a decimal number, for which Python accepts numbers too.
+        choices: The values of a closed choice. `plan` validates the value, and may accept other
+            spellings of them.
+        is_decimal: Whether the string is a decimal number, which can also be given as an integer.
         is_secret: Whether the value must stay out of logs, fingerprints and command lines.
     """
     schema: dict[str, object] = {"format": "password", "writeOnly": True} if is_secret else {}
+    if choices:
+        schema["enum"] = list(choices)
     return Meta(
         description=text,
         ge=ge,
         le=le,
-        examples=list(choices) or None,
         extra_json_schema=schema or None,
-        extra={"flags": flags, "is_decimal": is_decimal, "is_secret": is_secret},
+        extra={
+            "flags": flags,
+            "is_decimal": is_decimal,
+            "is_secret": is_secret,
+            "choices": choices,
+        },
     )
 
 
@@ -75,6 +84,7 @@ class Field:
     flags: tuple[str, ...]
     is_decimal: bool
     is_secret: bool
+    choices: tuple[str, ...]
 
     @property
     def is_required(self) -> bool:
@@ -98,7 +108,7 @@ def _field(kind: type[Definition], info: msgspec.structs.FieldInfo) -> Field:
     flags = meta.extra["flags"] or ("--" + info.name.replace("_", "-"),)
     return Field(
         info.name, base, meta, is_optional, default, info.name in kind.about.arguments, flags,
-        meta.extra["is_decimal"], meta.extra["is_secret"],
+        meta.extra["is_decimal"], meta.extra["is_secret"], meta.extra["choices"],
     )  # fmt: skip
 
 
@@ -135,6 +145,10 @@ def with_field_names(kind: type[Definition], text: str) -> str:
 
 def parse(kind: type[_D], values: Mapping[str, object], *, is_text: bool = False) -> _D:
     """Validate input. With `is_text`, numbers and booleans are strings. Raises: InvalidField."""
+    values = dict(values)
+    for field in fields_of(kind):
+        if values.get(field.name) is not None:
+            values[field.name] = _in_declared_type(field, values[field.name])
     try:
         parsed = msgspec.convert(values, kind, strict=not is_text)
     except (msgspec.ValidationError, UnicodeError) as error:
@@ -148,6 +162,33 @@ def parse(kind: type[_D], values: Mapping[str, object], *, is_text: bool = False
     return parsed
 
 
+def _in_declared_type(field: Field, value: object) -> object:
+    """Convert a string of digits to an integer, and an exact number to a decimal string."""
+    if field.kind is int and isinstance(value, str):
+        if not re.fullmatch(DIGITS, value):
+            why = "it must be an integer, or a string of up to 20 digits"
+            raise wrong(f"invalid {field.name}", why, field.name)
+        return int(value)
+    if not field.is_decimal:
+        return value
+    if field.kind is str:
+        return _decimal_text(field.name, value)
+    if not isinstance(value, Mapping):
+        return value
+    texts = {}
+    for key, item in value.items():
+        with of_item(str(key)):
+            texts[key] = _decimal_text(field.name, item)
+    return texts
+
+
+def _decimal_text(name: str, value: object) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int | Decimal):
+        why = 'it must be exact: a decimal string such as "10.5", an integer, or a Python Decimal'
+        raise wrong(f"invalid {name}", why, name)
+    return value if isinstance(value, str) else str(Decimal(value))
+
+
 def _check_texts(name: str, value: object) -> None:
     texts = [*value, *value.values()] if isinstance(value, dict) else value
     for text in texts if isinstance(texts, list) else [texts]:
@@ -157,10 +198,14 @@ def _check_texts(name: str, value: object) -> None:
             raise wrong(f"invalid {name}", "it is not valid Unicode", name)
 
 
-def reworded(kind: type[Definition], error: InvalidField) -> InvalidField:
-    """Return the error with the names of fields instead of command-line options."""
-    what, why = (with_field_names(kind, text) for text in (error.what, error.why))
-    return wrong(what, why, error.field)
+def nothing_named(definition: Definition, *, besides: tuple[str, ...] = ()) -> InvalidField:
+    """Return the error for an operation that was given nothing to change."""
+    options = [
+        field.flags[0].partition("/")[0]
+        for field in fields_of(type(definition))
+        if not field.is_argument and field.name not in besides
+    ]
+    return wrong("no change was specified", f"at least one of {', '.join(options)} is required")
 
 
 def public_values(definition: Definition) -> dict[str, object]:

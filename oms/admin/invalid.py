@@ -14,9 +14,11 @@ class InvalidField(InvalidArgument):
 
     Attributes:
         field: The name of the field. It is empty if the mistake concerns no single field.
+        item: The key of the invalid item, if the field is a mapping. Otherwise, it is None.
     """
 
     field: str = ""
+    item: str | None = None
 
 
 def wrong(what: str, why: str, field: str = "") -> InvalidField:
@@ -30,9 +32,14 @@ def wrong(what: str, why: str, field: str = "") -> InvalidField:
     return error
 
 
-def nothing_named(words: str) -> InvalidField:
-    why = f"at least one option is required; `oms admin {words} --help` lists the options"
-    return wrong("no change was specified", why)
+@contextlib.contextmanager
+def of_item(key: str) -> Iterator[None]:
+    """Record in an InvalidField which item of a mapping it concerns."""
+    try:
+        yield
+    except InvalidField as error:
+        error.item = key
+        raise
 
 
 @contextlib.contextmanager

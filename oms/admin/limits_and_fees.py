@@ -70,8 +70,8 @@ def fee_schedules(
         if schedule.to not in account_ids:
             msg = f"{what}, to: there is no account {schedule.to!r} to receive the fees"
             raise ValueError(msg)
-        maker = _fee_rate(schedule.maker, f"{what}, maker")
-        taker = _fee_rate(schedule.taker, f"{what}, taker")
+        maker = fee_rate(schedule.maker, f"{what}, maker")
+        taker = fee_rate(schedule.taker, f"{what}, taker")
         made.append(ac.SetFees(*UNSIGNED, number, 0, maker, taker, account_ids[schedule.to]))
     for account in accounts:
         number = account.fee_schedule
@@ -82,7 +82,7 @@ def fee_schedules(
     return made
 
 
-def _fee_rate(text: str, what: str) -> int:
+def fee_rate(text: str, what: str) -> int:
     rate = to_rate(text, what)
     if abs(rate) > FEE_RATE_MAX:
         msg = f"{what}: a fee or rebate must be at most {FEE_RATE_MAX // 1_000} basis points"

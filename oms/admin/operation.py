@@ -47,6 +47,7 @@ class About:
         arguments: The fields that are positional, in order. The other fields are options.
         role: The least role that can use it. The engine checks each command as well.
         is_destructive: Whether a user interface should ask for confirmation.
+        withdraws_by: The field whose negative values need a confirmation as well.
         local_only: Why gateways do not offer it. It is empty if they do.
     """
 
@@ -56,6 +57,7 @@ class About:
     arguments: tuple[str, ...] = ()
     role: Role = Role.ADMIN
     is_destructive: bool = False
+    withdraws_by: str = ""
     local_only: str = ""
 
     @property

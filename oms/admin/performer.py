@@ -1,7 +1,6 @@
 """Performs operations and queries for the venue's owner, through the administrator's session."""
 
 from collections.abc import Callable, Mapping, Sequence
-from decimal import Decimal
 from typing import Final, Protocol, TypeVar
 
 import msgspec
@@ -11,7 +10,7 @@ from oms.admin.defined.keys import AddApiKey
 from oms.admin.defined.limits import trip_line
 from oms.admin.defined.money import Posted, Posting
 from oms.admin.defined.trading import StartDay
-from oms.admin.invalid import InvalidField
+from oms.admin.interfaces import Interface
 from oms.admin.names import BLANKS, Names
 from oms.admin.operation import (
     ApiSecrets,
@@ -24,6 +23,7 @@ from oms.admin.operation import (
     Result,
 )
 from oms.admin.session import AdminRejected, AdminSession
+from oms.errors import QuorateError
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.reasons import RejectReason
@@ -121,14 +121,17 @@ class Performer:
 
     def _perform(self, kind: type[Operation[_R]], values: Mapping[str, object]) -> _R:
         try:
-            return self.perform(_parse(kind, values))
-        except InvalidField as error:
-            raise fields.reworded(kind, error) from None
+            return Interface.PYTHON.result(kind, self.perform(_parse(kind, values)))
+        except QuorateError as error:
+            raise Interface.PYTHON.error(kind, error) from None
 
     def _ask(
         self, kind: type[Query[_A]], values: Mapping[str, object], *, linearizable: bool
     ) -> _A:
-        return self.ask(_parse(kind, values), linearizable=linearizable)
+        try:
+            return self.ask(_parse(kind, values), linearizable=linearizable)
+        except QuorateError as error:
+            raise Interface.PYTHON.error(kind, error) from None
 
 
 def _parse(kind: type[_D], values: Mapping[str, object]) -> _D:
@@ -137,15 +140,8 @@ def _parse(kind: type[_D], values: Mapping[str, object]) -> _D:
     for field in fields.fields_of(kind):
         value = values[field.name]
         if value is not None or field.is_required:
-            given[field.name] = _decimal_text(value) if field.is_decimal else value
+            given[field.name] = value
     return fields.parse(kind, given)
-
-
-def _decimal_text(value: object) -> object:
-    """Convert exact numbers to text. A float stays, and is rejected because it is not exact."""
-    if isinstance(value, Mapping):
-        return {key: _decimal_text(item) for key, item in value.items()}
-    return str(value) if isinstance(value, int | Decimal) else value
 
 
 class _Sending:
@@ -209,7 +205,7 @@ class _Sending:
             return ()
         accounts = self._session.read(link.GetDirectory(), views.Directory).accounts
         name = accounts[last.account_id - 1].firm.strip(BLANKS)
-        hint = f"to clear the trip, run `oms admin unkill account {name}`"
+        hint = f"to clear the trip, use `oms admin unkill account {name}`"
         return f"account {name} is {trip}", hint
 
 

@@ -83,7 +83,7 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "client_order_ids_max": "must not be below the current capacity or above the maximum",
     "rate": "must be in range, and must be 1 for the first currency",
     "call_ns": "the duration must be in range, and is only allowed for an auction phase",
-    "amount": "must not be 0, or more than an account or the venue can hold",
+    "amount": "must not be 0, and must not exceed what an account or the venue can hold",
     "cost": "must be in range, and is not allowed for a withdrawal",
     "to_account_id": "must differ from the source account, and is only allowed for a transfer",
 }
@@ -120,7 +120,7 @@ def explain(
             )
         ]
     elif field:
-        said = [f"{field.replace('_', ' ')}: {_FIELDS.get(field, 'out of range')}"]
+        said = [f"{field_of(field)}: {_FIELDS.get(field, 'out of range')}"]
     elif directory is not None and account is not None:
         said = [_free(command, directory, account)]
     elif directory is not None:

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.admin import fields
+from oms.admin.interfaces import Interface
 from oms.admin.operation import Definition, Query
 from oms.admin.operations import OPERATIONS, QUERIES
 
@@ -30,6 +31,7 @@ This file is generated from the definitions in oms/admin/defined by `make refere
 
 from collections.abc import Mapping, Sequence
 from decimal import Decimal
+from typing import Literal
 
 '''
 _CLASS: Final = '''
@@ -98,7 +100,18 @@ def _listed(start: str, items: list[str], end: str) -> list[str]:
     indent = start[: len(start) - len(start.lstrip())]
     if len(line) <= _WIDTH:
         return [line]
-    return [start, *(f"{indent}    {item}," for item in items), indent + end]
+    lines = [line for item in items for line in _item_lines(item, f"{indent}    ")]
+    return [start, *lines, indent + end]
+
+
+def _item_lines(item: str, indent: str) -> list[str]:
+    """Return an item on one line, or with the values of its Literal on lines of their own."""
+    if len(line := f"{indent}{item},") <= _WIDTH:
+        return [line]
+    head, _, rest = item.partition("[")
+    values, _, tail = rest.partition("]")
+    depth = len(indent) + 4
+    return [f"{indent}{head}[", *_wrapped(f"{values},", depth, depth), f"{indent}]{tail},"]
 
 
 def _parameter(field: fields.Field) -> str:
@@ -107,6 +120,10 @@ def _parameter(field: fields.Field) -> str:
         annotation, default = "Sequence[str]", "()"
     elif field.kind == dict[str, str]:
         annotation, default = f"Mapping[str, {_AMOUNT}] | None", "None"
+    elif field.choices:
+        annotation = "Literal[" + ", ".join(f'"{one}"' for one in field.choices) + "]"
+    elif field.kind is int and field.name.endswith("_id"):
+        annotation = "int | str"  # The REST API and the reports return IDs as strings.
     else:
         assert isinstance(field.kind, type)
         annotation = _AMOUNT if field.is_decimal else field.kind.__name__
@@ -115,10 +132,10 @@ def _parameter(field: fields.Field) -> str:
 
 
 def _docstring(kind: type[Definition], *, is_query: bool) -> Iterator[str]:
-    summary, *paragraphs = fields.description(kind).split("\n\n")
+    summary, *paragraphs = Interface.PYTHON.text(kind, fields.description(kind)).split("\n\n")
     paragraphs.append(f"The equivalent command is `oms admin {kind.about.words}`.")
     arguments = [
-        f"{field.name}: {fields.with_field_names(kind, field.meta.description or '')}"
+        f"{field.name}: {Interface.PYTHON.text(kind, field.meta.description or '')}"
         for field in fields.fields_of(kind)
     ]
     arguments += [_LINEARIZABLE] * is_query

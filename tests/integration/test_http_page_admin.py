@@ -77,7 +77,28 @@ def administer(page, url, world):
     page.wait(lambda: page.text("#outcome").startswith("deposited 7"))
     assert world.cash() == before + 12
 
+    fill(page, account="A1", amount="-2")
+    page.run("apply.click()")
+    page.wait(lambda: page.text("#confirmWhat") == "Withdraw from an account.")
+    assert world.cash() == before + 12
+    page.press("#confirm [value=yes]", 10)
+    page.wait(lambda: page.text("#outcome").startswith("withdrew 2"))
+
+    choose(page, "set-risk")
+    fill(page, user="default", order_rate="7000")
+    page.run("apply.click()")
+    for view, text in (
+        ("Settings", "Order rate: 7000"),
+        ("Sessions", "7,000 in 1,000 ms"),
+        ("Limits", "Rate limit"),
+        ("Instruments", "Tick size: 0.01"),
+    ):
+        show(page, view)
+        page.wait(lambda text=text: text in page.run("return overview.textContent"))
+
     choose(page, "add-trader")
+    fill(page, name=MARKUP, shares="OAK=1,000")
+    assert not page.run("return perform.checkValidity()")
     fill(page, name=MARKUP, account="X1", shares="OAK=3, ELM=4")
     page.run("apply.click()")
     page.wait(lambda: "Password: " in page.text("#outcome"))

@@ -27,6 +27,40 @@ class DirectoryAccount(msgspec.Struct, frozen=True, kw_only=True):
     participant: str
 
 
+class SessionLimits(msgspec.Struct, frozen=True, kw_only=True):
+    """The risk limits of a session. A limit that is not set is null."""
+
+    max_open_orders: str | None
+    order_rate: str | None
+    rate_window_ms: str | None
+    cancel_reserve: str | None
+
+
+class RiskLimits(SessionLimits, frozen=True, kw_only=True):
+    """The risk limits that an account can have. A limit that is not set is null."""
+
+    max_order_qty: str | None
+    max_order_value: str | None
+    long_limit: str | None
+    short_limit: str | None
+    max_exposure: str | None
+    duplicate_window_ms: str | None
+    max_day_loss: str | None
+    max_day_value: str | None
+    max_day_fills: str | None
+    may_sell_short: bool
+
+
+class FixSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """The settings that only a FIX session has."""
+
+    version: str | None
+    time_digits: int | None
+    reset_seq_on_logon: bool
+    drop_copy: bool
+    keep_user_tags: bool
+
+
 class DirectorySession(msgspec.Struct, frozen=True, kw_only=True):
     """A user's session for one protocol."""
 
@@ -36,6 +70,11 @@ class DirectorySession(msgspec.Struct, frozen=True, kw_only=True):
     is_logged_in: bool
     is_killed: bool
     live_orders: int
+    account: str | None
+    cancel_on_disconnect: bool
+    fix: FixSettings | None
+    limits: SessionLimits
+    follows: list[str]
 
 
 class DirectoryUser(msgspec.Struct, frozen=True, kw_only=True):
@@ -46,20 +85,51 @@ class DirectoryUser(msgspec.Struct, frozen=True, kw_only=True):
     roles: list[str]
     accounts: dict[str, list[str]]
     sessions: list[DirectorySession]
+    shares_client_order_ids_of: str | None
 
 
 class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):
-    """An instrument's trading state."""
+    """An instrument's trading state and parameters."""
 
     symbol: str
     currency: str
     phase: str
     is_killed: bool
     restrictions: list[str]
+    decimals: int
+    lot_size: str
+    tick_size: str | None
+    tick_table: str | None
+    reference_price: str | None
+    last_price: str | None
+    price_collar_bps: str | None
+    price_collar_ticks: str | None
+    market_collar_bps: str | None
+    market_collar_ticks: str | None
+    split_ratio: str
+
+
+class FeeSchedule(msgspec.Struct, frozen=True, kw_only=True):
+    """A fee schedule."""
+
+    schedule: int
+    to: str | None
+    maker: str
+    taker: str
+
+
+class VenueSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """The settings that belong to no single instrument, account or user."""
+
+    account_defaults: RiskLimits
+    session_defaults: SessionLimits
+    fee_schedules: list[FeeSchedule]
+    currency_rates: dict[str, str]
+    tick_tables: dict[str, list[str]]
 
 
 class VenueDirectory(msgspec.Struct, frozen=True, kw_only=True):
-    """The venue's state, instruments, participants, accounts and users."""
+    """The venue's state, settings, instruments, participants, accounts and users."""
 
     trading_date: str
     is_day_open: bool
@@ -70,6 +140,7 @@ class VenueDirectory(msgspec.Struct, frozen=True, kw_only=True):
     participants: list[str]
     accounts: list[DirectoryAccount]
     users: list[DirectoryUser]
+    settings: VenueSettings
     seq: str
 
 
@@ -94,26 +165,14 @@ class AccountPage(msgspec.Struct, frozen=True, kw_only=True):
     next: str | None
 
 
-class AccountLimits(msgspec.Struct, frozen=True, kw_only=True):
-    """The risk limits of an account. A limit that is not set is null."""
+class AccountLimits(RiskLimits, frozen=True, kw_only=True):
+    """The risk limits and the fee schedule of an account. A limit that is not set is null."""
 
     account: str
     is_killed: bool
-    max_order_qty: str | None
-    max_order_value: str | None
-    long_limit: str | None
-    short_limit: str | None
-    max_open_orders: str | None
-    max_exposure: str | None
-    order_rate: str | None
-    rate_window_ms: str | None
-    cancel_reserve: str | None
-    duplicate_window_ms: str | None
-    max_day_loss: str | None
-    max_day_value: str | None
-    max_day_fills: str | None
-    may_sell_short: bool
     restrictions: dict[str, list[str]]
+    follows: list[str]
+    fee_schedule: int | None
 
 
 class LimitsPage(msgspec.Struct, frozen=True, kw_only=True):

@@ -6,6 +6,7 @@ operation's definition. The OpenAPI document carries them on to the console's fo
 
 import functools
 import hashlib
+import operator
 import os
 import re
 from typing import Annotated, Final
@@ -14,6 +15,7 @@ import msgspec
 from msgspec import Meta
 
 from oms.admin import fields
+from oms.admin.interfaces import Interface
 from oms.admin.operation import Operation, Result
 from oms.admin.operations import OPERATIONS
 from oms.errors import QuorateError
@@ -91,10 +93,13 @@ def _route(kind: type[Operation[Result]], performer: Performer | None) -> Route:
             raise refusals.of_error(kind, error) from None
         assert performer is not None
         performed = await performer.perform(call, operation, key)
-        return Answer(_response(answers, performed, key), is_repeat=performed.answer.is_repeat)
+        response = _response(kind, answers, performed, key)
+        return Answer(response, is_repeat=performed.answer.is_repeat)
 
-    handle.__doc__ = fields.description(kind)
+    handle.__doc__ = Interface.REST.text(kind, fields.description(kind))
     extension = {"group": about.group, "roles": list(roles), "is_destructive": about.is_destructive}
+    if about.withdraws_by:
+        extension["withdraws_by"] = about.withdraws_by
     return Route(
         "POST", PREFIX + about.name, handle, answers, takes=takes, parameters=KeyInQuery,
         problems=refusals.PROBLEMS, roles=roles, headers=(_KEY_PARAMETER,),
@@ -128,17 +133,27 @@ def _request_type(kind: type[Operation[Result]]) -> type[msgspec.Struct]:
     for field in fields.fields_of(kind):
         if field.name == _POSTING_KEY and field.kind is int:
             continue
-        old = field.meta
-        meta = Meta(
-            description=fields.with_field_names(kind, old.description or ""), ge=old.ge, le=old.le,
-            examples=old.examples, extra_json_schema=old.extra_json_schema,
-        )  # fmt: skip
-        hint = Annotated[field.kind, meta]  # type: ignore[name-defined]
+        text = Interface.REST.text(kind, field.meta.description or "")
+        kinds = [*_json_types(field), *([None] if field.is_optional else [])]
+        hint = Annotated[functools.reduce(operator.or_, kinds), Meta(description=text)]  # type: ignore[valid-type]
         default = msgspec.NODEFAULT if field.is_required else field.default
-        declared.append((field.name, hint | None if field.is_optional else hint, default))
+        declared.append((field.name, hint, default))
     return _struct(
         f"{kind.__name__}Request", f"The request of `{PREFIX}{kind.about.name}`.", declared
     )
+
+
+def _json_types(field: fields.Field) -> list[object]:
+    """Return a field's types. `fields.parse` checks what only their schemas state."""
+    old = field.meta
+    if field.kind == dict[str, str]:  # An error of msgspec would not name the item.
+        items = {"anyOf": [{"type": "string"}, {"type": "integer"}]}
+        return [dict[str, Annotated[object, Meta(extra_json_schema=items)]]]
+    meta = Meta(ge=old.ge, le=old.le, extra_json_schema=old.extra_json_schema)
+    declared = Annotated[field.kind, meta]  # type: ignore[name-defined]
+    if field.kind is int:
+        return [declared, Annotated[str, Meta(extra_json_schema={"pattern": fields.DIGITS})]]
+    return [declared, int] if field.is_decimal else [declared]
 
 
 @functools.cache
@@ -166,9 +181,11 @@ def _struct(
     )  # fmt: skip
 
 
-def _response(kind: type[msgspec.Struct], performed: Performed, key: str) -> msgspec.Struct:
+def _response(
+    kind: type[Operation[Result]], answers: type[msgspec.Struct], performed: Performed, key: str
+) -> msgspec.Struct:
     result, answer = performed
     if result is None:
         result = Result(message="the operation was applied earlier", event_seq=answer.event_seq)
     common = {"is_repeat": answer.is_repeat, "idempotency_key": key, "applied": answer.applied}
-    return kind(**msgspec.structs.asdict(result) | common)
+    return answers(**msgspec.structs.asdict(Interface.REST.result(kind, result)) | common)

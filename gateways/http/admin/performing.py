@@ -27,10 +27,16 @@ from oms.gateways.api.calls import Call
 from oms.gateways.api.logins import Login
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.roles import oversees_all, require_administration, require_role
+from oms.gateways.api.roles import (
+    Role,
+    oversees_all,
+    require_administration,
+    require_role,
+    roles_of,
+)
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
-from oms.gateways.http.admin import refusals
+from oms.gateways.http.admin import refusals, role_errors
 from oms.gateways.http.admin.earlier import directories_before
 from oms.gateways.http.admin.scope import ROLES_FOR, visible_directory
 from oms.messages.commands import Act
@@ -161,7 +167,7 @@ class Performer:
         except InvalidField as error:
             if not refusals.is_about_unknown_party(error):
                 raise
-        raise refusals.outside_role()
+        raise refusals.outside_role(request.operation)
 
     async def _plan(self, request: _Request, directory: Directory) -> Plan[Result]:
         operation, venue = request.operation, self._venue
@@ -208,18 +214,28 @@ class Performer:
         plan, bad_field = self._plans.get(answer.event_seq, (None, ""))
         if answer.reason:
             answer = answer._replace(bad_field=bad_field)
-            payer = await self._payer(plan, answer)
+            account = await self._account_concerned(plan, answer)
             known = None if answer.is_repeat else directory
-            raise refusals.rejected(type(request.operation), answer, plan, known, payer)
+            is_officer = Role.ADMINISTRATOR not in roles_of(request.call.asker)
+            raise refusals.rejected(
+                request.operation, answer, plan, known, account, is_officer=is_officer
+            )
         if plan is not None:
             return Performed(plan.result(answer.event_seq), answer)
         return Performed(await self._recall(request, answer, directory), answer)
 
-    async def _payer(self, plan: Plan[Result] | None, answer: ActAnswer) -> AccountView | None:
-        """Read the account that lacks cash or shares, so that the error can state what it has."""
-        if plan is None or answer.is_repeat or answer.reason != RejectReason.AMOUNT_UNAVAILABLE:
+    async def _account_concerned(
+        self, plan: Plan[Result] | None, answer: ActAnswer
+    ) -> AccountView | None:
+        """Read the account whose present holdings or limits explain a rejection."""
+        if plan is None or answer.is_repeat:
             return None
-        if account_id := refused_commands.payer(plan.commands[answer.applied]):
+        command, account_id = plan.commands[answer.applied], 0
+        if answer.reason == RejectReason.AMOUNT_UNAVAILABLE:
+            account_id = refused_commands.payer(command)
+        elif answer.reason == RejectReason.NOT_TIGHTER:
+            account_id = role_errors.account_of(command)
+        if account_id:
             with contextlib.suppress(Refusal):
                 return (await self._venue.questions.ask(GetAccount(account_id), AccountView))[0]
         return None

@@ -24,17 +24,15 @@ from oms.gateways.api.roles import (
 )
 from oms.gateways.api.text import write_decimal
 from oms.gateways.http.admin import contract as a
-from oms.gateways.http.admin import refusals
+from oms.gateways.http.admin import refusals, settings
 from oms.gateways.http.admin.scope import visible_directory
+from oms.gateways.http.admin.settings import unless_0, unpadded
 from oms.messages import link, views, words
-from oms.messages.enums import CredentialKind, Entitlement, Phase, Protocol, Restriction
+from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.words import MONEY_DIGITS
 
 ROWS_MAX: Final = 200
-_BLANKS: Final = " \0"
-_UNBOUND: Final = 1 << 40  # A basic limit from here on, in shares or currency units, is no limit.
-_MS_DIGITS: Final = 6
 _OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
 
 
@@ -64,7 +62,7 @@ async def _me(call: Call) -> Answer:
         obstacle = refusal.detail
     return Answer(
         a.Me(
-            user=_text(asker.user.name),
+            user=unpadded(asker.user.name),
             participant=_participants(names.directory)[asker.user.participant_id],
             roles=list(roles_of(asker)),
             accounts=_permissions(asker.user, names),
@@ -74,26 +72,28 @@ async def _me(call: Call) -> Answer:
 
 
 async def _directory(call: Call) -> Answer:
-    """Get the venue's state, instruments, participants, accounts and users."""
+    """Get the venue's state, settings, instruments, participants, accounts and users."""
     _admit(call)
     whole, seq = await call.venue.questions.ask(link.GetDirectory(), views.Directory)
     directory = visible_directory(call.asker, whole)
     names, participants = Names(directory, ""), _participants(directory)
     sessions: dict[int, list[a.DirectorySession]] = defaultdict(list)
     for one in directory.sessions:
-        sessions[one.user_id].append(_session(one))
+        sessions[one.user_id].append(settings.of_session(one, names))
     accounts = [
         a.DirectoryAccount(
-            account=names.accounts[one.account_id], code=_text(one.firm),
+            account=names.accounts[one.account_id], code=unpadded(one.firm),
             participant=participants[one.participant_id],
         )
         for one in directory.accounts
     ]  # fmt: skip
+    user_names = {one.user_id: unpadded(one.name) for one in directory.users}
     users = [
         a.DirectoryUser(
-            user=_text(one.name), participant=participants[one.participant_id],
+            user=unpadded(one.name), participant=participants[one.participant_id],
             roles=list(roles_of(Asker(one, 0, one.entitlements))),
             accounts=_permissions(one, names), sessions=sessions[one.user_id],
+            shares_client_order_ids_of=user_names.get(one.names_of),
         )
         for one in directory.users
     ]  # fmt: skip
@@ -102,8 +102,9 @@ async def _directory(call: Call) -> Answer:
             trading_date=str(directory.trading_date), is_day_open=directory.is_day_open,
             is_killed=directory.is_killed, rule_version=directory.rule_version,
             currencies=list(names.currencies.values()),
-            instruments=[_instrument(one, names) for one in directory.instruments],
-            participants=list(participants.values()), accounts=accounts, users=users, seq=str(seq),
+            instruments=[settings.of_instrument(one, names) for one in directory.instruments],
+            participants=list(participants.values()), accounts=accounts, users=users,
+            settings=settings.of_venue(directory, names), seq=str(seq),
         )
     )  # fmt: skip
 
@@ -113,7 +114,7 @@ async def _credentials(call: Call) -> Answer:
     _admit(call, Role.ADMINISTRATOR)
     name = call.expect(UserWanted).user
     users = call.venue.names.directory.users
-    user = next((one for one in users if _text(one.name) == name.upper()), None)
+    user = next((one for one in users if unpadded(one.name) == name.upper()), None)
     if user is None:
         raise Refusal("NOT_FOUND", f"user {name!r} does not exist")
     rows = [
@@ -138,7 +139,7 @@ async def _limits(call: Call) -> Answer:
     account_ids, cursor = _page_of_accounts(call)
     ask = call.venue.questions.ask
     found = [(await ask(link.GetAccount(number), views.AccountView))[0] for number in account_ids]
-    rows = [_limits_of(one, call.venue.names) for one in found]
+    rows = [settings.of_account(one, call.venue.names) for one in found]
     return Answer(a.LimitsPage(limits=rows, next=cursor))
 
 
@@ -158,7 +159,7 @@ async def _orders(call: Call) -> Answer:
             )
             orders = heapq.nsmallest(wanted.limit + 1, orders, key=lambda one: one.order_id)
     visible = visible_directory(call.asker, directory)
-    users = {one.user_id: _text(one.name) for one in visible.users}
+    users = {one.user_id: unpadded(one.name) for one in visible.users}
     owners = {one.session_id: users[one.user_id] for one in visible.sessions}
     rows = [
         _order(one, owners.get(one.session_id), call.venue.names) for one in orders[: wanted.limit]
@@ -210,15 +211,11 @@ def _page_of_accounts(call: Call) -> tuple[list[int], str | None]:
     return page, str(page[-1]) if len(rest) > len(page) else None
 
 
-def _text(padded: str) -> str:
-    return padded.strip(_BLANKS)
-
-
 def _participants(directory: views.Directory) -> dict[int, str]:
     """Return the names by ID. An older node sends no names, and the ID then takes their place."""
     numbers = {one.participant_id: str(one.participant_id) for one in directory.users}
     numbers |= {one.participant_id: str(one.participant_id) for one in directory.accounts}
-    return numbers | {one.participant_id: _text(one.name) for one in directory.participants}
+    return numbers | {one.participant_id: unpadded(one.name) for one in directory.participants}
 
 
 def _permissions(user: views.UserView, names: Names) -> dict[str, list[str]]:
@@ -229,70 +226,17 @@ def _permissions(user: views.UserView, names: Names) -> dict[str, list[str]]:
     }
 
 
-def _restrictions(bits: int) -> list[str]:
-    return [one.name for one in Restriction(bits) if one.name]
-
-
-def _session(view: views.SessionView) -> a.DirectorySession:
-    return a.DirectorySession(
-        session_id=view.session_id, protocol=Protocol(view.protocol).name, name=_text(view.name),
-        is_logged_in=view.is_logged_in, is_killed=view.is_killed, live_orders=view.live_orders,
-    )  # fmt: skip
-
-
-def _instrument(view: views.InstrumentView, names: Names) -> a.DirectoryInstrument:
-    return a.DirectoryInstrument(
-        symbol=_text(view.symbol), currency=names.currencies.get(view.currency_id, ""),
-        phase=Phase(view.phase).name, is_killed=view.is_killed,
-        restrictions=_restrictions(view.restriction),
-    )  # fmt: skip
-
-
-def _limits_of(view: views.AccountView, names: Names) -> a.AccountLimits:
-    def basic(units: int, digits: int = 0) -> str | None:
-        return write_decimal(units, digits) if units < _UNBOUND * 10**digits else None
-
-    limits, day = view.limits or views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0), view.day_limits
-    return a.AccountLimits(
-        account=names.accounts[view.account_id],
-        is_killed=view.is_killed,
-        max_order_qty=basic(view.max_order_qty),
-        max_order_value=basic(view.max_order_value, MONEY_DIGITS),
-        long_limit=basic(view.long_limit),
-        short_limit=basic(view.short_limit),
-        max_open_orders=_unless_0(limits.max_open_orders),
-        max_exposure=_unless_0(limits.max_exposure, MONEY_DIGITS),
-        order_rate=_unless_0(limits.order_rate),
-        rate_window_ms=_unless_0(limits.order_rate and limits.rate_window_ns, _MS_DIGITS),
-        cancel_reserve=_unless_0(limits.cancel_reserve),
-        duplicate_window_ms=_unless_0(limits.duplicate_window_ns, _MS_DIGITS),
-        max_day_loss=_unless_0(day.max_day_loss, MONEY_DIGITS),
-        max_day_value=_unless_0(day.max_day_value, MONEY_DIGITS),
-        max_day_fills=_unless_0(day.max_day_fills),
-        may_sell_short=not limits.short_sale,
-        restrictions={
-            names.label(one.instrument_id).symbol: _restrictions(one.restriction)
-            for one in view.positions
-            if one.restriction
-        },
-    )
-
-
 def _order(view: views.OrderView, user: str | None, names: Names) -> a.OpenOrder:
     symbol, price_scale, quantity_scale = names.label(view.instrument_id)
     return a.OpenOrder(
         order_id=str(view.order_id), account=names.accounts[view.account_id], user=user,
         symbol=symbol, side=words.SIDES[view.side], ord_type=words.ORD_TYPES[view.ord_type],
         time_in_force=words.TIMES_IN_FORCE[view.time_in_force],
-        price=_unless_0(view.price, price_scale),
-        stop_price=_unless_0(view.stop_price, price_scale),
+        price=unless_0(view.price, price_scale),
+        stop_price=unless_0(view.stop_price, price_scale),
         leaves_qty=write_decimal(view.leaves_qty, quantity_scale),
         cum_qty=write_decimal(view.cum_qty, quantity_scale),
     )  # fmt: skip
-
-
-def _unless_0(units: int, digits: int = 0) -> str | None:
-    return write_decimal(units, digits) if units else None
 
 
 def _total(name: str, issued: int, held: int, digits: int = MONEY_DIGITS) -> a.Total:

@@ -2,7 +2,8 @@
 
 from typing import Final
 
-from oms.admin import fields, refused_commands
+from oms.admin import refused_commands
+from oms.admin.interfaces import Interface
 from oms.admin.invalid import InvalidField
 from oms.admin.operation import Definition, Plan, Result
 from oms.bounds import ACT_COMMANDS_MAX
@@ -10,6 +11,7 @@ from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer
 from oms.gateways.api.contract import Fault
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.http.admin import role_errors
 from oms.messages.reasons import RejectReason
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.views import AccountView, Directory
@@ -18,19 +20,17 @@ PROBLEMS: Final = (
     "FORBIDDEN", "ADMINISTRATION_OFF", "IDEMPOTENCY_KEY_USED", "OPERATION_REJECTED",
     "OPERATION_TOO_LARGE", "OUTCOME_UNKNOWN",
 )  # fmt: skip
-_OUTSIDE_ROLE: Final = (
-    "the user's role does not allow this; only the venue's owner can change roles and other users"
-    " who have a role, and a risk officer can only act on the accounts of one participant"
-)
-_NOT_TIGHTER: Final = "a risk officer can only tighten a control, and cannot loosen it"
 
 
 def of_error(kind: type[Definition], error: QuorateError) -> Refusal:
     """Convert an error that was raised before anything was sent."""
-    detail = fields.with_field_names(kind, f"{error.what}: {error.why}")
+    why = error.why.removeprefix(error.what.removeprefix("invalid ") + ": ")  # Name a field once.
+    detail = Interface.REST.text(kind, f"{error.what}: {why}")
     if not isinstance(error, InvalidField):
         return Refusal("OPERATION_REJECTED", detail, applied=0)
     pointer = f"/{error.field}" if error.field else ""
+    if error.item is not None:
+        pointer += "/" + error.item.replace("~", "~0").replace("/", "~1")  # RFC 6901
     return Refusal("MALFORMED", detail, errors=(Fault(pointer, detail),))
 
 
@@ -38,8 +38,11 @@ def is_about_unknown_party(error: InvalidField) -> bool:
     return error.what.startswith(tuple(f"there is no {one} " for one in ("account", "user")))
 
 
-def outside_role() -> Refusal:
-    return Refusal("FORBIDDEN", _OUTSIDE_ROLE, reason=RejectReason.NOT_ADMIN.name, applied=0)
+def outside_role(operation: Definition) -> Refusal:
+    """The error for a risk officer who names an account or user that the role does not cover."""
+    field, text = role_errors.outside_role(operation, is_officer=True)
+    errors = (Fault(f"/{field}", text),)
+    return Refusal("FORBIDDEN", text, errors=errors, reason=RejectReason.NOT_ADMIN.name, applied=0)
 
 
 def out_of_range(kind: type[Definition], command_field: str) -> Refusal:
@@ -61,7 +64,7 @@ def too_many_commands(count: int) -> Refusal:
     return Refusal(
         "OPERATION_TOO_LARGE",
         f"the operation needs {count} commands, but at most {ACT_COMMANDS_MAX} can be applied"
-        " together; nothing was changed, so divide the request or use `oms admin`",
+        " together; nothing was changed, so divide the request",
     )
 
 
@@ -84,24 +87,27 @@ def not_admitted(reason: int, gateway: str) -> Refusal:
 
 
 def rejected(
-    kind: type[Definition],
+    operation: Definition,
     answer: ActAnswer,
     plan: Plan[Result] | None,
     directory: Directory | None,
-    payer: AccountView | None,
+    account: AccountView | None,
+    *,
+    is_officer: bool,
 ) -> Refusal:
     """The error for a rejected command. `plan` is None if another process sent the act."""
-    reason = RejectReason(answer.reason)
-    if reason in {RejectReason.NOT_ADMIN, RejectReason.NOT_TIGHTER}:
-        code = "FORBIDDEN"
-        detail = _OUTSIDE_ROLE if reason is RejectReason.NOT_ADMIN else _NOT_TIGHTER
+    kind, reason, code = type(operation), RejectReason(answer.reason), "FORBIDDEN"
+    field = _field_for(kind, answer.bad_field)
+    if reason is RejectReason.NOT_ADMIN:
+        field, detail = role_errors.outside_role(operation, is_officer=is_officer)
+    elif reason is RejectReason.NOT_TIGHTER:
+        field, detail = role_errors.not_tighter(plan.commands if plan else [], account)
     elif plan is None:
         code, detail = "OPERATION_REJECTED", f"{reason.name}: the first request was rejected"
     else:
         command = plan.commands[answer.applied]
-        why = refused_commands.explain(command, reason, directory, payer, answer.bad_field)
-        code, detail = "OPERATION_REJECTED", fields.with_field_names(kind, why)
-    field = _field_for(kind, answer.bad_field)
+        why = refused_commands.explain(command, reason, directory, account, answer.bad_field)
+        code, detail = "OPERATION_REJECTED", Interface.REST.text(kind, why)
     errors = (Fault(f"/{field}", detail),) if field else ()
     if answer.applied:
         detail += f"; earlier commands were applied: {answer.applied}{_done(plan, answer)}"
@@ -140,5 +146,9 @@ _OTHER_NAMES: Final = {
 
 
 def _field_for(kind: type[Definition], command_field: str) -> str:
-    names = command_field, *_OTHER_NAMES.get(command_field, ())
+    names = (
+        command_field,
+        *_OTHER_NAMES.get(command_field, ()),
+        refused_commands.field_of(command_field),
+    )
     return next((name for name in names if name in kind.__struct_fields__), "")

@@ -7,6 +7,7 @@ import {$, choose, fillTable, make, put} from "./rows.js";
 import {call, learnUser, seen} from "./venue.js";
 
 const AGAIN_MS = 3000, ROWS = 50;
+const SIZE_LIMITS = ["max-order-qty", "max-order-value", "long-limit", "short-limit"];
 let view = "Accounts", cursors = [], next = null, rows = [], directory = null;
 let loadedAt = 0, loads = 0, isLoading = false, formsFor = "";
 
@@ -24,6 +25,38 @@ const isAdministrator = () => seen.me.roles.includes("ADMINISTRATOR");
 const onlyAdministrator = (...offered) => (isAdministrator() ? offered : []);
 const isKilled = (user) => user.sessions.some((one) => one.is_killed);
 
+/** Lists the settings that have a value, except those in `shown`, which have a column of their own. */
+function inList(settings, ...shown) {
+  const isSet = ([name, value]) => !shown.includes(name) && value !== null && value !== false && String(value) !== "";
+  const inText = ([name, value]) => (value === true ? inWords(name) : `${inWords(name)}: ${[value].flat().join(", ")}`);
+  return [Object.entries(settings).filter(isSet).map(inText).join("; "), "listed"];
+}
+function rate({order_rate: requests, rate_window_ms: windowMs, cancel_reserve: reserve}) {
+  if (requests === null) return ["none", "soft"];
+  return [`${grouped(requests)} in ${grouped(windowMs)} ms${reserve ? `, ${grouped(reserve)} for cancels` : ""}`, ""];
+}
+function otherLimits(one) {
+  const restricted = Object.entries(one.restrictions).map(([symbol, names]) => `${symbol} ${names.join(" ")}`);
+  return inList({
+    duplicate_window_ms: one.duplicate_window_ms, max_day_value: one.max_day_value, max_day_fills: one.max_day_fills,
+    no_short_sales: !one.may_sell_short, restrictions: restricted, fee_schedule: one.fee_schedule,
+    follows_default_of: one.follows.filter((name) => SIZE_LIMITS.includes(name)),
+  });
+}
+const sessionsOf = ({users}) => users.flatMap(({user, sessions}) => sessions.map((one) => ({...one, user})));
+/** Each row has a name, the values, and the operation and form that change them. */
+function settingsOf({settings}) {
+  const row = (name, values, ...form) => ({name, values, form});
+  const {may_sell_short: maySellShort, ...ofAccounts} = settings.account_defaults;
+  return [
+    row("Default limits of accounts", {...ofAccounts, no_short_sales: !maySellShort}, "set-risk", {account: "default"}),
+    row("Default limits of sessions", settings.session_defaults, "set-risk", {user: "default"}),
+    ...settings.fee_schedules.map(({schedule, ...fees}) => row(`Fee schedule ${schedule}`, fees, "set-fees", {schedule, to: fees.to})),
+    ...Object.entries(settings.currency_rates).map(([code, value]) => row(`Currency ${code}`, {rate: value}, "set-currency-rate", {code})),
+    ...Object.entries(settings.tick_tables).map(([name, ticks]) => row(`Tick table ${name}`, {rows: ticks}, "set-tick-table", {name})),
+  ];
+}
+
 const views = {
   Accounts: {paged: "accounts", key: (one) => one.account, columns: {
     Account: (one) => one.account,
@@ -36,7 +69,7 @@ const views = {
       ["Deposit", "deposit", {account}], ["Cancel orders", "cancel", {account}], killSwitch(isOn || trip, "account", account),
     ]),
   }},
-  Users: {listed: "users", key: (one) => one.user, columns: {
+  Users: {listed: ({users}) => users, key: (one) => one.user, columns: {
     User: (one) => one.user,
     Participant: (one) => one.participant,
     Role: (one) => inWords((one.roles[0] ?? "").toLowerCase()),
@@ -49,23 +82,48 @@ const views = {
       killSwitch(isKilled(one), "user", one.user),
     )),
   }},
+  Sessions: {listed: sessionsOf, key: (one) => one.session_id, columns: {
+    Session: (one) => String(one.session_id), User: (one) => one.user, Protocol: (one) => one.protocol,
+    "Rate limit": (one) => rate(one.limits), "Open orders": (one) => amount("max_open_orders")(one.limits),
+    Settings(one) {
+      const {accounts, shares_client_order_ids_of: other} = directory.users.find(({user}) => user === one.user);
+      return inList({
+        name: one.name, default_account: one.account, cancel_on_disconnect: one.cancel_on_disconnect, ...one.fix,
+        permissions: Object.entries(accounts).map(([account, rights]) => `${account} (${rights.join(" ").toLowerCase()})`),
+        client_order_ids_of: other,
+      });
+    },
+    " ": actions((one) => onlyAdministrator(
+      ["Change", "set-session", {session: one.session_id}], ["Limits", "set-risk", {user: one.user}],
+      ["Credentials", "revoke-credential", {user: one.user}],
+    )),
+  }},
   Limits: {paged: "limits", key: (one) => one.account, columns: {
     Account: (one) => one.account,
     "Order quantity": amount("max_order_qty"), "Order value": amount("max_order_value"),
     Long: amount("long_limit"), Short: amount("short_limit"), "Open orders": amount("max_open_orders"),
-    Exposure: amount("max_exposure"), "Daily loss": amount("max_day_loss"),
+    Exposure: amount("max_exposure"), "Daily loss": amount("max_day_loss"), "Rate limit": rate, Other: otherLimits,
     " ": actions(({account}) => [["Change", "set-risk", {account}]]),
   }},
-  Instruments: {listed: "instruments", key: (one) => one.symbol, columns: {
+  Instruments: {listed: ({instruments}) => instruments, key: (one) => one.symbol, columns: {
     Symbol: (one) => one.symbol,
     Currency: (one) => one.currency,
     Phase: (one) => [one.phase, one.phase === "CONTINUOUS" ? "" : "warn"],
     Restrictions: (one) => one.restrictions.join(", "),
     "Kill switch": (one) => switchText(one.is_killed),
+    Settings: (one) => inList(
+      {...one, decimals: one.decimals || null, split_ratio: one.split_ratio === "1:1" ? null : one.split_ratio},
+      "symbol", "currency", "phase", "restrictions", "is_killed",
+    ),
     " ": actions(({symbol, is_killed: isOn}) => [
-      ["Phase", "set-phase", {symbol}], ["Change", "set-instrument", {symbol}], ["Restrict", "restrict", {symbol}],
+      ["Phase", "set-phase", {symbol: symbol === "all" ? "symbol:all" : symbol}],
+      ["Change", "set-instrument", {symbol}], ["Restrict", "restrict", {symbol}],
       ...onlyAdministrator(killSwitch(isOn, "instrument", symbol)),
     ]),
+  }},
+  Settings: {listed: settingsOf, key: (one) => one.name, columns: {
+    Setting: (one) => one.name, Values: (one) => inList(one.values),
+    " ": actions((one) => onlyAdministrator(["Change", ...one.form])),
   }},
   Orders: {paged: "orders", key: (one) => one.order_id, columns: {
     Order: (one) => one.order_id, Account: (one) => one.account, User: (one) => one.user ?? "",
@@ -89,7 +147,7 @@ async function load() {
     const found = await call("GET", "/v1/admin/directory"), cursor = cursors.length ? `&cursor=${cursors.at(-1)}` : "";
     const page = paged ? await call("GET", `/v1/admin/${paged}?limit=${ROWS}${cursor}`) : {};
     if (number !== loads) return;
-    [directory, rows, next] = [found, page[paged] ?? found[listed] ?? [], page.next];
+    [directory, rows, next] = [found, page[paged] ?? listed?.(found) ?? [], page.next];
     put($("adminProblem"), "");
   } catch (error) {
     if (number !== loads) return;

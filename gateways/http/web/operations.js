@@ -27,10 +27,12 @@ export async function loadOperations(applied) {
     if (!about?.roles.some((role) => roles.includes(role))) continue;
     const schema = description.components.schemas[post.requestBody.content["application/json"].schema.$ref.split("/").pop()];
     const fields = Object.entries(schema.properties).filter(([name]) => !hidden.includes(name)).map(([name, of]) => {
-      const field = {...(of.anyOf?.find(({type}) => type !== "null") ?? of), name, description: of.description};
-      if (name === "scope" && !isAdministrator) field.examples = ["account"];
+      const kinds = of.anyOf ?? [of]; // A number is sent as a string where that is allowed.
+      const kind = kinds.find(({type}) => type === "string") ?? kinds.find(({type}) => type !== "null");
+      const field = {...kind, name, description: of.description};
+      if (name === "scope" && !isAdministrator) field.enum = ["account"];
       const isRequired = schema.required.includes(name) || (name === "account" && !isAdministrator);
-      return {...field, isNullable: Boolean(of.anyOf), isRequired};
+      return {...field, isNullable: kinds.some(({type}) => type === "null"), isRequired};
     });
     const text = post.description.replace(/Requires the role .*/, "").replaceAll("`", "");
     operations.set(path.slice(PREFIX.length), {...about, summary: post.summary, text, fields});
@@ -53,6 +55,16 @@ export function showForm(name, values = {}) {
   put($("apply"), inWords(name), isDestructive ? "danger" : "");
   $("fields").replaceChildren(...fields.map((field) => labelFor(field, values[field.name])));
   if (Object.keys(values).length) ([...$("fields").querySelectorAll("input")].find((one) => !one.value) ?? $("apply")).focus();
+  if (name === "revoke-credential" && values.user) listCredentials(values.user);
+}
+async function listCredentials(user) {
+  try {
+    const {credentials} = await call("GET", `${PREFIX}credentials?user=${encodeURIComponent(user)}`);
+    const lines = credentials.map(({number, kind, key_id: keyId}) => `${number}: ${kind} ${keyId ?? ""}`);
+    report("soft", `The credentials of ${user}`, ...lines);
+  } catch (error) {
+    report("sell", error.message);
+  }
 }
 function labelFor(field, value) {
   const label = make("label"), input = inputFor(field);
@@ -63,16 +75,20 @@ function labelFor(field, value) {
   label.append(make("span", inWords(field.name)), input, make("small", field.description.replaceAll("`", "") + form));
   return label;
 }
-function inputFor({type, format, examples, isNullable, isRequired}) {
+function inputFor({type, format, enum: allowed, pattern: digits, isNullable, isRequired}) {
   if (type === "boolean" && !isNullable) return make("input", "", {type: "checkbox"});
-  const choices = type === "boolean" ? [["Yes", "true"], ["No", "false"]] : examples?.map((one) => [one, one]);
+  const choices = type === "boolean" ? [["Yes", "true"], ["No", "false"]] : allowed?.map((one) => [one, one]);
   if (choices) {
     const select = make("select");
     select.append(new Option(isRequired ? "" : "Not set", ""), ...choices.map((choice) => new Option(...choice)));
     return select;
   }
   if (format === "password") return make("input", "", {type: "password", autocomplete: "new-password"});
-  const pattern = {integer: "-?(0|[1-9][0-9]*)", number: "-?(0|[1-9][0-9]*)(\\.[0-9]+)?"}[type];
+  if (type === "object") {
+    const title = "Write NAME=VALUE, NAME=VALUE, without thousands separators.";
+    return make("input", "", {pattern: "[^=,]+=[^=,]+(,[^=,]+=[^=,]+)*", title});
+  }
+  const pattern = type === "number" ? "-?(0|[1-9][0-9]*)(\\.[0-9]+)?" : digits;
   return make("input", "", pattern ? {pattern, inputMode: "decimal", title: "Enter a number."} : {});
 }
 
@@ -118,7 +134,9 @@ function report(kind, headline, ...details) {
 
 async function submit(name) {
   const operation = operations.get(name), given = entered(operation.fields);
-  if (operation.is_destructive && !(await isConfirmed(operation, given))) return;
+  const isWithdrawal = given.some(([field, text]) => field.name === operation.withdraws_by && text.trim().startsWith("-"));
+  const asked = isWithdrawal ? {...operation, summary: "Withdraw from an account."} : operation;
+  if ((operation.is_destructive || isWithdrawal) && !(await isConfirmed(asked, given))) return;
   const body = `{${given.map(([field, text]) => `"${field.name}":${asJson(field, text)}`).join()}}`;
   const request = `${name} ${body}`, key = unsettled.get(request) ?? newKey();
   for (const input of $("fields").querySelectorAll("[aria-invalid]")) input.ariaInvalid = null;

@@ -143,6 +143,9 @@ def restriction_names(bits: int) -> list[str]:
 class SetSelfTrade(Operation[Result], frozen=True, kw_only=True):
     """Set an account's self-trade prevention mode.
 
+    The mode and the group are replaced together, so an omitted --group removes the account from
+    its group.
+
     Example: oms admin self-trade GST newest
     """
 

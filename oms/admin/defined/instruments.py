@@ -9,11 +9,12 @@ from msgspec import Meta
 from oms.admin.common_fields import Currency, Symbol
 from oms.admin.decimals import SCALE
 from oms.admin.defined.trading import PHASES, phase_named
-from oms.admin.fields import U32_MAX, described
+from oms.admin.fields import U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED, add_instrument, set_table
-from oms.admin.invalid import nothing_named, usable, wrong
+from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import smallest_units
 from oms.admin.names import BLANKS, price_of, quantity_of
+from oms.admin.new_names import check_new_name
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
 from oms.bounds import PRICE_MAX
 from oms.config import InstrumentConfig
@@ -133,12 +134,14 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
 
     def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
         directory, defaults = facts.directory, InstrumentConfig(self.symbol)
+        symbols = (one.symbol for one in directory.instruments)
+        notes = check_new_name("instrument", self.symbol, symbols, "symbol")
         phase = _market_phase(directory) if self.phase is None else phase_named(self.phase)
         config = InstrumentConfig(
             symbol=self.symbol,
-            reference_price=self.reference_price or defaults.reference_price,
-            tick_size=self.tick_size or defaults.tick_size,
-            lot_size=self.lot_size or defaults.lot_size,
+            reference_price=_given(self.reference_price, defaults.reference_price),
+            tick_size=_given(self.tick_size, defaults.tick_size),
+            lot_size=_given(self.lot_size, str(defaults.lot_size)),
             price_collar_bps=self.price_collar_bps or 0,
             price_collar_ticks=self.price_collar_ticks or 0,
             market_collar_bps=self.market_collar_bps,
@@ -160,8 +163,14 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
             state = "trading is open" if is_open else "trading opens when a trading day starts"
         return Plan(
             [Step([command], f"added instrument {number} {self.symbol}: {state}")],
-            InstrumentAdded(instrument_id=number, notes=_unit_notes(self.symbol, self.decimals)),
+            InstrumentAdded(
+                instrument_id=number, notes=notes + _unit_notes(self.symbol, self.decimals)
+            ),
         )
+
+
+def _given(text: str | None, default: str) -> str:
+    return default if text is None else text
 
 
 def _market_phase(directory: Directory) -> Phase:
@@ -181,7 +190,8 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
     """Change an instrument's tick size, lot size or collars.
 
     This command also sets the reference price. Omitted options keep their values, and open
-    orders are not affected. --tick-size replaces the instrument's tick table.
+    orders are not affected. --tick-size replaces the instrument's tick table. A collar in basis
+    points replaces the same collar in ticks, and the reverse.
 
     Example: oms admin instrument set ALDER --lot-size 10
     """
@@ -194,7 +204,7 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if self == SetInstrument(symbol=self.symbol):
-            raise nothing_named(self.about.words)
+            raise nothing_named(self)
         now = facts.names.instrument(self.symbol)
         steps = []
         if self.tick_size is not None:
@@ -219,7 +229,7 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
         command = ac.SetInstrument(
             *UNSIGNED,
             now.instrument_id,
-            lot_size=quantity_of(lot, now, "lot_size") if lot else now.lot_size,
+            lot_size=now.lot_size if lot is None else quantity_of(lot, now, "lot_size"),
             tick_size=now.tick_size,
             reference_price=(
                 now.reference_price

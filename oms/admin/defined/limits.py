@@ -5,11 +5,13 @@ from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
 from oms.admin.decimals import quantity_text, to_money
-from oms.admin.fields import I64_MAX, U32_MAX, described
+from oms.admin.default_limits import ALL_SIZES, SIZES, reach_notes
+from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
-from oms.admin.invalid import nothing_named, usable, wrong
+from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import smallest_units
 from oms.admin.names import BLANKS, Names, units
+from oms.admin.new_names import DEFAULT
 from oms.admin.operation import (
     About,
     Definition,
@@ -21,13 +23,13 @@ from oms.admin.operation import (
     Role,
     one_step,
 )
+from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.enums import DayLimit, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.records import RULES_OF_LINKS
 from oms.messages.trips import trip_of
 
-_DEFAULT: Final = "default"
 _RATE_WINDOW_MS: Final = 1_000
 _MS_NS: Final = 1_000_000
 _MS_MAX: Final = I64_MAX // _MS_NS
@@ -42,11 +44,14 @@ FIELDS: Final = {
     "max-exposure": RiskField.EXPOSURE,
     "short-sale": RiskField.SHORT_SALE,
 }
-_DAY_FIELDS: Final = {
+DAY_FIELDS: Final = {
     "max-day-loss": DayLimit.LOSS,
     "max-day-value": DayLimit.VALUE,
     "max-day-fills": DayLimit.FILLS,
 }
+# `--follow` also accepts the names of the fields, with hyphens or underscores.
+_OTHER_SPELLINGS: Final = {"duplicate-window-ms": "duplicate-window"}
+_NO_LIMITS: Final = views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
 
 RiskAccount = Annotated[
     str, described("The account to change, or `default` for the defaults of all accounts.")
@@ -71,7 +76,7 @@ OrderRate = Annotated[
 CancelReserve = Annotated[
     int,
     described(
-        "With --order-rate: how many of its requests are reserved for cancels (default: 0).",
+        "How many requests of the rate limit are reserved for cancels (new rate limit: 0).",
         ge=0,
         le=U32_MAX,
     ),
@@ -79,8 +84,7 @@ CancelReserve = Annotated[
 RateWindow = Annotated[
     int,
     described(
-        "With --order-rate: the length of the rate window in milliseconds (default:"
-        f" {_RATE_WINDOW_MS}).",
+        f"The length of the rate window in milliseconds (new rate limit: {_RATE_WINDOW_MS}).",
         ge=1,
         le=_MS_MAX,
     ),
@@ -154,9 +158,9 @@ class SetLimits(_Sizes, Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if self == SetLimits(account=self.account):
-            raise nothing_named(self.about.words)
+            raise nothing_named(self)
         (now,), value = facts.views(views.AccountView), self.max_order_value
-        command = ac.SetLimits(
+        command: ac.AdminCommand = ac.SetLimits(
             *UNSIGNED,
             now.account_id,
             now.max_order_qty if self.max_order_qty is None else self.max_order_qty,
@@ -164,6 +168,10 @@ class SetLimits(_Sizes, Operation[Result], frozen=True, kw_only=True):
             now.long_limit if self.long_limit is None else self.long_limit,
             now.short_limit if self.short_limit is None else self.short_limit,
         )
+        if now.limits and now.limits.own & ALL_SIZES != ALL_SIZES:
+            # The command above would stop the omitted limits from following the defaults.
+            given = SetRisk(**{name: getattr(self, name) for name in SIZES})
+            command = given.command(RiskScope.ACCOUNT, now.account_id)
         sentence = f"changed the limits of account {self.account}"
         return one_step(sentence, command, notes=self._unit_notes(facts.directory))
 
@@ -195,6 +203,14 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     follow: Follow = ""
     cancel: Cancel = False
 
+    def reads(self, names: Names) -> Sequence[Read]:
+        if self.account is None or self.user is not None:
+            return []
+        if self.account == DEFAULT:
+            return [account_read(names, one.account_id) for one in names.directory.accounts]
+        account_id = names.account(self.account).account_id
+        return [account_read(names, account_id)] if self._sets_rate() else []
+
     def plan(self, facts: Facts) -> Plan[Result]:
         if (self.account is None) == (self.user is None):
             raise wrong(
@@ -206,27 +222,28 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             ("user", self.user or "") if self.account is None else ("account", self.account)
         )
         scope = RiskScope.SESSION if kind == "user" else RiskScope.ACCOUNT
-        if name == _DEFAULT:
-            ids = [0]
-        elif kind == "user":
-            ids = [one.session_id for one in facts.names.sessions(name)]
-        else:
-            ids = [facts.names.account(name).account_id]
-        commands: list[ac.SetRisk | ac.SetDayLimits] = [self.command(scope, one) for one in ids]
-        daily = self._day_command(ids[0])
+        present = _present_limits(facts, scope, name)
+        others = [self.command(scope, number, now or _NO_LIMITS) for number, now in present.items()]
+        daily = self._day_command(others[0].scope_id)
         if daily.fields or daily.defaults:
             if kind == "user":
                 raise wrong("daily limits require --account", "a user has no daily limits", "user")
             facts.names.require_rules(RULES_OF_LINKS)
-        commands = [one for one in (*commands, daily) if one.fields or one.defaults]
+        both: list[ac.SetRisk | ac.SetDayLimits] = [*others, daily]
+        commands = [one for one in both if one.fields or one.defaults]
         if not commands:
-            raise nothing_named(self.about.words)
-        whose = f"all {kind}s that use the defaults" if name == _DEFAULT else f"{kind} {name}"
-        notes = self._unit_notes(facts.directory)
+            raise nothing_named(self, besides=("account", "user", "cancel"))
+        whose, notes = f"{kind} {name}", self._unit_notes(facts.directory)
+        if name == DEFAULT:
+            whose = f"all {kind}s that use the defaults"
+            notes = (*_notes_on_defaults(facts, others[0], daily), *notes)
         return one_step(f"changed the limits of {whose}", *commands, notes=notes)
 
-    def command(self, scope: RiskScope, scope_id: int) -> ac.SetRisk:
+    def command(
+        self, scope: RiskScope, scope_id: int, now: views.LimitsView = _NO_LIMITS
+    ) -> ac.SetRisk:
         """Return the command for all but the daily limits. An omitted limit is 0 in it."""
+        rate, reserve, window_ns = self._rate(now)
         named = (
             (self.max_order_qty, RiskField.MAX_ORDER_QTY),
             (self.max_order_value, RiskField.MAX_ORDER_VALUE),
@@ -234,17 +251,11 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             (self.short_limit, RiskField.SHORT_LIMIT),
             (self.max_open_orders, RiskField.OPEN_ORDERS),
             (self.max_exposure, RiskField.EXPOSURE),
-            (self.order_rate, RiskField.ORDER_RATE),
+            (rate if self._sets_rate() else None, RiskField.ORDER_RATE),
             (self.duplicate_window_ms, RiskField.DUPLICATES),
             (self.short_sale, RiskField.SHORT_SALE),
         )
-        rate = self.order_rate or 0
-        if self.order_rate is None and (self.cancel_reserve, self.rate_window_ms) != (None, None):
-            raise wrong(
-                "--cancel-reserve and --rate-window-ms require --order-rate",
-                "the three values of a rate limit are always set together",
-                "order_rate",
-            )
+        _check_window(self.duplicate_window_ms, "duplicate_window_ms")
         return ac.SetRisk(
             *UNSIGNED,
             scope,
@@ -255,15 +266,43 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             short_sale=ShortSale.FORBIDDEN if self.short_sale is False else ShortSale.ALLOWED,
             max_open_orders=self.max_open_orders or 0,
             order_rate=rate,
-            cancel_reserve=(self.cancel_reserve or 0) if rate else 0,
-            rate_window_ns=(self.rate_window_ms or _RATE_WINDOW_MS) * _MS_NS if rate else 0,
+            cancel_reserve=reserve,
+            rate_window_ns=window_ns,
             duplicate_window_ns=(self.duplicate_window_ms or 0) * _MS_NS,
-            max_exposure=units(self.max_exposure or "0", "max_exposure"),
+            max_exposure=_money(self.max_exposure, "max_exposure"),
             max_order_qty=self.max_order_qty or 0,
-            max_order_value=units(self.max_order_value or "0", "max_order_value"),
+            max_order_value=_money(self.max_order_value, "max_order_value"),
             long_limit=self.long_limit or 0,
             short_limit=self.short_limit or 0,
         )
+
+    def _sets_rate(self) -> bool:
+        return (self.order_rate, self.cancel_reserve, self.rate_window_ms) != (None, None, None)
+
+    def _rate(self, now: views.LimitsView) -> tuple[int, int, int]:
+        """Return the rate, its reserve and its window, which the engine only sets together."""
+        if not self._sets_rate() or self.order_rate == 0:
+            return 0, 0, 0
+        rate = self.order_rate or now.order_rate
+        if not rate:
+            raise wrong(
+                "--cancel-reserve and --rate-window-ms require --order-rate",
+                "there is no rate limit yet",
+                "order_rate",
+            )
+        if rate > ORDER_RATE_MAX:
+            why = f"it must be at most {ORDER_RATE_MAX:,}"
+            raise wrong("invalid --order-rate", why, "order_rate")
+        reserve = now.cancel_reserve if self.cancel_reserve is None else self.cancel_reserve
+        if reserve >= rate:
+            raise wrong(
+                "--cancel-reserve must be below --order-rate",
+                f"the reserve would be {reserve}, and the rate {rate}; an omitted value is kept",
+                "cancel_reserve",
+            )
+        _check_window(self.rate_window_ms, "rate_window_ms")
+        window_ns = (self.rate_window_ms or 0) * _MS_NS or now.rate_window_ns
+        return rate, reserve, window_ns or _RATE_WINDOW_MS * _MS_NS
 
     def _day_command(self, account_id: int) -> ac.SetDayLimits:
         """Return the command for the daily limits.
@@ -275,7 +314,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             *UNSIGNED,
             account_id,
             fields=sum(bit for bit, one in zip(DayLimit, given, strict=True) if one is not None),
-            defaults=sum(_DAY_FIELDS.get(name, 0) for name in self._names_to_follow()),
+            defaults=sum(DAY_FIELDS.get(name, 0) for name in self._names_to_follow()),
             max_day_loss=_daily_money(self.max_day_loss, "max_day_loss"),
             max_day_value=_daily_money(self.max_day_value, "max_day_value"),
             max_day_fills=self.max_day_fills or 0,
@@ -290,13 +329,57 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         return command
 
     def _names_to_follow(self) -> list[str]:
-        names = [name.strip() for name in self.follow.split(",") if name.strip()]
-        known = [*FIELDS, *_DAY_FIELDS]
+        typed = [name.strip().replace("_", "-") for name in self.follow.split(",")]
+        names = [_OTHER_SPELLINGS.get(name, name) for name in typed if name]
+        known = [*FIELDS, *DAY_FIELDS]
         for name in names:
             if name not in known:
                 why = f"the limits are {', '.join(known)}"
                 raise wrong(f"{name!r} is not a valid limit", why, "follow")
         return list(dict.fromkeys(names))
+
+
+def _present_limits(
+    facts: Facts, scope: RiskScope, name: str
+) -> dict[int, views.LimitsView | None]:
+    """Return the limits to change by ID. Those of an account are read only if they are needed."""
+    directory, is_account = facts.directory, scope is RiskScope.ACCOUNT
+    if name == DEFAULT:
+        return {0: directory.account_defaults if is_account else directory.session_defaults}
+    if not is_account:
+        return {one.session_id: one.limits for one in facts.names.sessions(name)}
+    read = (one.limits for one in facts.views(views.AccountView))
+    return {facts.names.account(name).account_id: next(read, None)}
+
+
+def _notes_on_defaults(facts: Facts, risk: ac.SetRisk, daily: ac.SetDayLimits) -> list[str]:
+    accounts, is_account = facts.views(views.AccountView), risk.scope == RiskScope.ACCOUNT
+    limits = [one.limits for one in (accounts if is_account else facts.directory.sessions)]
+    follows = {
+        name: [not (one and one.own & bit) for one in limits]
+        for name, bit in FIELDS.items()
+        if risk.fields & bit
+    }
+    follows |= {
+        name: [not one.day_limits.own & bit for one in accounts]
+        for name, bit in DAY_FIELDS.items()
+        if daily.fields & bit
+    }
+    if is_account:
+        return reach_notes("--account", "accounts", follows)
+    notes = reach_notes("--user", "sessions", follows)
+    if any(one.name.strip(BLANKS) == DEFAULT.upper() for one in facts.directory.users):
+        notes.append(f"to select the user named {DEFAULT.upper()} instead, write capital letters")
+    return notes
+
+
+def _check_window(milliseconds: int | None, field: str) -> None:
+    if (milliseconds or 0) * _MS_NS > LIMIT_WINDOW_MAX_NS:
+        raise wrong(f"invalid --{field.replace('_', '-')}", "it must be at most one hour", field)
+
+
+def _money(text: str | None, field: str) -> int:
+    return 0 if text is None else units(text, field)
 
 
 def _daily_money(text: str | None, field: str) -> int:

@@ -1,5 +1,6 @@
 """The operations that add participants, accounts and traders."""
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 import msgspec
@@ -7,6 +8,7 @@ from msgspec import Meta
 
 from oms.admin.common_fields import ORDER_QTY_HELP, LongLimit, OrderValue, ShortLimit
 from oms.admin.decimals import quantity_text, to_money, to_text
+from oms.admin.default_limits import SIZES, default_sizes
 from oms.admin.defined.limits import unit_notes
 from oms.admin.defined.users import (
     CancelOnDisconnect,
@@ -19,16 +21,18 @@ from oms.admin.defined.users import (
 from oms.admin.fields import I64_MAX, described
 from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
-from oms.admin.invalid import usable, wrong
-from oms.admin.names import BLANKS, Names, quantity_of
-from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Result, Step
+from oms.admin.invalid import of_item, usable, wrong
+from oms.admin.names import Names, quantity_of
+from oms.admin.new_names import check_new_name
+from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
 from oms.config import AccountConfig
 from oms.messages import admin_commands as ac
-from oms.messages import views
+from oms.messages import link, views
+from oms.messages.enums import RiskScope
 
-_DEFAULTS: Final = AccountConfig("", "")
+_TOTALS: Final = Read(link.GetTotals(), views.Totals)
 _SYMBOLS_MAX: Final = 20  # With the other commands of a trader, they fit into one act.
 
 Cash = Annotated[
@@ -61,21 +65,20 @@ class AddParticipant(Operation[ParticipantAdded], frozen=True, kw_only=True):
     name: Annotated[str, described("The participant's name, up to 16 characters.")]
 
     def plan(self, facts: Facts) -> Plan[ParticipantAdded]:
-        number, step = _participant_step(facts.names, self.name, "name")
-        return Plan([step], ParticipantAdded(participant_id=number))
+        number, step, notes = _participant_step(facts.names, self.name, "name")
+        return Plan([step], ParticipantAdded(participant_id=number, notes=notes))
 
 
-def _participant_step(names: Names, name: str, field: str) -> tuple[int, Step]:
+def _participant_step(names: Names, name: str, field: str) -> tuple[int, Step, tuple[str, ...]]:
     known = names.participants()
+    notes = check_new_name("participant", name, known.values(), field)
     with usable("cannot add the participant", field):
         encoded = ascii_name(name, "participant", USER_NAME_BYTES_MAX)
         if name.isdigit():
             raise ValueError(f"the name {name} must not consist only of digits")
-        if name in known.values():
-            raise ValueError(f"participant {name} already exists")
     number = max(known) + 1
     command = ac.AddParticipant(*UNSIGNED, number, encoded)
-    return number, Step([command], f"added participant {number} {name}")
+    return number, Step([command], f"added participant {number} {name}"), notes
 
 
 class AccountAdded(Result, frozen=True, kw_only=True):
@@ -91,6 +94,10 @@ class AccountAdded(Result, frozen=True, kw_only=True):
 class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
     """Add an account for a participant.
 
+    An omitted size or position limit follows the venue's default, if one has been set with
+    `oms admin set-risk --account default`. Otherwise, the account gets its own limit: 1,000,000
+    shares and a value of 1,000,000,000 for one order, any long position, and no short position.
+
     Example: oms admin account add NEW1 --participant NORTH --cash 100000
     """
 
@@ -103,51 +110,70 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         str, described("The name or number of the participant that owns the account.")
     ]
     cash: Cash = "0"
-    max_order_qty: Annotated[int, described(ORDER_QTY_HELP, ge=1, le=I64_MAX)] = (
-        _DEFAULTS.max_order_qty
-    )
-    max_order_value: OrderValue = _DEFAULTS.max_order_value
-    long_limit: LongLimit = _DEFAULTS.long_limit
-    short_limit: ShortLimit = _DEFAULTS.short_limit
+    max_order_qty: Annotated[int, described(ORDER_QTY_HELP, ge=1, le=I64_MAX)] | None = None
+    max_order_value: OrderValue | None = None
+    long_limit: LongLimit | None = None
+    short_limit: ShortLimit | None = None
     name: Annotated[
-        str, described("A name of up to 32 characters, for FIX and `oms admin` (default: none).")
+        str, described("A name of up to 32 characters, for FIX and administration (default: none).")
     ] = ""
 
-    def plan(self, facts: Facts) -> Plan[AccountAdded]:
-        steps = self.steps(facts.names, facts.names.participant_id(self.participant))
-        notes = unit_notes([self.max_order_qty], facts.directory)
-        return Plan(steps, AccountAdded(account_id=len(facts.directory.accounts) + 1, notes=notes))
+    def reads(self, names: Names) -> Sequence[Read]:
+        del names
+        return [] if self.cash == "0" else [_TOTALS]
 
-    def steps(self, names: Names, participant_id: int) -> list[Step]:
-        """Return the steps that add the account and deposit its cash."""
-        what, known = "cannot add the account", names.directory.accounts
-        taken = {text.strip(BLANKS) for view in known for text in (view.firm, view.name)} - {""}
-        for field, text in (("account", self.account), ("name", self.name)):
-            if text in taken:
-                raise wrong(what, f"account {text} already exists", field)
+    def plan(self, facts: Facts) -> Plan[AccountAdded]:
+        return self.plan_for(facts, facts.names.participant_id(self.participant))
+
+    def plan_for(self, facts: Facts, participant_id: int) -> Plan[AccountAdded]:
+        """Plan the account and its cash, for a participant that need not exist yet."""
+        directory = facts.directory
+        taken = [text for view in directory.accounts for text in (view.firm, view.name)]
+        notes = check_new_name("account", self.account, taken, "account")
+        notes += check_new_name("account", self.name, taken, "name")
         with usable("invalid cash", "cash"):
             cash = to_money(self.cash, "cash")
-        with usable(what, "max_order_value"):
-            to_money(self.max_order_value, f"account {self.account}, max_order_value")
-        with usable(what, "account"):
-            ascii_name(self.account, f"account {self.account}", FIRM_BYTES)
-        config = AccountConfig(
-            firm=self.account,
-            participant=self.participant,
-            max_order_qty=self.max_order_qty,
-            max_order_value=self.max_order_value,
-            long_limit=self.long_limit,
-            short_limit=self.short_limit,
-            name=self.name,
-        )
-        number = len(known) + 1
-        with usable(what, "name"):  # The other fields have been checked.
-            command = add_account(config, number, participant_id)
-        steps = [Step([command], f"added account {number} {self.account}")]
+        for totals in facts.views(views.Totals):
+            _check_total(totals.cash_issued + cash, "cash", "cash")
+        number = len(directory.accounts) + 1
+        followed = {
+            name: value
+            for name, value in default_sizes(directory).items()
+            if getattr(self, name) is None
+        }
+        # The account starts with the defaults' values, so that it is never less limited.
+        added = msgspec.structs.replace(self._command(number, participant_id), **followed)
+        commands: list[ac.AdminCommand] = [added]
+        if followed:
+            bits = sum(SIZES[name] for name in followed)
+            commands.append(ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, number, 0, defaults=bits))
+            limits = ", ".join(followed).replace("_", "-")
+            notes += (f"account {self.account} follows the venue's default of {limits}",)
+        steps = [Step(commands, f"added account {number} {self.account}")]
         if cash:
             sentence = f"deposited {to_text(cash)} into account {self.account}"
             steps.append(Step([ac.DepositCash(*UNSIGNED, number, cash)], sentence))
-        return steps
+        notes += unit_notes([added.max_order_qty], directory)
+        return Plan(steps, AccountAdded(account_id=number, notes=notes))
+
+    def _command(self, number: int, participant_id: int) -> ac.AddAccount:
+        what = "cannot add the account"
+        if self.max_order_value is not None:
+            with usable(what, "max_order_value"):
+                to_money(self.max_order_value, f"account {self.account}, max_order_value")
+        with usable(what, "account"):
+            ascii_name(self.account, f"account {self.account}", FIRM_BYTES)
+        given = {name: value for name in SIZES if (value := getattr(self, name)) is not None}
+        config = AccountConfig(self.account, self.participant, name=self.name, **given)
+        with usable(what, "name"):  # The other fields have been checked.
+            return add_account(config, number, participant_id)
+
+
+def _check_total(total: int, what: str, field: str) -> None:
+    """Reject a deposit that the engine would reject after the account has been added."""
+    if total > MONEY_MAX:
+        why = f"the {what} of all accounts together would exceed what the venue can hold"
+        raise wrong(f"invalid {field}", why, field)
 
 
 class TraderAdded(UserAdded, frozen=True, kw_only=True):
@@ -168,7 +194,8 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     """Add a user with an account of its own, and with cash and shares.
 
     The participant is added too if it does not exist. The user gets a session for each protocol
-    of the venue. A generated password is shown only once.
+    of the venue. A generated password is shown only once. The account's limits are those of an
+    account that is added with `oms admin account add`.
 
     Example: oms admin trader add NORA --cash 100000 --shares ALDER=500
     """
@@ -200,29 +227,34 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             is_decimal=True,
         ),
     ] = msgspec.field(default_factory=dict)
-    short_limit: ShortLimit = _DEFAULTS.short_limit
+    short_limit: ShortLimit | None = None
     password: Password | None = None
     cancel_on_disconnect: CancelOnDisconnect = False
 
     def prepare(self) -> Prepared:
         return prepare_password(self.password)
 
+    def reads(self, names: Names) -> Sequence[Read]:
+        del names
+        return [] if self.cash == "0" and not self.shares else [_TOTALS]
+
     def plan(self, facts: Facts) -> Plan[TraderAdded]:
         names, user = facts.names, self.name.upper()
         check_new_user(facts, self.name)  # The other names are derived from this one.
         firm = user[:FIRM_BYTES].rstrip() if self.account is None else self.account
         participant = user if self.participant is None else self.participant
-        steps = []
+        steps: list[Step] = []
+        notes: tuple[str, ...] = ()
         if participant in names.participants().values() or (self.participant or "").isdigit():
             participant_id = names.participant_id(participant)
         else:
-            participant_id, step = _participant_step(names, participant, "participant")
+            participant_id, step, notes = _participant_step(names, participant, "participant")
             steps.append(step)
         account = views.FirmView(len(facts.directory.accounts) + 1, participant_id, firm)
-        steps += AddAccount(
+        of_account = AddAccount(
             account=firm, participant=participant, cash=self.cash, short_limit=self.short_limit
-        ).steps(names, participant_id)
-        steps += self._share_steps(names, account)
+        ).plan_for(facts, participant_id)
+        steps += [*of_account.steps, *self._share_steps(facts, account)]
         steps += user_steps(
             facts, self.name, participant_id, [account],
             cancel_on_disconnect=self.cancel_on_disconnect,
@@ -234,20 +266,25 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             account=firm,
             account_id=account.account_id,
             participant_id=participant_id,
+            notes=notes + of_account.details.notes,
         )
         return Plan(steps, added)
 
-    def _share_steps(self, names: Names, account: views.FirmView) -> list[Step]:
+    def _share_steps(self, facts: Facts, account: views.FirmView) -> list[Step]:
         if len(self.shares) > _SYMBOLS_MAX:
             why = f"at most {_SYMBOLS_MAX} are allowed; deposit the other shares afterwards"
             raise wrong("too many instruments", why, "shares")
         steps = []
         for symbol, text in self.shares.items():
-            one = names.instrument(symbol, "shares")
-            quantity = quantity_of(text, one, "shares")
-            if not 0 < quantity <= MONEY_MAX:
-                why = f"the number of {symbol} shares must be above 0 and within range"
-                raise wrong("invalid quantity", why, "shares")
+            with of_item(symbol):
+                one = facts.names.instrument(symbol, "shares")
+                quantity = quantity_of(text, one, "shares")
+                if not 0 < quantity <= MONEY_MAX:
+                    why = f"the number of {symbol} shares must be above 0 and within range"
+                    raise wrong("invalid quantity", why, "shares")
+                for totals in facts.views(views.Totals):
+                    issued = totals.shares_issued.get(one.instrument_id, 0)
+                    _check_total(issued + quantity, f"{symbol} shares", "shares")
             cost = min(quantity * (one.last_price or one.reference_price), MONEY_MAX)
             command = ac.DepositShares(
                 *UNSIGNED, account.account_id, one.instrument_id, quantity, cost=cost

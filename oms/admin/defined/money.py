@@ -42,7 +42,13 @@ class Deposit(Operation[Posted], frozen=True, kw_only=True):
     Example: oms admin deposit GST 5000.00
     """
 
-    about = About(name="deposit", words="deposit", group="Money", arguments=("account", "amount"))
+    about = About(
+        name="deposit",
+        words="deposit",
+        group="Money",
+        arguments=("account", "amount"),
+        withdraws_by="amount",
+    )
 
     account: Account
     amount: Annotated[
@@ -56,6 +62,7 @@ class Deposit(Operation[Posted], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Posted]:
         cash = units(self.amount, "amount")
+        _check_not_0(cash, "amount")
         account_id = facts.names.account(self.account).account_id
         money = facts.names.currency(self.currency)
         command = ac.DepositCash(*UNSIGNED, account_id, cash, self.key, money.currency_id)
@@ -73,6 +80,7 @@ class DepositShares(Operation[Posted], frozen=True, kw_only=True):
         words="shares",
         group="Money",
         arguments=("account", "symbol", "quantity"),
+        withdraws_by="quantity",
     )
 
     account: Account
@@ -93,6 +101,7 @@ class DepositShares(Operation[Posted], frozen=True, kw_only=True):
         account_id = facts.names.account(self.account).account_id
         one = facts.names.instrument(self.symbol)
         number = quantity_of(self.quantity, one, "quantity")
+        _check_not_0(number, "quantity")
         command = ac.DepositShares(*UNSIGNED, account_id, one.instrument_id, number, self.key, paid)
         what = f"{quantity_text(abs(number), one.quantity_scale)} {self.symbol}"
         return _posting(command, deposit_text(number, what, self.account))
@@ -139,6 +148,11 @@ class Transfer(Operation[Posted], frozen=True, kw_only=True):
             quantity = quantity_of(self.amount, one, "amount")
             command = ac.Transfer(*UNSIGNED, from_id, to_id, one.instrument_id, quantity, self.key)
             what = f"{quantity_text(quantity, one.quantity_scale)} {self.symbol}"
+        if command.amount <= 0:
+            why = "it must be positive; to transfer in the other direction, exchange the accounts"
+            raise wrong("invalid amount", why, "amount")
+        if from_id == to_id:
+            raise wrong("invalid target", "it must differ from the source account", "target")
         return _posting(command, f"transferred {what} from account {self.source} to {self.target}")
 
 
@@ -155,12 +169,18 @@ class Bust(Operation[Result], frozen=True, kw_only=True):
     )
 
     match_id: Annotated[
-        int, described("The trade's match ID, as printed by `oms log events --fills`.", ge=1)
+        int, described("The trade's match ID, as listed by `oms log events --fills`.", ge=1)
     ]
 
     def plan(self, facts: Facts) -> Plan[Result]:
         del facts
         return one_step(f"busted match {self.match_id}", ac.BustTrade(*UNSIGNED, self.match_id))
+
+
+def _check_not_0(number: int, field: str) -> None:
+    if number == 0:
+        why = "it must be positive for a deposit, or negative for a withdrawal"
+        raise wrong(f"invalid {field}", why, field)
 
 
 def _posting(command: Posting, sentence: str) -> Plan[Posted]:

@@ -5,9 +5,9 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from oms.admin.common_fields import User
-from oms.admin.fields import described
+from oms.admin.fields import described, nothing_named
 from oms.admin.instruments import UNSIGNED, ascii_name
-from oms.admin.invalid import nothing_named, usable, wrong
+from oms.admin.invalid import usable, wrong
 from oms.admin.names import BLANKS, Names
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
 from oms.bounds import SOUP_USER_BYTES
@@ -202,10 +202,13 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if self == SetSession(session=self.session):
-            raise nothing_named(self.about.words)
+            raise nothing_named(self)
         found = _find_session(self.session, facts.directory, is_of_fix=bool(self._fix_field()))
         command = self._changed(found, facts.names, self.name)
-        return one_step(f"changed session {self.session}", command)
+        note = ""
+        if self.session.isdigit() and self.session != str(found.session_id):
+            note = f"{self.session} was taken as a name, which selects session {found.session_id}"
+        return one_step(f"changed session {self.session}", command, notes=[note])
 
 
 def _version(text: str) -> int:

@@ -9,6 +9,8 @@ from oms.admin.common_fields import Symbol
 from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
+from oms.admin.names import BLANKS
+from oms.admin.new_names import ALL
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Step, one_step
 from oms.admin.trading_day import next_trading_day, parse_date
 from oms.messages import admin_commands as ac
@@ -19,6 +21,9 @@ _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
 _RATIO: Final = re.compile(r"\s*([0-9]{1,9})\s*:\s*([0-9]{1,9})\s*")
 PHASES: Final = tuple(Phase.__members__)
+_AUCTIONS: Final = (Phase.OPENING_AUCTION, Phase.VOLATILITY_AUCTION, Phase.CLOSING_AUCTION)
+# This selects an instrument that is named like the keyword. It is too long to be a symbol.
+_SYMBOL_ALL: Final = f"symbol:{ALL}"
 
 
 class SetPhase(Operation[Result], frozen=True, kw_only=True):
@@ -56,13 +61,22 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         phase = phase_named(self.phase)
-        is_all = self.symbol == "all"
-        one = 0 if is_all else facts.names.instrument(self.symbol).instrument_id
+        if self.seconds and phase not in _AUCTIONS:
+            why = f"only an auction ends automatically, and {phase.name} is not an auction"
+            raise wrong("--for cannot be used with this phase", why, "seconds")
+        is_all = self.symbol == ALL
+        symbol = ALL if self.symbol == _SYMBOL_ALL else self.symbol
+        one = 0 if is_all else facts.names.instrument(symbol).instrument_id
         notes = []
+        if is_all and any(it.symbol.strip(BLANKS) == ALL for it in facts.directory.instruments):
+            notes.append(
+                f"{ALL} selects every instrument; to select only the instrument named {ALL}, write"
+                f" {_SYMBOL_ALL}"
+            )
         if phase is not Phase.CLOSED and not facts.directory.is_day_open:
-            notes = [
+            notes.append(
                 "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
-            ]
+            )
         return one_step(
             f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}",
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
@@ -173,6 +187,8 @@ class Split(Operation[Result], frozen=True, kw_only=True):
 class SetBands(Operation[Result], frozen=True, kw_only=True):
     """Set the price bands that trigger a volatility auction.
 
+    Both bands and the duration are replaced together, so an omitted band is removed.
+
     Example: oms admin bands ALDER --static 1000 --dynamic 300 --for 120
     """
 
@@ -236,7 +252,8 @@ class Cancel(Operation[Result], frozen=True, kw_only=True):
     everything: Annotated[
         bool,
         described(
-            "Cancel every order in the venue, if no other option is given.", flags=("--all",)
+            "Cancel every order in the venue. It cannot be combined with a narrower scope.",
+            flags=("--all",),
         ),
     ] = False
 
@@ -247,6 +264,9 @@ class Cancel(Operation[Result], frozen=True, kw_only=True):
         if not named and not self.everything:
             why = "either --all or one of --user, --account, --symbol and --side is required"
             raise wrong("this command would cancel every order", why, "everything")
+        if named and self.everything:
+            why = f"--all selects every order, but the scope is also limited to {', '.join(named)}"
+            raise wrong("the scope is contradictory", why, "everything")
         if side is not None and side.upper() not in {"BUY", "SELL"}:
             raise wrong(f"{side!r} is not a valid side", "the side must be BUY or SELL", "side")
         names = facts.names

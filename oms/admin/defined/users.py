@@ -12,6 +12,7 @@ from oms.admin.genesis import ADMIN_USER_ID, OWN_ACCOUNT, ROLES, client_session
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS, Names
+from oms.admin.new_names import VENUE, check_new_name
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Result, Step, one_step
 from oms.admin.passwords import NOT_FOR_OUCH, check_login, password_commands, prepare_password
 from oms.messages import admin_commands as ac
@@ -147,8 +148,7 @@ def check_new_user(facts: Facts, name: str) -> bool:
     """Check a new user's name and password, and return whether they fit OUCH."""
     has_others = bool(_other_protocols(facts.directory))
     by_ouch = check_login(name, facts.prepared.secret, has_others=has_others)
-    if any(user.name.strip(BLANKS) == name.upper() for user in facts.directory.users):
-        raise wrong("cannot add the user", f"user {name.upper()} already exists", "name")
+    check_new_name("user", name.upper(), (one.name for one in facts.directory.users), "name")
     return by_ouch
 
 
@@ -212,11 +212,14 @@ class Grant(Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         names, bits = facts.names, _rights(self.rights)
-        account_id = 0 if self.account == "venue" else names.account(self.account).account_id
+        account_id = 0 if self.account == VENUE else names.account(self.account).account_id
         user_id = names.user(self.user).user_id
         if account_id and bits & Entitlement.RISK:
             why = "a risk officer controls all accounts of the user's participant"
             raise wrong("the permission risk is only valid on `venue`", why, "rights")
+        if account_id and bits & Entitlement.ADMIN:
+            why = "an administrator controls the whole venue"
+            raise wrong("the permission admin is only valid on `venue`", why, "rights")
         if (user_id, account_id) == (ADMIN_USER_ID, 0) and not bits & Entitlement.ADMIN:
             why = "it is the user of `oms admin`, so nobody could administer the venue afterwards"
             raise wrong(f"{self.user.upper()} must keep the permission admin", why, "rights")
@@ -233,13 +236,16 @@ def _grant(names: Names, user_id: int, account_id: int, bits: Entitlement) -> ac
 
 
 def _rights(text: str) -> Entitlement:
-    bits = Entitlement(0)
-    for name in text.upper().split(","):
+    bits, names = Entitlement(0), [name.strip() for name in text.upper().split(",")]
+    for name in names:
         if name in Entitlement.__members__:
             bits |= Entitlement[name]
         elif name != "NONE":
             why = f"the permissions are {', '.join(Entitlement.__members__)}"
             raise wrong(f"{name!r} is not a valid permission", why, "rights")
+    if bits and "NONE" in names:
+        why = "none removes every permission, so it must stand alone"
+        raise wrong("the permissions contradict each other", why, "rights")
     return bits
 
 

@@ -3,20 +3,36 @@
 from typing import Annotated, Final
 
 from oms.admin.common_fields import Account
-from oms.admin.decimals import to_rate
+from oms.admin.decimals import rate_text
 from oms.admin.fields import U32_MAX, described
 from oms.admin.genesis import add_currency
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
+from oms.admin.limits_and_fees import fee_rate
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
 from oms.config import CurrencyConfig
 from oms.messages import admin_commands as ac
+from oms.messages.views import FeeView
 
 _CODE_LETTERS: Final = 3
 
 Code = Annotated[str, described("The three-letter ISO 4217 code of the currency.")]
 Rate = Annotated[
     str, described("The value of one unit in the venue's first currency.", is_decimal=True)
+]
+MakerFee = Annotated[
+    str,
+    described(
+        "The fee for the resting order, in basis points of the fill's value. A negative fee is a"
+        " rebate.",
+        is_decimal=True,
+    ),
+]
+TakerFee = Annotated[
+    str,
+    described(
+        "The fee for the incoming order, in basis points of the fill's value.", is_decimal=True
+    ),
 ]
 
 
@@ -80,7 +96,8 @@ def _currency_command(code: str, rate: str, number: int) -> ac.AddCurrency:
 class SetFees(Operation[Result], frozen=True, kw_only=True):
     """Add a fee schedule, or change its rates.
 
-    The rates apply to new orders. Open orders keep their rates.
+    The rates apply to new orders. Open orders keep their rates. An omitted rate keeps its value,
+    and is 0 in a new schedule.
 
     Example: oms admin fees set 1 --to GST --maker -0.2 --taker 0.5
     """
@@ -94,34 +111,25 @@ class SetFees(Operation[Result], frozen=True, kw_only=True):
         ),
     ]
     to: Annotated[str, described("The account that receives the fees and pays the rebates.")]
-    maker: Annotated[
-        str,
-        described(
-            "The fee for the resting order, in basis points of the fill's value. A negative fee is"
-            " a rebate.",
-            is_decimal=True,
-        ),
-    ] = "0"
-    taker: Annotated[
-        str,
-        described(
-            "The fee for the incoming order, in basis points of the fill's value.", is_decimal=True
-        ),
-    ] = "0"
+    maker: MakerFee | None = None
+    taker: TakerFee | None = None
 
     def plan(self, facts: Facts) -> Plan[Result]:
-        maker, taker = _fee_rate(self.maker, "maker"), _fee_rate(self.taker, "taker")
+        known = {one.schedule_id: one for one in facts.directory.fees}
+        now = known.get(self.schedule, FeeView(self.schedule, 0, 0, 0))
+        maker = now.maker_rate if self.maker is None else _fee_rate(self.maker, "maker")
+        taker = now.taker_rate if self.taker is None else _fee_rate(self.taker, "taker")
         account_id = facts.names.account(self.to, "to").account_id
         return one_step(
-            f"fee schedule {self.schedule}: {self.maker} bps for makers, {self.taker} bps for"
-            " takers",
+            f"fee schedule {self.schedule}: {self.maker or rate_text(maker)} bps for makers,"
+            f" {self.taker or rate_text(taker)} bps for takers",
             ac.SetFees(*UNSIGNED, self.schedule, 0, maker, taker, account_id),
         )
 
 
 def _fee_rate(text: str, field: str) -> int:
     with usable(f"invalid {field} fee", field):
-        return to_rate(text, field)
+        return fee_rate(text, field)
 
 
 class AssignFees(Operation[Result], frozen=True, kw_only=True):

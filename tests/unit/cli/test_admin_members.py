@@ -64,7 +64,7 @@ def test_a_negative_amount_is_an_amount(venue: FakeVenue) -> None:
     admin("deposit", "M1", "--", "-100.50")
     assert venue.cash() == before - 2_010_000
     admin("shares", "M1", "ALDER", "-5")
-    assert "amount: must not be 0" in refused("transfer", "M1", "M2", "-5")
+    assert "it must be positive" in refused("transfer", "M1", "M2", "-5")
     wrong = ["admin", "deposit", "M1", "5", "--currncy", "EUR", "--data", "x"]
     assert CliRunner().invoke(app, wrong).exit_code == 2
 

@@ -20,6 +20,12 @@ RELAXED = {
     ("user add", "--account"): {"required": False},  # A user with a role needs no account.
     ("set-risk", "--cancel-reserve"): {"default": None},  # The plan applies the same defaults.
     ("set-risk", "--rate-window-ms"): {"default": None},
+    ("fees set", "--maker"): {"default": None},
+    ("fees set", "--taker"): {"default": None},
+    ("account add", "--max-order-qty"): {"default": None},
+    ("account add", "--max-order-value"): {"default": None},
+    ("account add", "--long-limit"): {"default": None},
+    ("account add", "--short-limit"): {"default": None},
 }
 
 

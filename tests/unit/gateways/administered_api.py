@@ -18,6 +18,7 @@ from oms.bounds import EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
+from oms.messages.views import Totals
 from tests.unit.gateways.served_api import play, secret_of
 
 PASSWORD = "secret"
@@ -51,7 +52,12 @@ class Administered:
         parsed = fields.parse(OPERATIONS[operation], values)
         prepared = _prepared() if parsed.is_slow else parsed.prepare()
         secrets = ApiSecrets(b"1", secret_of)
-        facts = Facts(self.venue.engine.directory(), prepared=prepared, api_secrets=secrets)
+        engine = self.venue.engine
+        answers = [
+            engine.totals() if kind is Totals else engine.account(request.account_id)
+            for request, kind in parsed.reads(self.names)
+        ]
+        facts = Facts(engine.directory(), answers, prepared, api_secrets=secrets)
         plan = parsed.plan(facts)
         self.send(*plan.commands)
         return plan.details

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from oms.admin import fields, passwords
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.admin.operations import OPERATIONS
+from oms.bounds import MONEY_MAX
 from oms.gateways.http.admin import performing
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
@@ -217,10 +218,21 @@ def test_only_an_administrator_lists_credentials_and_gets_no_verifier():
     play_administered(scenario)
 
 
-ODD_TEXTS = ["", " ", "é\0", "x" * 300, "-1", "0", "9" * 14, "9" * 40, "1e9", "0.000001"]
+ODD_TEXTS = [
+    "", " ", "é\0", "x" * 300, "-1", "0", "9" * 14, "9" * 40, "1e9", "0.000001", "NaN",
+    ".", "..", "all", "default", "venue",
+    # These are the most cash and shares that a venue can hold, which it cannot add to its own.
+    "461168601842738.7903", str(MONEY_MAX),
+]  # fmt: skip
+# With these fields, an operation has several steps, each of which could fail after the first.
+MORE_STEPS = {
+    "add-trader": {"participant": None, "cash": "5", "shares": {"OAK": "1"}},
+    "set-instrument": {"tick_size": "0.05"},
+    "set-risk": {"order_rate": 10},
+}
 ODD_VALUES = {
     str: ODD_TEXTS,
-    int: [-1, 0, 255, 70_000, (1 << 32) - 1, (1 << 63) - 1, 1 << 64],
+    int: ["x", "7", -1, 0, 255, 70_000, (1 << 32) - 1, (1 << 63) - 1, 1 << 64],
     float: [-1.0, 1e-12, 9e9, 1e300],
     bool: [True, False],
     list[str]: [[], *([text] for text in ODD_TEXTS)],
@@ -237,6 +249,7 @@ def test_one_odd_field_in_a_valid_request_is_applied_or_changes_nothing(name, mo
 
     async def scenario(world):
         valid, wrong = REQUESTS[name](OWN, await prepare(world, name, OWN)), []
+        valid |= MORE_STEPS.get(name, {})
         count = itertools.count()
         for field in fields.fields_of(OPERATIONS[name]):
             for value in ODD_VALUES[field.kind]:
