@@ -135,7 +135,8 @@ def _request_type(kind: type[Operation[Result]]) -> type[msgspec.Struct]:
             continue
         text = Interface.REST.text(kind, field.meta.description or "")
         kinds = [*_json_types(field), *([None] if field.is_optional else [])]
-        hint = Annotated[functools.reduce(operator.or_, kinds), Meta(description=text)]  # type: ignore[valid-type]
+        union = functools.reduce(operator.or_, kinds)
+        hint = Annotated[union, Meta(description=text)]  # type: ignore[valid-type]
         default = msgspec.NODEFAULT if field.is_required else field.default
         declared.append((field.name, hint, default))
     return _struct(
