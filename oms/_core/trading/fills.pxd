@@ -86,11 +86,9 @@ cdef inline void fill_level(
         session = &state.sessions[resting.session_id]
         account = &state.accounts[resting.account_id]
         fill(
-            state, instrument, taker, session, account, <const OrderWords*>resting, price, qty,
-            leaves, left,
+            state, instrument, taker, session, account, <const OrderWords*>resting, incoming, price,
+            qty, leaves, left,
         )
-        if UNLIKELY(state.trades_max != 0):
-            note_trade(state, instrument, resting, incoming, price, qty)
         if leaves:
             resting.leaves = leaves
             resting.cum += qty
@@ -112,7 +110,8 @@ cdef inline void fill_level(
 
 cdef inline void fill(
     State* state, Instrument* instrument, Taker* taker, Session* session, Account* account,
-    const OrderWords* resting, int64_t price, uint32_t qty, uint32_t leaves, uint32_t left,
+    const OrderWords* resting, const Order* incoming, int64_t price, uint32_t qty, uint32_t leaves,
+    uint32_t left,
 ) noexcept nogil:
     """Write the three events of a match, and book both sides except for the taker's cash. `leaves`
     and `left`: what is left of the resting and of the incoming order.
@@ -125,7 +124,6 @@ cdef inline void fill(
     cdef uint32_t side = <uint32_t>(resting.terms >> 32) & 0xFF
     cdef uint64_t out_seq = session.out_seq + 1
     cdef uint64_t topic_seq = account.topic_seq + 1
-    cdef Position* position = &state.positions.positions[<uint32_t>resting.terms]
     state.numbers.match_id = match_id
     session.out_seq = out_seq
     account.topic_seq = topic_seq
@@ -165,11 +163,31 @@ cdef inline void fill(
     trade[WORD_ORDER_ID] = 0
     write_match(trade, price, qty, match_id)
     if UNLIKELY(state.trades_max != 0):
-        note_position(state, match_id, position, not taker.is_buy)
-    ledger_fill(&instrument.balances[<uint32_t>resting.owner], position, <uint8_t>side, price, qty)
-    if UNLIKELY(state.trades_max != 0):
-        note_position(state, match_id, taker.position, taker.is_buy)
+        note_fill(state, instrument, <const Order*>resting, incoming, price, qty)
+    ledger_fill(
+        &instrument.balances[<uint32_t>resting.owner],
+        &state.positions.positions[<uint32_t>resting.terms], <uint8_t>side, price, qty,
+    )
     position_move(taker.position, qty if taker.is_buy else -<int64_t>qty, price)
+
+
+cdef inline void note_fill(
+    State* state, Instrument* instrument, const Order* resting, const Order* incoming,
+    int64_t price, uint32_t qty,
+) noexcept nogil:
+    """Record a trade that can be busted, before either of its sides is booked."""
+    cdef const Position* position = &state.positions.positions[resting.position]
+    cdef bint is_buy = resting.side == SIDE_BUY
+    cdef Position booked
+    note_trade(state, instrument, resting, incoming, price, qty)
+    note_position(state, state.numbers.match_id, position, is_buy)
+    if incoming.position == resting.position:  # The resting side is booked first.
+        booked = position[0]
+        position_move(&booked, qty if is_buy else -<int64_t>qty, price)
+        position = &booked
+    else:
+        position = &state.positions.positions[incoming.position]
+    note_position(state, state.numbers.match_id, position, not is_buy)
 
 
 cdef inline void write_match(

@@ -118,7 +118,8 @@ cdef inline bint replace_plainly(
     terms.may_be_odd = False
     if not (
         is_plainly_asked(record) and is_order_plain(state, order) and qty > 0
-        and (record.policy & POLICY_KEEPS_PRIORITY_ON_REDUCE) == 0 and record.ord_type == 0
+        and (record.policy & POLICY_KEEPS_PRIORITY_ON_REDUCE) == 0
+        and (record.ord_type == 0 or record.ord_type == TYPE_LIMIT)
         and is_way_free(state, session, account, instrument, order.account_id)
         and check_terms(
             state, account, instrument, order.side == SIDE_BUY, False, record.price,
