@@ -1,0 +1,67 @@
+"""The units in which the engine counts the prices and quantities of a recording.
+
+Called by the readers of price levels and tables, and by everything that shows their figures. Pure.
+The engine has integers of 31 bits. Data with fractional quantities, or with very small or very
+large prices, is scaled by powers of ten so that it fits exactly. Nothing is ever rounded.
+"""
+
+from decimal import Decimal
+from typing import Final, TypeVar
+
+import msgspec
+import numpy as np
+import numpy.typing as npt
+
+USUAL_DECIMALS: Final = 4  # of prices and money on a venue
+
+_Amount = TypeVar("_Amount", float, npt.NDArray[np.float64])
+
+
+class Units(msgspec.Struct, frozen=True):
+    """The meaning of the integer prices, quantities and amounts of money of a recorded day.
+
+    Attributes:
+        price_decimals: An integer price counts units of `10 ** -price_decimals`.
+        quantity_decimals: An integer quantity counts units of `10 ** -quantity_decimals`.
+    """
+
+    price_decimals: int = USUAL_DECIMALS
+    quantity_decimals: int = 0
+
+    @property
+    def money_decimals(self) -> int:
+        """An integer amount of money counts units of `10 ** -money_decimals`."""
+        return self.price_decimals + self.quantity_decimals
+
+    def price(self, units: _Amount) -> _Amount:
+        """Convert an integer price, or an array of them, to the unit of the data."""
+        return _shifted(units, self.price_decimals)
+
+    def quantity(self, units: _Amount) -> _Amount:
+        """Convert an integer quantity, or an array of them, to the unit of the data."""
+        return _shifted(units, self.quantity_decimals)
+
+    def money(self, units: _Amount) -> _Amount:
+        """Convert an integer amount of money, or an array of them, to the unit of the data."""
+        return _shifted(units, self.money_decimals)
+
+    def price_text(self, units: int) -> str:
+        """Return an integer price as an exact decimal number."""
+        return decimal_text(units, self.price_decimals)
+
+    def quantity_text(self, units: int) -> str:
+        """Return an integer quantity as an exact decimal number."""
+        return decimal_text(units, self.quantity_decimals)
+
+    def money_text(self, units: int) -> str:
+        """Return an integer amount of money as an exact decimal number."""
+        return decimal_text(units, self.money_decimals)
+
+
+def decimal_text(units: int, decimals: int) -> str:
+    return f"{Decimal(f'{units}e{-decimals}'):,f}"
+
+
+def _shifted(units: _Amount, decimals: int) -> _Amount:
+    # Powers of ten above 1 are exact floats, so each result is the float nearest to the decimal.
+    return units / 10.0**decimals if decimals >= 0 else units * 10.0**-decimals
