@@ -19,7 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.client import Client, PriceUnits
 from oms.lab import Market
-from oms.lab.recorded import MADE_UP, RecordedDay
+from oms.lab.read_day import MADE_UP
+from oms.lab.recorded import RecordedDay
 from oms.lab.search.day import Round, draw_day
 from oms.lab.search.play import Play
 from oms.lab.search.program import Program

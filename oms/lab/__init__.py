@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING
 from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
+    from oms.lab.day_report import Report
     from oms.lab.feed import Feed
     from oms.lab.market import Market
-    from oms.lab.recorded import RecordedDay, Report
+    from oms.lab.recorded import RecordedDay
     from oms.lab.search.play import Today
     from oms.lab.trader import Trader
     from oms.lab.why import Why
@@ -32,7 +33,8 @@ __all__ = [
 _NAMES_BY_MODULE = {
     "oms.lab.feed": ("Feed",),
     "oms.lab.market": ("Market",),
-    "oms.lab.recorded": ("RecordedDay", "Report"),
+    "oms.lab.day_report": ("Report",),
+    "oms.lab.recorded": ("RecordedDay",),
     "oms.lab.search.play": ("Today",),
     "oms.lab.trader": ("Trader",),
     "oms.lab.why": ("Why",),

@@ -124,7 +124,7 @@ class Market:
                 time `at`.
             ValueError: `latency_ms` is out of range.
         """
-        from oms.lab.recorded import read_day  # noqa: PLC0415 - it is a market itself
+        from oms.lab.read_day import read_day  # noqa: PLC0415 - it is a market itself
 
         return read_day(recording, symbol=symbol, latency_ms=latency_ms, at=at)
 

@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.config import VenueConfig
-from oms.lab.recorded import closes_ns, join, opens_ns
+from oms.lab.read_day import closes_ns, join, opens_ns
 from oms.lab.tape import SESSION_ID, fills_of
 from oms.lab.venue import Venue
 from oms.local.folder import DataFolder

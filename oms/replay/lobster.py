@@ -41,6 +41,10 @@ MESSAGE: Final = np.dtype(
 )
 Messages = npt.NDArray[np.void]  # of MESSAGE
 Row = tuple[int, int, int, int, int, int]  # one of them
+QUOTE: Final = np.dtype(  # the best prices and sizes from a time on; 0 for an empty side
+    [(name, "<i8") for name in ("time_ns", "bid", "bid_size", "ask", "ask_size")]
+)
+Quotes = npt.NDArray[np.void]  # of QUOTE
 COLUMNS: Final = ("time", "type", "order id", "size", "price", "direction")  # of a file
 CELLS: Final = np.dtype(  # the columns of a file as numbers
     [("time_s", "<f8")]

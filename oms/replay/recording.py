@@ -18,7 +18,7 @@ import numpy as np
 
 from oms.replay import databento, databento_csv, itch, text_file
 from oms.replay.leftovers import take_out_leftovers
-from oms.replay.lobster import DAY_S, DOLLAR, EPOCH_S, NS, Kind, Messages
+from oms.replay.lobster import DAY_S, DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
 from oms.replay.packed_file import HEAD_BYTES, UNPACK_ERRORS, open_packed
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
@@ -36,16 +36,28 @@ Bar = Callable[[str, int, str], AbstractContextManager[Progress]]
 
 
 class Recording(msgspec.Struct, frozen=True):
-    """A recording. `levels`: price levels in the file; 0: all; None: unknown."""
+    """The recording of one instrument. `levels`: price levels in the file; 0: all; None: unknown.
+
+    Times are nanoseconds after `midnight_ns`. Sizes have `quantity_scale` decimal places, and
+    prices have that many fewer than four.
+    """
 
     messages: Messages
     symbol: str | None = None  # None: the file has none
     levels: int | None = 0
     midnight_ns: int = 0  # of the recorded day; 0: unknown
     taken_out: int = 0  # orders that left the file's levels without a message
+    tick: int | None = None  # in the units of the prices; None: derive it from the prices
+    time_zone: str = "UTC"  # of `midnight_ns` and of times of day
+    quantity_scale: int = 0
+    skipped: dict[str, int] = {}  # the file's records that have no message, by reason
+    remarks: tuple[str, ...] = ()  # what else the user should know about the file
+    executions: int | None = None  # in the file; None: as many as there are messages for
+    best: Quotes | None = None  # the best prices and sizes according to the file, if it has them
+    queue_model: str = ""  # how orders were inferred from price levels, as a sentence
 
     def notes(self) -> list[str]:
-        notes = []
+        notes = list(self.remarks)
         highest = int(self.messages["price"][self.messages["kind"] == Kind.NEW].max())
         if highest < DOLLAR:
             meant = "if the file has prices in whole dollars, multiply them by 10,000"

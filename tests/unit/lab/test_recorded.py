@@ -9,7 +9,7 @@ from oms.bounds import EVENT_BYTES
 from oms.client import PriceUnits
 from oms.config import SettingsError
 from oms.lab import Market, recorded
-from oms.lab.recorded import MADE_UP
+from oms.lab.read_day import MADE_UP
 from oms.lab.tape import SESSION_ID
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
