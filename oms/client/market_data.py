@@ -77,7 +77,7 @@ class Book(ItchBook):
         The columns are `number`, `time_ns` (since midnight), `match_id`, `price`, `qty` and `side`
         (of the incoming order).
         """
-        return np.frombuffer(self.trades_since(0), TRADE)
+        return np.frombuffer(self.trades_view(), TRADE)
 
     def __repr__(self) -> str:
         texts = {

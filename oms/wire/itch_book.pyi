@@ -37,6 +37,9 @@ class ItchBook:
         negative quantity.
         """
 
+    def trades_view(self) -> memoryview:
+        """The records of `trades_since(0)` without a copy. Later messages do not change them."""
+
 @final
 class ItchBooks:
     """All books of a stream."""

@@ -9,6 +9,7 @@ cimport cython
 from cpython.bytearray cimport PyByteArray_AS_STRING, PyByteArray_GET_SIZE
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport int64_t, uint8_t, uint64_t
+from libc.string cimport memcpy
 
 cdef enum:
     HEAD_BYTES = 11  # of a message: type, locate, tracking number, time
@@ -75,7 +76,8 @@ cdef class ItchBook:
     cdef dict gone  # levels without orders, by price and side
     cdef dict traded  # quantity traded at each
     cdef dict in_call  # price and quantity of a call's trades, by match number
-    cdef bytearray trades  # records of TRADE_WORDS
+    cdef bytearray trades  # records of TRADE_WORDS; never resized, because users have views of it
+    cdef Py_ssize_t trade_bytes  # the part of `trades` that is used
 
     def __init__(self, str symbol):
         self.symbol = symbol
@@ -85,7 +87,7 @@ cdef class ItchBook:
         self.phase, self.call = "", (0, 0, 0, "")
         self.number = self.day_number = self.volume = self.value = 0
         self.orders, self.levels, self.gone, self.traded, self.in_call = {}, {}, {}, {}, {}
-        self.trades = bytearray()
+        self.trades, self.trade_bytes = bytearray(), 0
         return 0
 
     cdef int apply(self, uint8_t kind, uint64_t time_ns, const uint8_t* body) except -1:
@@ -169,19 +171,30 @@ cdef class ItchBook:
     ) except -1:
         cdef int64_t record[TRADE_WORDS]
         record[:] = [self.number, time_ns, match_id, price, qty, word_of(side)]
-        if len(self.trades) >= 2 * TRADES_KEPT * <Py_ssize_t>sizeof(record):
-            del self.trades[: TRADES_KEPT * sizeof(record)]
-        self.trades += (<const char*>record)[:sizeof(record)]
+        if self.trade_bytes == PyByteArray_GET_SIZE(self.trades):
+            self.make_space_for_trades()
+        memcpy(PyByteArray_AS_STRING(self.trades) + self.trade_bytes, record, sizeof(record))
+        self.trade_bytes += sizeof(record)
         self.day_number = self.number
         self.volume += qty
         self.value += qty * price
         self.traded[price] = self.traded.get(price, 0) + qty
         return 0
 
+    cdef int make_space_for_trades(self) except -1:
+        """Copy the latest trades, at most TRADES_KEPT, to an array with space for as many again."""
+        cdef Py_ssize_t step = TRADE_WORDS * sizeof(int64_t)
+        cdef Py_ssize_t kept = min(self.trade_bytes, TRADES_KEPT * step)
+        cdef bytearray trades = bytearray(max(2 * kept, step))
+        cdef const char* end = PyByteArray_AS_STRING(self.trades) + self.trade_bytes
+        memcpy(PyByteArray_AS_STRING(trades), end - kept, kept)
+        self.trades, self.trade_bytes = trades, kept
+        return 0
+
     cdef int take_back(self, int64_t time_ns, int64_t match_id) except -1:
         """Repeat the trade with a negative quantity."""
         cdef const int64_t* record
-        cdef Py_ssize_t at = PyByteArray_GET_SIZE(self.trades)
+        cdef Py_ssize_t at = self.trade_bytes
         if match_id in self.in_call:
             price, qty = self.in_call.pop(match_id)
             return self.trade(time_ns, match_id, price, -qty, b"")
@@ -202,7 +215,7 @@ cdef class ItchBook:
     @property
     def prices(self):
         cdef const int64_t* record
-        cdef Py_ssize_t at = len(self.trades)
+        cdef Py_ssize_t at = self.trade_bytes
         prices = [price for price, qty in self.traded.items() if qty > 0]
         busted = {}  # quantities by match ID
         while at and prices:
@@ -230,11 +243,14 @@ cdef class ItchBook:
         return sum([qty for one, qty in busted.items() if before < one <= match_id])
 
     def trades_since(self, uint64_t number):
-        cdef Py_ssize_t at = PyByteArray_GET_SIZE(self.trades), step = TRADE_WORDS * sizeof(int64_t)
+        cdef Py_ssize_t at = self.trade_bytes, step = TRADE_WORDS * sizeof(int64_t)
         cdef const char* trades = PyByteArray_AS_STRING(self.trades)
         while at and (<const uint64_t*>(trades + at - step))[0] >= number:
             at -= step
-        return bytes(self.trades[at:])
+        return trades[at : self.trade_bytes]
+
+    def trades_view(self):
+        return memoryview(self.trades)[: self.trade_bytes].toreadonly()
 
     def levels_since(self, bint is_ask, uint64_t number=0):
         cdef list places = [place for place in self.levels if place & 1 == is_ask]

@@ -23,7 +23,7 @@ INTERNAL = {
     "AsyncOrder": {"waiter"},
     "Client": {"outside"},
     "EventOfOrder": {"stood"},
-    "ItchBook": {"day_number", "levels_since", "standing", "trades_since"},
+    "ItchBook": {"day_number", "levels_since", "standing", "trades_since", "trades_view"},
     "LocalVenue": {"enter", "node_module", "provoked"},
     "Order": {
         "cancel_numbers",

@@ -33,3 +33,19 @@ def test_it_is_told_when_it_has_arrived():
         assert data.next(0) is None
         assert data.next(1).best == (800_000, 10, 0, 0)
         order.outcome(timeout=1)
+
+
+def test_trades_are_not_copied_and_earlier_arrays_stay_as_they_were():
+    market = Market(robots=500)
+    with market.market_data("ALDER") as data:
+        earlier = []
+        for _ in range(20):
+            market.sleep(0.5)
+            while data.next(0):
+                pass
+            book = data["ALDER"]
+            earlier.append((book.trades, book.trades_since(0)))
+        assert len(earlier[0][0]) * 4 < len(book.trades)
+        assert all(trades.tobytes() == then for trades, then in earlier)
+        assert np.shares_memory(book.trades, book.trades)
+        assert not book.trades.flags.writeable
