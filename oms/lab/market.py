@@ -345,11 +345,12 @@ class Market:
             InvalidArgument: The log has no such order.
         """
         from oms.lab.why import explain  # noqa: PLC0415 - few ask
+        from oms.lab.why_log import KeptLog  # noqa: PLC0415
 
         if isinstance(order, BlockingOrder):
             refused = order.urn, order.client.session.user  # a refused order has no other number
             order, user = (order.order_id, "") if order.order_id else refused
-        return explain(self._venue.entries, str(order), user)
+        return explain(KeptLog(self._venue), str(order), user)
 
     def chart(self, path: Path | str, symbol: str = "", firm: str = GUEST_FIRM) -> None:
         """Write an SVG chart of the trading day, with the price and an account's fills and

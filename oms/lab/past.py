@@ -22,6 +22,7 @@ from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
 from oms.lab.events import Events
 from oms.lab.market import Market
+from oms.lab.moments import Moment
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
 from oms.local.folder import load_node, open_folder
@@ -36,14 +37,6 @@ MOMENT_EVERY_BYTES: Final = 1 << 27  # between two snapshots; a shorter log has 
 FOREVER_NS: Final = 1 << 62
 _TIME: Final = re.compile(r"(\d{1,2}):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?")
 _NS: Final = 1_000_000_000
-
-
-class Moment(msgspec.Struct, frozen=True, array_like=True):
-    """The state after the first `end` bytes of the log."""
-
-    end: int
-    time_ns: int
-    state: bytes
 
 
 class Moments(msgspec.Struct, frozen=True, array_like=True):
@@ -90,6 +83,7 @@ class Past:
         if near:
             venue.engine.restore(near)
         venue.engine.play(tape, until_ns)
+        venue.moments.found += [one for one in self._moments if one.end <= tape.at]
         venue.go_on(memoryview(self.data)[: tape.at])
         return venue, Tape(self.data, at=tape.at)
 

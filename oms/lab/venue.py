@@ -16,6 +16,7 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected
 from oms.history.log_files import numbered
 from oms.lab.events import Events
+from oms.lab.moments import KeptMoments
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages import link
@@ -101,6 +102,7 @@ class Venue:
         self.before: bytes | memoryview = b""  # what the log had before, of a venue as it was
         self.tape: Tape | None = None  # a recording that is played here
         self.events = events or Events()
+        self.moments = KeptMoments()
         self.now_ns = now_ns
         self._began_ns = now_ns - 1  # clients take a time of 0 for "never"
         self.directory: DirectoryIndex
@@ -143,6 +145,7 @@ class Venue:
         fork.engine.restore(self.engine.snapshot())
         fork.log += self.log
         fork.before = self.before
+        fork.moments = self.moments.copy()
         fork.tape = self.tape.copy() if self.tape else None
         fork.directory = self.directory
         fork._number = self._number
@@ -241,12 +244,25 @@ class Venue:
 
     def _play(self, tape: Tape, until_ns: int, stop_on: int) -> bool:
         """Play the recording up to then. Returns whether an event of `stop_on` came first."""
-        found = self.engine.play(tape, until_ns, stop_on, self.log, self.events.open())
+        found, end = 0, tape.end
+        while not found and tape.next_ns <= until_ns:
+            tape.end = min(end, tape.at + self.moments.every_bytes // 4)
+            try:
+                found = self.engine.play(tape, until_ns, stop_on, self.log, self.events.open())
+            finally:
+                tape.end = end
+            self.keep_moment()
         self.events.event_seq = self.engine.event_seq
         self.now_ns = max(self.now_ns, self.engine.last_timestamp_ns)
         if found & PLAYED_OWN:
             self._deliver_events(bytes(self.events.open()[tape.last_events :]))
         return found != 0
+
+    def keep_moment(self) -> None:
+        """Take a snapshot for `why` if one is due. The log must end with the last applied entry."""
+        if len(self.log) >= self.moments.due_bytes:
+            self.moments.keep(self.engine, len(self.before) + len(self.log))
+            self.moments.due_bytes = len(self.log) + self.moments.every_bytes
 
     def submit(self, commands: Sequence[Command]) -> None:
         """Append commands to the log, and those that their events cause."""
@@ -285,6 +301,7 @@ class Venue:
         self.engine.apply(log_index, entry)
         events = self.engine.events()
         self.events.append(events)
+        self.keep_moment()
         self._deliver_events(events)
 
     def _deliver_events(self, events: bytes) -> None:

@@ -7,21 +7,19 @@ explanation is about the order's latest terms.
 """
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterator
 from copy import copy
 from typing import Final
 
 import numpy as np
-import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.admin.decimals import SCALE, price_text, quantity_text
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
-from oms.history.log_files import numbered
 from oms.lab import why_auctions, why_links
 from oms.lab.tape import Rows, fills_of, play_alone
+from oms.lab.why_log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
 from oms.messages import words
 from oms.messages.enums import CommandKind, EventKind, OrdType, Side
 from oms.messages.event_records import Event, pick, unpack_event
@@ -35,23 +33,18 @@ from oms.messages.order import (
     RESTATED,
     OrderState,
     change,
-    happened,
     read_event,
 )
 from oms.messages.queue_places import quantity_ahead, stands_at
-from oms.messages.reasons import CancelReason, NameReject, RejectReason, RestatedReason
+from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 from oms.messages.trips import is_canceled_by_trip, trip_of
-
-Entries = Callable[[int], Iterator[tuple[int, bytes]]]  # of a log, from an index on
+from oms.messages.views import Directory
 
 TICKS: Final = (1, 2, 5, -1)  # better than the order's price
-LIFE_BYTES_MAX: Final = 1 << 26  # so much of the log is played with other prices
 LINES_MAX: Final = 20  # events that are listed
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
-_ENTERED: Final = ENTERS | {_REJECTED}
-_DIGITS_MAX: Final = 18  # of a number
 _BLANKS: Final = "\0 "
 _DAY_MS: Final = 86_400_000
 _AT_ONCE_NS: Final = 500_000  # shown as "immediately"
@@ -73,62 +66,36 @@ _ENTER_NAMED: Final = (
 )
 
 
-def explain(entries: Entries, name: str, user: str = "") -> "Why":
+def explain(log: Log | Entries, name: str, user: str = "") -> "Why":
     """`name`: the venue's number of an order, or its client order id. Raises: SettingsError."""
-    found_at, order, refusal = _find_latest(entries, name, user.upper())
-    engine = Engine()
-    for log_index, entry in entries(1):
-        if log_index == found_at:
-            break
-        engine.apply(log_index, entry)
-    why = Why(engine, order)
-    if refusal:
+    log, user = StreamedLog(log) if callable(log) else log, user.upper()
+    found, directory = log.find(name, user)
+    if found is None:
+        raise _no_such_order(name, user, directory)
+    order, replay = found.order, log.replay_from(found.time_ns)
+    why = Why(replay.engine, order)
+    offset = (found.event_seq - replay.engine.event_seq - 1) * EVENT_BYTES
+    replay.advance()
+    if refusal := _refusal(replay.engine, replay.engine.events(), offset):
         why.became = f"rejected: {refusal}"
     elif order.is_over and order.order_qty <= order.traded:
         why.became = "ended by a replace whose total quantity was already filled"
     else:
-        why.follow_order(entries(found_at))
+        why.follow_order(replay)
     return why
 
 
-def _find_latest(entries: Entries, name: str, user: str) -> tuple[int, OrderState, str]:
-    """The latest such order: its entry's index, terms and refusal. Raises: SettingsError."""
-    engine, found = Engine(), dict[int, tuple[int, OrderState, str]]()  # by session
-    number = int(name) if name.isascii() and name.isdecimal() and len(name) <= _DIGITS_MAX else 0
-    written = [name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
-    for log_index, entry in entries(1):
-        engine.apply(log_index, entry)
-        events = engine.events()
-        if not any(one in events for one in written):  # most entries are about other orders
-            continue
-        for offset in range(0, len(events), EVENT_BYTES):
-            if events[offset] in _ENTERED and not _repeats_an_id(events, offset):
-                order = happened(events, offset).order
-                called = order.client_order_id, "" if order.is_named else str(order.user_ref_num)
-                if name in ((str(order.order_id),) if number and not user else called):
-                    found[order.session_id] = (log_index, order, _refusal(engine, events, offset))
-    directory = engine.directory()
-    users = {one.user_id: one.name.strip(_BLANKS) for one in directory.users}
-    owners = {one.session_id: users[one.user_id] for one in directory.sessions}
-    mine = [one for at, one in found.items() if user in ("", owners[at])]
-    if not mine:
-        why = "no order was entered with this order ID or client order ID"
-        if user not in ("", *users.values()):
-            why = f"the user does not exist; the users are {', '.join(users.values())}"
-        raise InvalidArgument(
-            what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
-            why=why,
-            do="look up the order with `oms report orders`, or use the log of another day",
-            read="docs/lab.md, Find out why an order was not filled",
-        )
-    return max(mine, key=lambda one: one[0])
-
-
-def _repeats_an_id(events: bytes, offset: int) -> bool:
-    """Such a rejection must not hide the order that has the ID."""
-    if events[offset] != _REJECTED:
-        return False
-    return refusal_at(events, offset, (SCALE, 0)).reason == NameReject.CLIENT_ORDER_ID_USED.name
+def _no_such_order(name: str, user: str, directory: Directory) -> InvalidArgument:
+    users = [one.name.strip(_BLANKS) for one in directory.users]
+    why = "no order was entered with this order ID or client order ID"
+    if user not in ("", *users):
+        why = f"the user does not exist; the users are {', '.join(users)}"
+    return InvalidArgument(
+        what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
+        why=why,
+        do="look up the order with `oms report orders`, or use the log of another day",
+        read="docs/lab.md, Find out why an order was not filled",
+    )
 
 
 def _refusal(engine: Engine, events: bytes, offset: int) -> str:
@@ -179,7 +146,7 @@ class Why:
         self._is_dormant = False
         self._others = why_links.OtherOrders(order, self._quantity)
         self._collar = why_auctions.Collar(order, self._price)
-        self._level: set[tuple[int, int]] = set()  # orders at the same price
+        self._level: set[tuple[int, int]] = set()  # the order, and those that can be ahead of it
         if book := engine.book(order.instrument_id, 1):
             bid, ask = (
                 self._price(side[0].price) if side else "none" for side in (book.bids, book.asks)
@@ -221,18 +188,15 @@ class Why:
         clock = f"{ms // 3_600_000:02}:{ms // 60_000 % 60:02}:{ms // 1_000 % 60:02}.{ms % 1_000:03}"
         self.lines.append((clock, what))
 
-    def follow_order(self, entries: Iterator[tuple[int, bytes]]) -> None:
-        """Follow the order to its end or the log's. If it was not filled, try other prices.
+    def follow_order(self, replay: Replay) -> None:
+        """Follow the order from its entry, which `replay` has just applied, to its end or the
+        log's. If it was not filled, try other prices.
 
         :meta private:
         """
-        engine, order, log = Engine(), self._order, bytearray()
-        engine.restore(self._before)
+        engine, order = replay.engine, self._order
         is_open, end = True, "replaced"
-        for log_index, entry in entries:
-            engine.apply(log_index, entry)
-            if len(log) < LIFE_BYTES_MAX:
-                log += numbered(log_index, entry)
+        while True:
             events, touched = engine.events(), set[tuple[int, int]]()
             for nth, (kind, session_id, number, left, before) in enumerate(
                 _EVENT.iter_unpack(events)
@@ -256,13 +220,16 @@ class Why:
                 break
             if not self._is_dormant and (not self._level or self._level & touched):
                 self._note_place_in_queue(engine)
+            if not replay.advance(self._concern_order):
+                break
+        log = bytearray(replay.played())
         took = _delay_text(engine.last_timestamp_ns - order.created_ns)
         traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
             end, took = f"still open{' and dormant' * self._is_dormant}", "at the end of the log"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
-        self._find_later_busts(engine, entries)
+        self._find_later_busts(replay)
         if len(self.lines) > LINES_MAX:
             half, more = LINES_MAX // 2, len(self.lines) - LINES_MAX
             self.lines[half:-half] = [("...", f"{more:,} more events")]
@@ -273,11 +240,22 @@ class Why:
         if self._busted:
             self.became += f"; {self._quantity(self._busted)} of the filled quantity busted"
 
-    def _find_later_busts(self, engine: Engine, entries: Iterator[tuple[int, bytes]]) -> None:
+    def _concern_order(self, records: Rows) -> Mask:
+        """Select the events that can add a line."""
+        kinds, sessions = records["kind"], records["session_id"].astype(np.uint64) << np.uint64(32)
+        watched = np.array([one << 32 | number for one, number in {self._own, *self._level}], "u8")
+        found = np.isin(sessions | records["user_ref_num"], watched)
+        found |= np.isin(sessions | records["orig_user_ref_num"], watched)
+        if self._order.link_bits:
+            found |= records["account_id"] == self._order.account_id
+        found &= np.isin(kinds, list(_CHANGES))
+        found |= kinds == BUSTED
+        return found
+
+    def _find_later_busts(self, replay: Replay) -> None:
         """The fills of an order that has ended can be busted until the next day starts."""
-        for log_index, entry in entries if self._fill_lines else ():
-            engine.apply(log_index, entry)
-            events = engine.events()
+        while self._fill_lines and replay.advance(_are_busts_or_new_days):
+            events = replay.engine.events()
             kinds = events[::EVENT_BYTES]
             if _DAY_STARTED in kinds:
                 return
@@ -367,7 +345,10 @@ class Why:
         self._collar.worst_price = mine.price
         ahead, place = quantity_ahead(mine, found), (mine.instrument_id, stands_at(mine))
         self._level = {
-            name for name, one in orders.items() if (one.instrument_id, stands_at(one)) == place
+            name
+            for name, one in orders.items()
+            if (one.instrument_id, stands_at(one)) == place
+            and (one is mine or mine.is_hidden or quantity_ahead(mine, [one]))
         }
         if ahead != self._ahead:
             self._ahead = ahead
@@ -376,7 +357,9 @@ class Why:
             self._add_line(engine.last_timestamp_ns, text)
 
     def _try_other_prices(self, log: bytearray) -> None:
-        alone = play_alone(self._before, Tape(bytes(log)))  # up to the end of the trading day
+        tape = Tape(bytes(log))
+        tape.end = min(tape.end, LIFE_BYTES_MAX)
+        alone = play_alone(self._before, tape)  # up to the end of the trading day
         marks, own_numbers = alone.marks, [self._own[1], *self._others.numbers]
         is_own = (marks["session_id"] == self._own[0]) & np.isin(marks["user_ref_num"], own_numbers)
         others = marks[~is_own].view("u1")
@@ -400,8 +383,8 @@ class Why:
             text += f" (displaces {self._quantity(tape.gave_way)} of other orders)"
         self.lines.append((f"at {self._price(price)}", text))
 
-    def _is_own(self, rows: Rows) -> npt.NDArray[np.bool_]:
-        found: npt.NDArray[np.bool_] = rows["session_id"] == self._own[0]
+    def _is_own(self, rows: Rows) -> Mask:
+        found: Mask = rows["session_id"] == self._own[0]
         found &= rows["user_ref_num"] == self._own[1]
         return found
 
@@ -430,6 +413,12 @@ class Why:
                 tick = table.ticks[bisect_right(table.prices, price - (ticks < 0)) - 1]
             price += tick if ticks > 0 else -tick
         return price
+
+
+def _are_busts_or_new_days(records: Rows) -> Mask:
+    kinds = records["kind"].copy()  # One pass through the records is faster than two.
+    found: Mask = (kinds == BUSTED) | (kinds == _DAY_STARTED)
+    return found
 
 
 def _delay_text(duration_ns: int) -> str:

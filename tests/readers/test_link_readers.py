@@ -12,6 +12,7 @@ from oms.history.store import Store
 from oms.lab import Market
 from oms.lab.feed import Feed
 from oms.lab.why import explain
+from oms.lab.why_log import KeptLog
 from oms.messages.record_fields import batch_commands
 from tests.readers.report_reader import ALL_DAYS, rows_of
 from tests.readers.stage import OPENING, Stage
@@ -55,6 +56,7 @@ def play(stage, *lines):
 
 def why(stage, name, user=""):
     explained = explain(stage.entries, str(name), user)
+    assert str(explain(KeptLog(stage), str(name), user)) == str(explained)
     return [f"{explained.order}: {explained.became}", *(text for _, text in explained.lines)]
 
 

@@ -8,6 +8,7 @@ import re
 from fractions import Fraction
 
 from oms.lab.why import explain
+from oms.lab.why_log import KeptLog
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.reasons import CancelReason, RestatedReason
 from tests.readers.truth import agree
@@ -32,7 +33,10 @@ def check(stage, truth):
         dict.fromkeys(truth.lives.values()), key=lambda life: (life not in changed, not life.fills)
     )
     for life in lives[:ORDERS_MAX]:
-        _check_order(explain(stage.entries, str(life.last.order_id)), life, truth)
+        streamed = explain(stage.entries, str(life.last.order_id))
+        _check_order(streamed, life, truth)
+        kept = explain(KeptLog(stage), str(life.last.order_id))
+        agree(NAME, "the explanation of a market in memory", str(kept), str(streamed))
 
 
 def _amount(text):
