@@ -7,7 +7,7 @@ from oms.lab import Market, moments, why_log
 from oms.lab.why import explain
 
 
-@pytest.fixture
+@pytest.fixture(autouse=True)
 def often(monkeypatch):
     monkeypatch.setattr(moments, "EVERY_BYTES", 20_000)
     monkeypatch.setattr(why_log, "_ROWS_MAX", 300)
@@ -27,7 +27,7 @@ def traded_day(seconds=20):
     return day, orders
 
 
-def test_every_way_to_name_an_order_gives_the_explanation_of_a_complete_replay(often):
+def test_every_way_to_name_an_order_gives_the_explanation_of_a_complete_replay():
     day, orders = traded_day()
     assert len(day._venue.moments.found) > 10
     outcomes = set()
@@ -40,7 +40,7 @@ def test_every_way_to_name_an_order_gives_the_explanation_of_a_complete_replay(o
     assert {"filled", "not"} <= outcomes
 
 
-def test_a_late_order_needs_nothing_of_the_early_log(often):
+def test_a_late_order_needs_nothing_of_the_early_log():
     day, orders = traded_day()
     expected, log = str(day.why(orders[-4])), day._venue.log
     log[: len(log) // 2] = bytes(len(log) // 2)
@@ -48,7 +48,7 @@ def test_a_late_order_needs_nothing_of_the_early_log(often):
     assert str(day.fork().why(orders[-4])) == expected
 
 
-def test_the_snapshots_stay_within_their_memory(often, monkeypatch):
+def test_the_snapshots_stay_within_their_memory(monkeypatch):
     limit = 4 * len(traded_day()[0]._venue.engine.snapshot())
     monkeypatch.setattr(moments, "KEPT_BYTES_MAX", limit)
     day, orders = traded_day()
@@ -58,9 +58,10 @@ def test_the_snapshots_stay_within_their_memory(often, monkeypatch):
     assert 0 < sum(len(one.state) for one in kept.found) <= limit
 
 
-def test_an_order_that_lives_across_the_opening_of_a_saved_log(often, tmp_path):
+def test_an_order_that_lives_across_the_opening_of_a_saved_log(tmp_path):
     first = Market(robots=200)
     order = first.client().enter("ALDER", "BUY", 100, "90.00")
+    order.outcome()
     first.sleep(3)
     first.save(tmp_path / "day.log")
     market = Market.open(tmp_path / "day.log")
