@@ -110,9 +110,12 @@ class Tape:
     """
 
     def __init__(
-        self, entries: object, limits: object = b"", instrument_id: int = 0, at: int = 0
-    ) -> None:
-        """`limits`: marks (oms/lab/tape.py). `instrument_id`: whose best prices are noted."""
+        self, entries: object, limits: object = b"", instrument_id: int = 0, at: int = 0,
+        forms: bytes = b"",
+    ) -> None:  # fmt: skip
+        """`limits`: marks (oms/lab/tape.py). `instrument_id`: whose best prices are noted. With
+        `forms`, `entries` has steps (oms/lab/steps.py), which contain their own marks.
+        """
 
     at: int  # bytes played so far
     end: int  # bytes to play
@@ -122,6 +125,8 @@ class Tape:
     bid: int  # best price without orders of sessions taken over, in 0.0001; 0: none
     ask: int
     best: bytearray  # each change of bid and ask, with its time: three times eight bytes
+    forms: bytes
+    other_best: bytearray  # with forms: time, bid, ask and number of each other instrument
     gave_way: int  # shares canceled because of marks
     noted: bytearray | None  # if not None: marks are added for all that recorded orders lose
     last_events: int  # where the last entry's events begin

@@ -45,6 +45,7 @@ from oms.messages.views import (
 )
 
 include "views.pxi"
+include "steps.pxi"
 include "play.pxi"
 
 

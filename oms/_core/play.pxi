@@ -47,8 +47,16 @@ cdef class Tape:
     cdef readonly bytearray best
     cdef public object noted  # a bytearray for marks of all that recorded orders lose, or None
     cdef public uint64_t at, end
+    cdef readonly bytes forms  # if there are any, `entries` has steps (steps.pxi)
+    cdef StepEntry expanded  # the entry of the step at `at`
+    cdef readonly bytearray other_best
+    cdef bytearray other_prices  # the last bid and ask of each instrument
 
-    def __cinit__(self, entries, limits=b"", uint32_t instrument_id=0, uint64_t at=0):
+    def __cinit__(
+        self, entries, limits=b"", uint32_t instrument_id=0, uint64_t at=0,
+        bytes forms not None=b"",
+    ):
+        self.forms, self.other_best, self.other_prices = forms, bytearray(), bytearray()
         PyObject_GetBuffer(entries, &self.data, PyBUF_SIMPLE)
         PyObject_GetBuffer(limits, &self.marks, PyBUF_SIMPLE)
         self.entries, self.limits, self.instrument_id, self.at = entries, limits, instrument_id, at
@@ -64,7 +72,9 @@ cdef class Tape:
         free(self.is_own)
 
     def copy(self):
-        cdef Tape other = Tape(self.entries, self.limits, self.instrument_id, self.at)
+        cdef Tape other = Tape(self.entries, self.limits, self.instrument_id, self.at, self.forms)
+        other.other_best += self.other_best
+        other.other_prices += self.other_prices
         other.mark, other.clock, other.gave_way = self.mark, self.clock, self.gave_way
         other.bid, other.ask = self.bid, self.ask
         other.best += self.best
@@ -95,6 +105,11 @@ cdef const BatchHeader* next_entry(Tape tape) except? NULL:
     cdef const BatchHeader* header = <const BatchHeader*>(<const uint8_t*>tape.data.buf + tape.at)
     if left == 0 or tape.at >= tape.end:
         return NULL
+    if PyBytes_GET_SIZE(tape.forms):
+        if left < sizeof(Step):
+            raise ValueError(f"the step at byte {tape.at:,} is incomplete")
+        expand_step(<const Step*>header, tape.forms, &tape.expanded)
+        return &tape.expanded.header
     if left < BATCH_HEADER_BYTES or header.marker != BATCH_MARKER or left < size_of(header):
         raise ValueError(f"the entry at byte {tape.at:,} is incomplete")
     return header
@@ -111,6 +126,8 @@ cdef int play_next(State* state, Tape tape, const BatchHeader* header) except -1
     cdef int found = PLAYED_EACH
     tape.last_events = 0 if tape.events is None else PyByteArray_GET_SIZE(tape.events)
     found |= play_entry(state, tape, header, True)
+    if PyBytes_GET_SIZE(tape.forms):
+        return found | finish_step(state, tape)
     tape.at += size_of(header)
     tape.clock = max(tape.clock + 1, header.timestamp_ns)
     if tape.noted is not None:
@@ -118,6 +135,20 @@ cdef int play_next(State* state, Tape tape, const BatchHeader* header) except -1
     while tape.mark < count and marks[tape.mark].time_ns <= tape.clock:
         found |= cut_back(state, tape, &marks[tape.mark])
         tape.mark += 1
+    return found | look_at_best(state, tape)
+
+
+cdef int finish_step(State* state, Tape tape) except -1:
+    """Move past the step that was just applied, and apply the mark that it contains."""
+    cdef const Step* step = <const Step*>(<const uint8_t*>tape.data.buf + tape.at)
+    cdef Mark mark
+    cdef int found = 0
+    tape.at += sizeof(Step)
+    if step.flags & STEP_MARKED:
+        memset(&mark, 0, sizeof(Mark))
+        mark.session_id = tape.expanded.record.session_id
+        mark.user_ref_num, mark.left = step.detail >> 32, <uint32_t>step.detail
+        found = cut_back(state, tape, &mark)
     return found | look_at_best(state, tape)
 
 
@@ -272,23 +303,51 @@ cdef int look_at_best(State* state, Tape tape) except -1:
     """Note the best prices of others, if they have changed."""
     cdef int64_t now[3]
     cdef Py_ssize_t end = PyByteArray_GET_SIZE(tape.best)
+    cdef int found = 0
     if tape.instrument_id == 0 or tape.instrument_id > state.numbers.instrument_count:
         return 0
+    if state.numbers.instrument_count > 1 and PyBytes_GET_SIZE(tape.forms):
+        found = look_at_other_best(state, tape)
     now[0] = state.numbers.last_timestamp
-    now[1] = best_of_others(state, tape, BOOK_BIDS)
-    now[2] = best_of_others(state, tape, BOOK_ASKS)
+    now[1] = best_of_others(state, tape, tape.instrument_id, BOOK_BIDS)
+    now[2] = best_of_others(state, tape, tape.instrument_id, BOOK_ASKS)
     if now[1] == tape.bid and now[2] == tape.ask:
-        return 0
+        return found
     tape.bid, tape.ask = now[1], now[2]
     PyByteArray_Resize(tape.best, end + <Py_ssize_t>sizeof(now))
     memcpy(PyByteArray_AS_STRING(tape.best) + end, now, sizeof(now))
     return PLAYED_BEST
 
 
-cdef int64_t best_of_others(const State* state, Tape tape, uint32_t side) noexcept:
+cdef int look_at_other_best(State* state, Tape tape) except -1:
+    """Do what `look_at_best` does for all instruments except the tape's own."""
+    cdef int64_t now[4]
+    cdef int64_t* last
+    cdef uint32_t i, count = state.numbers.instrument_count
+    cdef Py_ssize_t size = (count + 1) * 2 * sizeof(int64_t)
+    cdef int found = 0
+    if PyByteArray_GET_SIZE(tape.other_prices) < size:
+        tape.other_prices += bytes(size - PyByteArray_GET_SIZE(tape.other_prices))
+    for i in range(1, count + 1):
+        if i == tape.instrument_id:
+            continue
+        last = <int64_t*>PyByteArray_AS_STRING(tape.other_prices) + 2 * i
+        now[1] = best_of_others(state, tape, i, BOOK_BIDS)
+        now[2] = best_of_others(state, tape, i, BOOK_ASKS)
+        if now[1] != last[0] or now[2] != last[1]:
+            now[0], now[3] = state.numbers.last_timestamp, i
+            last[0], last[1] = now[1], now[2]
+            tape.other_best += (<const char*>now)[:sizeof(now)]
+            found = PLAYED_BEST
+    return found
+
+
+cdef int64_t best_of_others(
+    const State* state, Tape tape, uint32_t instrument_id, uint32_t side
+) noexcept:
     cdef LevelWalk walk
     cdef uint32_t level, slot
-    level_start(&walk, &state.levels, &state.instruments[tape.instrument_id].book.ladders[side])
+    level_start(&walk, &state.levels, &state.instruments[instrument_id].book.ladders[side])
     level = level_next(&walk)
     while level:
         slot = state.levels.levels[level].head
