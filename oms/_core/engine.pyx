@@ -47,6 +47,24 @@ from oms.messages.views import (
 include "views.pxi"
 include "steps.pxi"
 include "play.pxi"
+include "seat.pxi"
+include "strategy.pxi"
+
+
+cdef inline bint is_work_pending(State* state) noexcept:
+    cdef int64_t due_ns = next_due_ns(state)
+    return (
+        state.numbers.sweep_slot != 0 or state.work.count != 0 or state.moving.command != 0
+        or state.calls.count != 0 or state.restating.up_to != 0
+        or next_waiting(state) != 0 or are_pegs_due(state)
+        or (due_ns != 0 and due_ns <= state.numbers.last_timestamp)
+    )
+
+
+cdef inline int64_t next_due_ns(State* state) noexcept:
+    cdef int64_t order_ns = next_due(&state.timers)
+    cdef int64_t call_ns = next_due(&state.calls.timers)
+    return order_ns if order_ns and (call_ns == 0 or order_ns < call_ns) else call_ns
 
 
 def _unknown_rules(rule_version):
@@ -131,21 +149,12 @@ cdef class Engine:
     @property
     def is_work_pending(self):
         """Whether work is left for the next entry: the leader then proposes an empty one."""
-        cdef int64_t due_ns = self.next_due_ns
-        return (
-            self.state.numbers.sweep_slot != 0 or self.state.work.count != 0
-            or self.state.moving.command != 0
-            or self.state.calls.count != 0 or self.state.restating.up_to != 0
-            or next_waiting(&self.state) != 0 or are_pegs_due(&self.state)
-            or (due_ns != 0 and due_ns <= self.state.numbers.last_timestamp)
-        )
+        return is_work_pending(&self.state)
 
     @property
     def next_due_ns(self):
         """When the next order expires or the next call ends; 0: none does."""
-        cdef int64_t order_ns = next_due(&self.state.timers)
-        cdef int64_t call_ns = next_due(&self.state.calls.timers)
-        return order_ns if order_ns and (call_ns == 0 or order_ns < call_ns) else call_ns
+        return next_due_ns(&self.state)
 
     @property
     def open_orders(self):

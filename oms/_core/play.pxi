@@ -40,6 +40,7 @@ cdef class Tape:
     cdef int64_t clock  # the time of the last entry in the recorded log
     cdef bytearray log, events
     cdef bint has_log
+    cdef readonly Seat seat  # A strategy that reads the events of each entry, or None.
     cdef readonly object entries, limits
     cdef readonly uint32_t instrument_id
     cdef readonly int64_t bid, ask
@@ -85,6 +86,11 @@ cdef class Tape:
 
     def take_over(self, uint32_t session_id):
         self.is_own[min(session_id, PLAYED_SESSIONS - 1)] = 1
+
+    def notice_entry(self, Engine engine not None):
+        if self.seat is not None:
+            read_events(self.seat)
+        look_at_best(&engine.state, self)
 
     def is_taken_over(self, uint32_t session_id):
         return self.is_own[min(session_id, PLAYED_SESSIONS - 1)] != 0
@@ -173,6 +179,8 @@ cdef int play_entry(State* state, Tape tape, const BatchHeader* header, bint is_
         event = &state.buffer.events[i]
         if event.kind < EVENT_TRADE and tape.is_own[event.session_id]:
             found = PLAYED_OWN
+    if tape.seat is not None:
+        read_events(tape.seat)
     if tape.events is not None:
         size = state.buffer.count * EVENT_BYTES
         end = PyByteArray_GET_SIZE(tape.events)
