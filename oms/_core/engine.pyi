@@ -3,7 +3,11 @@
 `oms.reference.engine.Engine` has the same methods, with the same results.
 """
 
-from typing import final
+from enum import IntEnum
+from typing import Final, SupportsIndex, final
+
+import numpy as np
+import numpy.typing as npt
 
 from oms.messages.views import AccountView, BookView, Directory, OrderView, Totals
 
@@ -136,9 +140,146 @@ class Tape:
     def take_over(self, session_id: int) -> None:
         """Leave out the recorded commands of this session from now on."""
 
+    def notice_entry(self, engine: Engine) -> None:
+        """Read the events and the best prices after an entry that `Engine.apply` has applied."""
+
+    @property
+    def seat(self) -> Seat | None:
+        """The strategy that trades beside this tape. A copy of the tape has none."""
+
     def is_taken_over(self, session_id: int) -> bool: ...
     @property
     def is_over(self) -> bool: ...
     @property
     def next_ns(self) -> int:
         """The time of the next entry; beyond all times when there is none."""
+
+class Clock:
+    """The simulated time of a venue, which a seat advances without the interpreter."""
+
+    now_ns: int
+
+@final
+class Seat:
+    """A strategy's commands under way, its orders and its fills (seat.pxi, oms/lab/seat.py)."""
+
+    def __init__(
+        self, engine: Engine, tape: Tape, clock: Clock, host: object, calls: object,
+        members: object, *, session_id: int, account_id: int, policy: int, round_trip_ns: int,
+        back_ns: int, has_log: bool,
+    ) -> None:  # fmt: skip
+        """The session must be logged in. While the list `calls` is empty and the dict `members` has
+        only this seat, steps do not call the venue.
+        """
+
+    strategies: tuple[Strategy, ...]  # one for each instrument
+    failure: Exception | None  # If it is set, steps and commands raise it.
+    @property
+    def rejected(self) -> int: ...
+    @property
+    def first_rejection(self) -> tuple[int, bytes, int] | None:
+        """The id of the order, the events of its entry, and the offset of the rejection."""
+
+    @property
+    def next_ns(self) -> int:
+        """When the next command arrives; beyond all times when there is none."""
+
+    def take_command(self) -> bytes:
+        """Remove the next command, and return it as an entry that the caller must apply now."""
+
+    def is_step_over(self) -> bool:
+        """Whether the event that the running step waits for has happened."""
+
+    def orders(self) -> bytearray: ...
+    def fills(self) -> bytearray: ...
+
+@final
+class Strategy:
+    """The market and the orders of a strategy. strategy.pxi has the documentation."""
+
+    def __init__(
+        self, seat: Seat, instrument_id: int, symbol: str, tick_size: int, *, tick: float,
+        money_scale: float,
+    ) -> None: ...  # fmt: skip
+    @property
+    def symbol(self) -> str: ...
+    @property
+    def symbols(self) -> tuple[str, ...]: ...
+    @property
+    def tick(self) -> float: ...
+    @property
+    def time_ns(self) -> int: ...
+    @property
+    def bid(self) -> int: ...
+    @property
+    def ask(self) -> int: ...
+    @property
+    def mid(self) -> float: ...
+    @property
+    def position(self) -> int: ...
+    @property
+    def cash(self) -> float: ...
+    @property
+    def rejected(self) -> int: ...
+    @property
+    def first_rejection(self) -> str: ...
+    def step(
+        self, seconds: float = 0, ms: float = 0, ns: SupportsIndex = 0, until: str | None = None
+    ) -> bool: ...
+    def depth(self, levels: SupportsIndex = 10) -> npt.NDArray[np.int64]: ...
+    def trades(self) -> npt.NDArray[np.void]: ...
+    def fills(self) -> npt.NDArray[np.void]: ...
+    def left(self, order: SupportsIndex | None) -> int: ...
+    def ahead(self, order: SupportsIndex | None) -> int: ...
+    def buy(
+        self,
+        price: SupportsIndex | None,
+        qty: SupportsIndex,
+        tif: str = "DAY",
+        post_only: bool = False,
+    ) -> int: ...
+    def sell(
+        self,
+        price: SupportsIndex | None,
+        qty: SupportsIndex,
+        tif: str = "DAY",
+        post_only: bool = False,
+    ) -> int: ...
+    def keep(
+        self, order: SupportsIndex | None, side: str, price: SupportsIndex, qty: SupportsIndex
+    ) -> int: ...
+    def cancel(self, order: SupportsIndex | None) -> None: ...
+    def cancel_all(self) -> None: ...
+    def __len__(self) -> int: ...
+    def __getitem__(self, key: str | SupportsIndex) -> Strategy: ...
+
+STRATEGY_WORDS: Final[dict[str, dict[str, int]]]  # the codes of `side`, `tif` and `until`
+
+class StrategyCall(IntEnum):
+    """What compiled code asks of the C function at `strategy_call_address` (strategy.pxi)."""
+
+    CALL_STEP = 0
+    CALL_TIME = 1
+    CALL_BID = 2
+    CALL_ASK = 3
+    CALL_MID = 4
+    CALL_TICK = 5
+    CALL_POSITION = 6
+    CALL_CASH = 7
+    CALL_REJECTED = 8
+    CALL_DEPTH = 9
+    CALL_PRINTS = 10
+    CALL_LEFT = 11
+    CALL_AHEAD = 12
+    CALL_ORDER = 13
+    CALL_MARKET_ORDER = 14
+    CALL_CANCEL = 15
+    CALL_CANCEL_ALL = 16
+    CALL_KEEP = 17
+    CALL_COUNT = 18
+    CALL_INSTRUMENT = 19
+    CALL_WORD = 20
+
+def strategy_call_address() -> int: ...
+def not_whole(name: str, shown: str) -> str:
+    """The message for an argument that is not an integer."""

@@ -2,8 +2,8 @@
 
 Included by engine.pyx, and used by strategy.pxi and oms/lab/seat.py. The strategy sees the present
 state of the venue, and its commands arrive one round trip later. With constant delays this equals
-seeing everything late and being heard late, so nothing can be seen too early. A recorded entry goes
-before a command with the same time. This file never decides anything about an order.
+a delay in each direction, so nothing can be seen too early. A recorded entry goes before a command
+with the same time. This file never decides anything about an order.
 """
 
 from cpython.exc cimport PyErr_CheckSignals
@@ -22,7 +22,7 @@ cdef enum:  # The events that can end a step early.
     WAKE_BEST = 2
     WAKE_FILL = 4
 
-cdef enum:  # oms/lab/backtest.py has the same states.
+cdef enum:  # ORDER_STATES of oms/lab/backtest.py has the same states.
     SENT_UNDER_WAY = 0
     SENT_OPEN = 1
     SENT_FILLED = 2
@@ -38,7 +38,7 @@ cdef struct CommandEntry:
     BatchHeader header  # Its time is that of the arrival.
     OrderRecord record
 
-# oms/lab/backtest.py describes the fields of these two rows.
+# oms/lab/seat.py has the same two rows for numpy, and oms/lab/backtest.py describes them.
 cdef struct SentOrder:
     int64_t id, sent_ns, time_ns, instrument_id, side, price, qty, tif, post_only
     int64_t filled, state, ended_ns, reason, order_id, cancel_ns

@@ -155,7 +155,8 @@ cdef class Strategy:
 
         Returns:
             An array with the fields `time_ns` (at the venue), `id` (always 0), `side`, `price` and
-            `qty`. `side` is 1 if the buyer took liquidity, -1 if the seller did, and 0 in an auction.
+            `qty`. `side` is 1 if the buyer took liquidity, -1 if the seller did, and 0 in an
+            auction.
         """
         return prints_of(self, False)
 
@@ -316,7 +317,7 @@ cdef int take_step(Strategy view, double real_ns, int64_t whole_ns, int wake_on)
     if not 0 <= total_ns <= STEP_S_MAX * 1e9:
         raise ValueError(f"a step must last 0 to {STEP_S_MAX:,} seconds, not {total_ns / 1e9}")
     if total_ns == 0 and wake_on == 0:
-        raise ValueError('step needs a duration or an event, as in step(ms=100), step(until="best")')
+        raise ValueError('step needs a duration, as in step(ms=100), or an event: until="best"')
     duration_ns = llround(real_ns) + whole_ns
     return step_seat(view.seat, max(duration_ns, 1) if total_ns else 0, wake_on)
 
@@ -388,7 +389,8 @@ cdef void fill_side(Strategy view, uint32_t side, int64_t* prices, int64_t* size
                 qty -= displayed_qty(state, slot)
             slot = state.pool.orders[slot].next
         if qty:
-            prices[count], sizes[count] = in_ticks(view, state.levels.levels[level].price, side), qty
+            prices[count] = in_ticks(view, state.levels.levels[level].price, side)
+            sizes[count] = qty
             count += 1
 
 
@@ -483,7 +485,7 @@ cdef int64_t place_of_symbol(Strategy view, str symbol) except -1:
     raise KeyError(f"there is no instrument {symbol!r}: the day has {', '.join(view.symbols)}")
 
 
-cdef Strategy instrument_at(Strategy view, int64_t place):
+cdef object instrument_at(Strategy view, int64_t place):
     if not 0 <= place < len(view.seat.strategies):
         raise IndexError(f"there is no instrument {place}: the day has {', '.join(view.symbols)}")
     return view.seat.strategies[place]

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
+    from oms._core.engine import Strategy
     from oms.lab.day_report import Report
     from oms.lab.feed import Feed
     from oms.lab.market import Market
@@ -27,10 +28,11 @@ if TYPE_CHECKING:
 
 __all__ = [
     "AccountView", "BalanceView", "BookView", "Feed", "LevelView", "LimitsView", "Market",
-    "PositionView", "RecordedDay", "Report", "Today", "Trader", "Why",
+    "PositionView", "RecordedDay", "Report", "Strategy", "Today", "Trader", "Why",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
+    "oms._core.engine": ("Strategy",),
     "oms.lab.feed": ("Feed",),
     "oms.lab.market": ("Market",),
     "oms.lab.day_report": ("Report",),

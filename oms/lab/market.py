@@ -97,6 +97,11 @@ class Market:
         self._wires: WeakSet[Wire] = WeakSet()
         self._wishes = Wishes("binary")
 
+    @property
+    def _seen_venue(self) -> Venue:
+        """The venue that `book` and `account` show."""
+        return self._venue
+
     @staticmethod
     def day(
         recording: Path | str | None = None, *, symbol: str | None = None,
@@ -111,8 +116,8 @@ class Market:
             symbol: The instrument to select from an ITCH file, a Databento CSV file or a log. For a
                 file without symbols, it is the name to give the instrument (default: "AAPL"). For a
                 log, the default is the first instrument.
-            latency_ms: The one-way network delay of your clients in milliseconds, from 0 to 10,000.
-                A pair gives the delay to the venue and the delay back.
+            latency_ms: The one-way network delay of your strategy in milliseconds, from 0 to
+                10,000. A pair gives the delay to the venue and the delay back.
             at: The time of day at which to start, such as "10:15" or "10:15:03.250". The default is
                 the start of the recording.
 
@@ -278,7 +283,10 @@ class Market:
         return MarketData(ItchFeed(self._venue, self._latency.back_ns), symbols)
 
     def book(self, symbol: str, depth: int = 10) -> BookView:
-        """Return the current order book of an instrument, without any network delay.
+        """Return the current order book of an instrument.
+
+        In a recorded day, the book is as old as the delay from the venue. In any other market it
+        has no network delay.
 
         Args:
             symbol: The instrument, for example "ALDER".
@@ -291,7 +299,7 @@ class Market:
             InvalidArgument: The instrument does not exist.
         """
         instruments = self._venue.directory.instruments
-        found = self._venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
+        found = self._seen_venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
         if scale := self._quantity_scale(found.instrument_id):
             for level in found.bids + found.asks:
@@ -300,6 +308,8 @@ class Market:
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
         """Return the current cash, positions and limits of an account.
+
+        In a recorded day, the state is as old as the delay from the venue.
 
         Args:
             firm: The account's code.
@@ -311,7 +321,7 @@ class Market:
             InvalidArgument: The account does not exist.
         """
         accounts = self._venue.directory.accounts
-        found = self._venue.engine.account(number_of(firm, accounts, "account"))
+        found = self._seen_venue.engine.account(number_of(firm, accounts, "account"))
         assert found is not None, "the directory has it"
         for position in found.positions:
             print_with_scale(position, self._quantity_scale(position.instrument_id))
@@ -435,6 +445,7 @@ class Market:
         Raises:
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
+        self._venue.check_log()
         saving.save(Path(path), [self._venue.before, self._venue.log], saving.is_saved_log)
 
     @staticmethod

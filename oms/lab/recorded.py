@@ -7,22 +7,29 @@ canceled at once. An order may have less, where the strategy traded with it.
 """
 
 from collections.abc import Callable
+from contextlib import AbstractContextManager
+from functools import partial
 from types import FrameType
 from typing import Final, NoReturn
 
-from oms._core.engine import Tape
+from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST
 from oms.client.blocking import Client
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
 from oms.lab.awake import awake
+from oms.lab.backtest import RUNNING, Record, play_backtest
 from oms.lab.day_report import Report, report_of
 from oms.lab.day_venue import DayInstrument
 from oms.lab.market import Market, read_latency
 from oms.lab.past import clock
+from oms.lab.seat import SeatHost
 from oms.lab.trader import Trader
 from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import Venue
+from oms.lab.wire import Latency
+from oms.messages.views import SessionView
+from oms.replay.units import USUAL_DECIMALS, Units
 
 HOUR_S: Final = 3_600
 STILL_S: Final = 20.0  # of computing between two waits
@@ -51,7 +58,11 @@ class RecordedDay(Market):
         undisturbed: Undisturbed,
     ) -> None:  # fmt: skip
         self.config = config
-        self._latency = read_latency(latency_ms)
+        # The venue's clock is behind the strategy's by the delay back, and commands take the whole
+        # round trip. So everything that reads the venue's present state sees it late enough.
+        self._delays = read_latency(latency_ms)
+        self._latency = Latency(self._delays.to_venue_ns + self._delays.back_ns, 0)
+        venue.lag(self._delays.back_ns)
         self.instruments = instruments
         self._undisturbed = undisturbed
         venue.tape = tape
@@ -71,9 +82,73 @@ class RecordedDay(Market):
     def best(self) -> tuple[int, int]:
         """The best bid and the best ask, in units of 0.0001, not counting your own orders.
 
-        The price of an empty side is 0.
+        The prices are as old as the delay from the venue. The price of an empty side is 0.
         """
-        return self._tape.bid, self._tape.ask
+        tape = self._seen_venue.tape
+        assert tape is not None, "it was given one"
+        return tape.bid, tape.ask
+
+    @property
+    def _seen_venue(self) -> Venue:
+        """Inside a strategy that `backtest` runs, this is the venue of the fork that it plays."""
+        running = RUNNING.get()
+        day = running[1] if running is not None and running[0] is self else self
+        return day._venue  # noqa: SLF001 - it is of this class
+
+    def backtest(self, strategy: Callable[..., object], /, **parameters: object) -> Record:
+        """Run a strategy in a fork of the day until the recording ends.
+
+        The day itself does not change, so the call can be repeated. If the strategy returns
+        earlier, the rest of the day is replayed with its open orders in the book.
+
+        Args:
+            strategy: A function that takes a `Strategy` and the parameters. It may be compiled
+                with `numba.njit`.
+            **parameters: The keyword arguments to pass to the strategy.
+
+        Returns:
+            The result of the run.
+
+        Raises:
+            CommandRejected: The strategy used 20 seconds of CPU time without a step.
+        """
+        return play_backtest(self, strategy, parameters, log=True)
+
+    def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
+        """Log in and return the direct interface, with which you advance this day step by step.
+
+        If the recording has not begun, the day advances to its first price.
+
+        Args:
+            user: The user name.
+            log: Whether the day keeps its log. Without a log, steps are faster and need less
+                memory, but only the strategy can advance the day, and `report`, `why`, `save` and
+                `chart` are not available.
+
+        Returns:
+            The interface for the day's first instrument.
+
+        Raises:
+            InvalidArgument: The user does not exist, or the day already has a strategy.
+        """
+        instruments = [(one, self._units_of(one)) for one in self.instruments]
+        host = SeatHost(
+            self._venue, user.upper(), self._session_of(user), instruments, self._delays,
+            has_log=log,
+        )  # fmt: skip
+        first = host.seat.strategies[0]
+        if self._tape.at == 0:
+            first.step(until="best")
+        return first
+
+    def _units_of(self, instrument: DayInstrument) -> Units:
+        return Units(USUAL_DECIMALS - instrument.quantity_scale, instrument.quantity_scale)
+
+    def _session_of(self, user: str) -> SessionView:
+        self._check_user(user)
+        views = self._venue.engine.directory()
+        user_id = next(one.user_id for one in views.users if one.name.strip("\0 ") == user.upper())
+        return next(one for one in views.sessions if one.user_id == user_id)
 
     def trader(self, user: str = GUEST) -> Trader:
         """Log in and return a trader, which enters orders faster than a client does.
@@ -82,18 +157,16 @@ class RecordedDay(Market):
             user: The user name.
 
         Returns:
-            A trader for the recorded instrument. It receives no responses and has no network delay.
+            A trader for the recorded instrument. Its commands have the day's network delay, and it
+            receives no responses.
 
         Raises:
             InvalidArgument: The user does not exist.
         """
-        self._check_user(user)
-        views = self._venue.engine.directory()
-        user_id = next(one.user_id for one in views.users if one.name.strip("\0 ") == user.upper())
-        session = next(one for one in views.sessions if one.user_id == user_id)
+        session = self._session_of(user)
         return Trader(
             self._venue, session_id=session.session_id, account_id=session.default_account_id,
-            instrument_id=self._tape.instrument_id,
+            instrument_id=self._tape.instrument_id, delay_ns=self._latency.to_venue_ns,
         )  # fmt: skip
 
     def play(self, strategy: Callable[[Client], object]) -> Report:
@@ -115,13 +188,12 @@ class RecordedDay(Market):
         client = self.client()
         self._venue.before_wait = self._end_if_over
         try:
-            with awake(self._venue, STILL_S, self._refuse_to_stand_still):
+            with self._watched("client.sleep(0.1)"):
                 strategy(client)
         except DayOver:
             pass
         except Exception as error:
-            now = clock(self._venue.now_ns - self._venue.engine.directory().midnight_ns)
-            error.add_note(f"Backtest report up to {now}:\n{self.report()}")
+            error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self.report()}")
             raise
         finally:
             self._venue.before_wait = None
@@ -133,19 +205,26 @@ class RecordedDay(Market):
         if self.is_over:
             raise DayOver
 
-    def _refuse_to_stand_still(self, frame: FrameType | None) -> NoReturn:
+    def _time_of_day(self) -> str:
+        return clock(self._venue.now_ns - self._venue.engine.directory().midnight_ns)
+
+    def _watched(self, wait: str) -> AbstractContextManager[None]:
+        """Stop a strategy that never lets time pass. `wait` is the call that it should make."""
+        return awake(self._venue, STILL_S, partial(self._refuse_to_stand_still, wait))
+
+    def _refuse_to_stand_still(self, wait: str, frame: FrameType | None) -> NoReturn:
         """Report the line in which the strategy keeps time from passing. Raises: SettingsError."""
-        caller = frame
-        while caller is not None and caller.f_code is not RecordedDay.play.__code__:
+        caller, starts = frame, (RecordedDay.play.__code__, play_backtest.__code__)
+        while caller is not None and caller.f_code not in starts:
             if caller.f_globals.get("__name__", "").startswith("oms."):
                 frame = caller.f_back  # the product's caller: at last that is the strategy
             caller = caller.f_back
-        now = clock(self._venue.now_ns - self._venue.directory.midnight_ns)
+        now = self._time_of_day()
         at = f"{frame.f_code.co_filename}, line {frame.f_lineno}" if frame else "an unknown line"
         raise CommandRejected(
             what=f"the strategy stopped making progress at {now} of the recorded day",
             why=f"it used {STILL_S:.0f} s of CPU time without letting simulated time pass, at {at}",
-            do="add a wait to the loop, for example `client.sleep(0.1)`",
+            do=f"add a wait to the loop, for example `{wait}`",
             read="docs/lab.md, Simulated time",
         )
 

@@ -1,33 +1,51 @@
 """A trader whose commands go straight into a market's log: no client, no bytes, little time."""
 
+from collections import deque
+from collections.abc import Sequence
+from functools import partial
+from itertools import chain
 from typing import Final
 
 from msgspec.structs import replace
 
+from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.lab.venue import Member, Venue
 from oms.link.window import LoggedIn
-from oms.messages.commands import CancelOrder, NewLink, NewOrder
+from oms.messages.commands import CancelOrder, Command, NewLink, NewOrder
 from oms.messages.enums import OUCH_POLICY, OrdType, Side, TimeInForce
 from oms.messages.links import link_policy
 from oms.messages.records import RULES_OF_LINKS
 
+NAME_BYTES_MAX: Final = 14
+NUMBER_MAX: Final = 0xFFFF_FFFF
 _FOREVER: Final = 1 << 62
 _SHOWN, _PRINCIPAL, _NO = ord("Y"), ord("P"), ord("N")
 _LIMIT: Final = int(OrdType.LIMIT)
+_RANGES: Final = {
+    "number": (1, NUMBER_MAX), "qty": (1, ORDER_QTY_MAX), "price": (1, PRICE_MAX),
+    "take_profit": (0, PRICE_MAX), "stop_loss": (0, PRICE_MAX),
+}  # fmt: skip
+_CODES: Final = {
+    "side": (frozenset(map(int, Side)), "1 to buy, 2 to sell, or 5 to sell short"),
+    "tif": (frozenset(map(int, TimeInForce)), "1 for DAY, 3 for IOC, or 4 for FOK"),
+}
 
 
 class Trader(Member):
     """A fast way to enter limit orders and brackets in a backtest, without a client.
 
     Create it with `RecordedDay.trader`. Its orders are for the recorded instrument and the user's
-    default account, and reach the engine without any network delay. It receives no responses, so a
-    rejected order raises no exception. Read the results with `RecordedDay.report`, `Market.account`
-    or `Market.why`.
+    default account, and reach the engine after the day's network delay. It receives no responses,
+    so a rejected order raises no exception. Read the results with `RecordedDay.report`,
+    `Market.account` or `Market.why`. `RecordedDay.strategy` is faster, and also shows the fills.
     """
 
     def __init__(
-        self, venue: Venue, *, session_id: int, account_id: int, instrument_id: int = 1
-    ) -> None:
+        self, venue: Venue, *, session_id: int, account_id: int, instrument_id: int = 1,
+        delay_ns: int = 0,
+    ) -> None:  # fmt: skip
+        self._delay_ns = delay_ns
+        self._under_way: deque[Sequence[int]] = deque()  # the new orders of each command
         self._instrument_id = instrument_id
         self._venue = venue
         self._session_id = session_id
@@ -48,9 +66,18 @@ class Trader(Member):
             price: The limit price in units of 0.0001, so 5853300 means 585.33.
             tif: The time in force: 1 for DAY, 3 for IOC, or 4 for FOK.
             name: An optional client order ID of up to 14 bytes.
+
+        Raises:
+            TypeError: An argument other than `name` is not an integer, or `name` is not `bytes`.
+            ValueError: An argument is out of range.
         """
+        _check(number=number, side=side, qty=qty, price=price, tif=tif)
+        if not isinstance(name, bytes):
+            raise TypeError(f"name must be bytes, not {name!r}")
+        if len(name) > NAME_BYTES_MAX:
+            raise ValueError(f"name must have at most {NAME_BYTES_MAX} bytes, not {len(name)}")
         self._client_seq += 1
-        self._venue.submit([self._limit_order(number, side, qty, price, tif, name)])
+        self._send(self._limit_order(number, side, qty, price, tif, name), [number])
 
     def bracket(
         self, number: int, side: int, qty: int, price: int, tif: int, *, take_profit: int = 0,
@@ -75,6 +102,8 @@ class Trader(Member):
         """
         if not (take_profit or stop_loss):
             raise ValueError("a bracket needs take_profit, stop_loss or both")
+        _check(number=number, side=side, qty=qty, price=price, tif=tif)
+        _check(take_profit=take_profit, stop_loss=stop_loss)
         closing_side = Side.SELL if side == Side.BUY else Side.BUY
         legs = self._legs(number + 1, closing_side.value, qty, take_profit, stop_loss)
         self._link([self._limit_order(number, side, qty, price, tif), *legs], has_entry=True)
@@ -94,6 +123,7 @@ class Trader(Member):
         """
         if not (take_profit and stop_loss):
             raise ValueError("a one-cancels-other pair needs both take_profit and stop_loss")
+        _check(number=number, side=side, qty=qty, take_profit=take_profit, stop_loss=stop_loss)
         self._link(self._legs(number, side, qty, take_profit, stop_loss), has_entry=False)
 
     def _legs(
@@ -116,7 +146,18 @@ class Trader(Member):
         self._client_seq += 1
         signed = (self._session_id, self._epoch, self._client_seq, _FOREVER)
         policy = OUCH_POLICY | link_policy(has_entry=has_entry)
-        self._venue.submit([NewLink(*signed, policy, tuple(orders))])
+        self._send(NewLink(*signed, policy, tuple(orders)), [one.user_ref_num for one in orders])
+
+    def _send(self, command: Command, new_orders: Sequence[int] = ()) -> None:
+        if not self._delay_ns:
+            self._venue.submit([command])
+            return
+        self._under_way.append(new_orders)
+        self._venue.at(self._venue.now_ns + self._delay_ns, partial(self._arrive, command))
+
+    def _arrive(self, command: Command) -> None:
+        self._under_way.popleft()
+        self._venue.submit([command])
 
     def _limit_order(
         self, number: int, side: int, qty: int, price: int, tif: int, name: bytes = b""
@@ -134,14 +175,17 @@ class Trader(Member):
             number: The number that was passed to `enter`.
             qty: The new total quantity, including what has been filled. 0 cancels the order.
         """
+        _check_range("number", number, 0, NUMBER_MAX)
+        _check_range("qty", qty, 0, NUMBER_MAX)
         self._client_seq += 1
         signed = (self._session_id, self._epoch, self._client_seq, _FOREVER)
-        self._venue.submit([CancelOrder(*signed, OUCH_POLICY, number, qty)])
+        self._send(CancelOrder(*signed, OUCH_POLICY, number, qty))
 
     def cancel_all(self) -> None:
-        """Cancel all open orders of the session."""
-        for order in self._venue.engine.session_orders(self._session_id):
-            self.cancel(order.user_ref_num)
+        """Cancel all open orders of the session, including those that are on their way."""
+        numbers = [one.user_ref_num for one in self._venue.engine.session_orders(self._session_id)]
+        for number in [*numbers, *chain.from_iterable(self._under_way)]:
+            self.cancel(number)
 
     def logged_in(self, login: LoggedIn) -> None:
         """Record the login. The venue calls this method.
@@ -149,3 +193,23 @@ class Trader(Member):
         :meta private:
         """
         self._epoch, self._client_seq = login.conn_epoch, 0
+
+
+def _check(**arguments: int) -> None:
+    """Raise TypeError or ValueError for an argument that no order can have."""
+    for name, value in arguments.items():
+        if name in _RANGES:
+            _check_range(name, value, *_RANGES[name])
+            continue
+        codes, meaning = _CODES[name]
+        if not hasattr(value, "__index__"):
+            raise TypeError(f"{name} must be an integer ({meaning}), not {value!r}")
+        if value not in codes:
+            raise ValueError(f"{name} must be {meaning}, not {value!r}")
+
+
+def _check_range(name: str, value: int, lowest: int, highest: int) -> None:
+    if not hasattr(value, "__index__"):
+        raise TypeError(f"{name} must be an integer, not {value!r}")
+    if not lowest <= value <= highest:
+        raise ValueError(f"{name} must be {lowest} to {highest:,}, not {value:,}")

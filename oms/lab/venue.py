@@ -6,10 +6,10 @@ neither the machine's clock nor chance, so equal calls make equal logs.
 """
 
 import heapq
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Final, Protocol
+from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
+from typing import Final, NoReturn, Protocol
 
-from oms._core.engine import Engine, Tape
+from oms._core.engine import Clock, Engine, Tape
 from oms.admin.genesis import build_genesis
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import VenueConfig
@@ -93,7 +93,16 @@ def open_venue(config: VenueConfig, now_ns: int = START_NS) -> "Venue":
     return venue
 
 
-class Venue:
+def _refuse_without_log() -> NoReturn:
+    raise CommandRejected(
+        what="this operation needs the log of the day",
+        why="the day's strategy was created with log=False",
+        do="use only the methods of the strategy, or create it with log=True",
+        read="docs/backtesting.md",
+    )
+
+
+class Venue(Clock):
     """The matching engine with its log, a simulated clock, and a queue of timed calls."""
 
     def __init__(self, now_ns: int, events: Events | None = None) -> None:
@@ -101,6 +110,8 @@ class Venue:
         self.log = bytearray()  # in the format of a log file (oms/history/log_files.py)
         self.before: bytes | memoryview = b""  # what the log had before, of a venue as it was
         self.tape: Tape | None = None  # a recording that is played here
+        self.strategy_host: Member | None = None  # the login of the tape's seat (seat.py)
+        self.has_log = True
         self.events = events or Events()
         self.moments = KeptMoments()
         self.now_ns = now_ns
@@ -144,12 +155,34 @@ class Venue:
         fork = Venue(self.now_ns, self.events.copy())
         fork.engine.restore(self.engine.snapshot())
         fork.log += self.log
-        fork.before = self.before
+        fork.before, fork.has_log = self.before, self.has_log
         fork.moments = self.moments.copy()
         fork.tape = self.tape.copy() if self.tape else None
         fork.directory = self.directory
         fork._number = self._number
         return fork
+
+    def lag(self, back_ns: int) -> None:
+        """Set the clock back, so that a participant sees the present state that much later.
+
+        Nothing of the recording may have been played after the new time. `monotonic_ns`, which is
+        the participants' clock, does not change.
+        """
+        self.now_ns -= back_ns
+        self._began_ns -= back_ns
+
+    def stop_logging(self) -> None:
+        """Keep neither entries nor events from now on. Only a seat can continue the day."""
+        self.has_log = False
+        self.events = Events(_refuse_without_log, self.events.event_seq)
+
+    def check_log(self) -> None:
+        if not self.has_log:
+            _refuse_without_log()
+
+    def others(self) -> tuple[Sized, Sized]:
+        """The timed calls and the connections, which the compiled loop cannot serve."""
+        return self._due, self._members
 
     @property
     def monotonic_ns(self) -> int:
@@ -208,6 +241,11 @@ class Venue:
         """Do the next thing that is due by then. Returns False when there is none."""
         expires_ns = self.engine.next_due_ns
         when_ns = self._due[0][0] if self._due else until_ns + 1
+        seat = self.tape.seat if self.tape is not None else None
+        if seat is not None and seat.next_ns < when_ns:
+            when_ns = seat.next_ns
+        else:
+            seat = None
         if self.tape is not None:
             if not self._members:  # expiries are part of the recording
                 expires_ns = 0
@@ -218,6 +256,10 @@ class Venue:
         if 0 < expires_ns <= min(when_ns, until_ns):
             self.now_ns = max(self.now_ns, expires_ns)
             self._apply_as_entry([])
+        elif when_ns <= until_ns and seat is not None:
+            self.check_log()
+            self.now_ns = max(self.now_ns, when_ns)
+            self._apply_with_follow_up(seat.take_command())
         elif when_ns <= until_ns:
             self.now_ns = max(self.now_ns, when_ns)
             before, self._is_happening = self._is_happening, True
@@ -231,6 +273,7 @@ class Venue:
 
     def entries(self, first: int = 1) -> Iterator[tuple[int, bytes]]:
         """The log's entries with their indexes, from `first` on."""
+        self.check_log()
         log_index = 0
         for data in (self.before, self.log):
             at = 0
@@ -289,8 +332,12 @@ class Venue:
         return self.events.read(before + 1, self.events.event_seq - before)
 
     def _apply_as_entry(self, commands: list[Command]) -> None:
+        self.check_log()
+        time_ns = max(self.now_ns, self.engine.last_timestamp_ns + 1)
+        self._apply_with_follow_up(pack_batch(time_ns, commands))
+
+    def _apply_with_follow_up(self, entry: bytes) -> None:
         engine = self.engine
-        entry = pack_batch(max(self.now_ns, engine.last_timestamp_ns + 1), commands)
         self._append_entry(entry, engine.applied_index + 1)
         while engine.is_work_pending:
             entry = pack_batch(engine.last_timestamp_ns + 1, [])
@@ -301,6 +348,8 @@ class Venue:
         self.engine.apply(log_index, entry)
         events = self.engine.events()
         self.events.append(events)
+        if self.tape is not None:
+            self.tape.notice_entry(self.engine)
         self.keep_moment()
         self._deliver_events(events)
 
@@ -320,6 +369,7 @@ class Venue:
 
     def log_in(self, session_id: int, member: Member) -> None:
         """Append a login to the log; `member` is called when it is done."""
+        self.check_log()
         number = self.next_number()
         self._logins[number] = member
         if self.tape is not None:
