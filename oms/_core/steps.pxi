@@ -11,7 +11,7 @@ cdef enum:
 cdef struct Step:
     int64_t time_ns
     int64_t price
-    uint64_t detail  # with STEP_NAMED the order's id; with STEP_MARKED a number << 32 | what is left
+    uint64_t detail  # with STEP_NAMED the order's id; with STEP_MARKED number << 32 | what is left
     uint32_t qty
     uint32_t user_ref_num
     uint32_t client_seq

@@ -6,7 +6,7 @@ same errors as in Python. Only the types of arguments are checked here, during t
 """
 
 # The functions receive numba's types and return implementations, so annotations would mislead.
-# ruff: noqa: ANN001, ANN202, ARG001, FBT002
+# ruff: noqa: ANN001, ANN003, ANN202, ARG001, ARG005, SLF001
 # mypy: ignore-errors
 
 import operator
@@ -127,7 +127,7 @@ def _compile_code(s, place, word):
 
     def look_up(s, place, word):
         text = str(word)
-        return _call(s, call, place, text._kind, _address_of(text._data), len(text), 0)  # noqa: SLF001
+        return _call(s, call, place, text._kind, _address_of(text._data), len(text), 0)
 
     return look_up
 
