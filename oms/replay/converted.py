@@ -1,0 +1,19 @@
+"""The result of converting price levels or a table to messages. `recording.py` completes it."""
+
+import msgspec
+
+from oms.replay.lobster import Messages, Quotes
+from oms.replay.units import Units
+
+
+class Converted(msgspec.Struct, frozen=True):
+    """Messages, and what the report says about their source. The fields are those of `Recording`."""
+
+    messages: Messages
+    symbol: str | None = None
+    units: Units = Units()
+    tick: int | None = None
+    best: Quotes | None = None
+    queue_model: str = ""
+    skipped: dict[str, int] = {}
+    remarks: tuple[str, ...] = ()

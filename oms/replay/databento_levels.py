@@ -1,0 +1,162 @@
+"""Reads Databento's schema `mbp-10`, as DBN, as text or as the DataFrame of its library.
+
+Called by `recording.py`. Every record has the ten best levels of both sides. The record of a trade
+has the book before that trade, and a later record has the result. The side of a trade is that of
+the aggressor. Nasdaq's hidden executions have no side.
+"""
+
+import functools
+import io
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final
+
+import msgspec
+import numpy as np
+
+from oms.replay.blocks import Blocks
+from oms.replay.converted import Converted
+from oms.replay.level_changes import Change, Changes, Differences, changes_of, in_order, is_sorted
+from oms.replay.level_orders import Feed, infer_orders
+from oms.replay.lobster import NS
+from oms.replay.refusal import refusal
+from oms.replay.table import Block, Column, Floats, OneSymbol, Table
+
+DEPTH: Final = 10
+SCHEMA: Final = 2
+FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
+BLOCK: Final = 1 << 13  # records
+_RECORD_TYPE: Final = 0x0A
+_NO_PRICE: Final = float((1 << 63) - 1)
+_RAW_PRICE_MIN: Final = 10_000_000  # Whole numbers from here on are in units of 10^-9.
+_SIDES: Final = {"bid": 1, "ask": -1}
+_ACTIONS: Final = {action: int(action == "t") for action in "acfmnrt"}
+_RESTING_SIDES: Final = {"a": 1, "b": -1, "n": 0}  # by the side of the aggressor
+_PAIR: Final = [
+    ("bid_px", "<i8"), ("ask_px", "<i8"), ("bid_sz", "<u4"), ("ask_sz", "<u4"), ("bid_ct", "<u4"),
+    ("ask_ct", "<u4"),
+]  # fmt: skip
+_FIELDS: Final = [
+    ("length", "u1"), ("rtype", "u1"), ("publisher_id", "<u2"), ("instrument_id", "<u4"),
+    ("ts_event", "<u8"), ("price", "<i8"), ("size", "<u4"), ("action", "S1"), ("side", "S1"),
+    ("flags", "u1"), ("depth", "u1"), ("ts_recv", "<u8"), ("ts_in_delta", "<i4"),
+    ("sequence", "<u4"),
+    *((f"{name}_{level:02}", kind) for level in range(DEPTH) for name, kind in _PAIR),
+]  # fmt: skip
+RECORD: Final = np.dtype(_FIELDS)
+_IN_SNAPSHOT: Final = 0x20  # a flag
+
+
+def is_mbp_table(table: Table) -> bool:
+    return {"ts_event", "action", "bid_px_00", "bid_px_01"} <= set(table.names)
+
+
+def dbn_table(stream: io.BufferedReader, name: str, on_block: Callable[[], None]) -> Table:
+    """The records that follow the metadata of a DBN file, as a table."""
+    blocks = functools.partial(_dbn_blocks, stream, name, on_block)
+    return Table(name, [field for field, _ in _FIELDS], blocks)
+
+
+def read_mbp(
+    table: Table, symbol: str | None, queue: str | None, on_block: Callable[[int], None]
+) -> Converted:
+    """Infer the orders of one instrument. Raises: SettingsError."""
+    depth = next(level for level in range(DEPTH + 1) if f"bid_px_{level:02}" not in table.names)
+    levels = [
+        f"{side}_{kind}_{level:02}" for side in _SIDES for kind in ("px", "sz")
+        for level in range(depth)
+    ]  # fmt: skip
+    names = ["ts_event", "action", "side", "price", "size", *levels]
+    table.require(names, "export all columns of the schema `mbp-10`")
+    names += [one for one in ("publisher_id", "ts_recv", "flags") if one in table.names]
+    sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
+    rows, blocks, publishers = OneSymbol(table, symbol), Blocks(table.name), set[float]()
+    is_raw = None
+    for block in rows.blocks(names):
+        if "publisher_id" in names:
+            publishers.update(np.unique(block.numbers("publisher_id")).tolist())
+        is_raw = _has_raw_prices(block) if is_raw is None else is_raw
+        blocks.add(_changes(block, sides, depth, NS if is_raw else 1))
+    if len(publishers) > 1:
+        why = f"the data has the books of {len(publishers)} publishers"
+        raise refusal(table.name, why, "keep the records of one publisher_id")
+    changes = blocks.joined()
+    del blocks
+    latest = np.maximum.accumulate(changes["time_ns"])
+    if (latest - changes["time_ns"] > 60 * NS).any():
+        why = "the records are not in order: ts_event goes back by more than a minute"
+        raise refusal(table.name, why, "keep the records in the order of the download")
+    changes["time_ns"] = latest
+    converted = infer_orders(changes, FEED, table.name, queue, on_block)
+    return msgspec.structs.replace(converted, symbol=rows.symbol)
+
+
+def _has_raw_prices(block: Block) -> bool | None:
+    """Whether the prices are in units of 10^-9; None if the block has no price."""
+    prices = np.concatenate([block.numbers(f"{side}_px_00") for side in _SIDES])
+    prices = prices[(prices > 0) & (prices != _NO_PRICE)]
+    if block.place_word == "record" or not len(prices):
+        return block.place_word == "record" or None
+    return bool((prices == np.rint(prices)).all() and prices.max() >= _RAW_PRICE_MIN)
+
+
+def _changes(block: Block, sides: dict[str, Differences], depth: int, unit: int) -> Changes:
+    parts = []
+    for side, differences in sides.items():
+        prices, sizes = np.zeros((len(block), depth)), np.zeros((len(block), depth))
+        for level in range(depth):
+            size = block.amounts(f"{side}_sz_{level:02}", may_be_zero=True)
+            prices[:, level] = _prices(block, f"{side}_px_{level:02}", size) / unit
+            sizes[:, level] = size
+        expected = "the first of levels that are sorted from the best price to the worst"
+        block.require(is_sorted(prices, _SIDES[side]), f"{side}_px_00", expected)
+        parts += differences.changes(prices, sizes)
+    is_trade = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T").astype(bool)
+    trades = block.only(is_trade)
+    size = trades.amounts("size", may_be_zero=True)
+    directions = trades.words("side", _RESTING_SIDES, "one of A, B and N")
+    price = _prices(trades, "price", size) / unit
+    traded = changes_of(np.flatnonzero(is_trade), Change.TRADE, directions, price, size)
+    changes = in_order([*parts, traded[size > 0]])
+    changes["time_ns"] = _times(block)[changes["time_ns"]]
+    return changes
+
+
+def _times(block: Block) -> Column:
+    """The time of each record. In a snapshot, ts_event is that of an old event."""
+    if not {"flags", "ts_recv"} <= block.columns.keys():
+        return block.times("ts_event")
+    flags = block.amounts("flags", may_be_zero=True)
+    is_old = flags // _IN_SNAPSHOT % 2 == 1
+    times = np.zeros(len(block), np.int64)
+    times[is_old] = block.only(is_old).times("ts_recv")
+    times[~is_old] = block.only(~is_old).times("ts_event")
+    return times
+
+
+def _prices(block: Block, column: str, sizes: Floats) -> Floats:
+    """The prices of a column, with 0 where there is no size."""
+    prices = block.numbers(column)
+    expected = "a price above 0 (a spread with negative prices cannot be replayed)"
+    block.require((sizes == 0) | ((prices > 0) & (prices < _NO_PRICE)), column, expected)
+    return np.where(sizes > 0, prices, 0)
+
+
+def _dbn_blocks(
+    stream: io.BufferedReader, name: str, on_block: Callable[[], None], wanted: Sequence[str]
+) -> Iterator[Block]:
+    first = 1
+    while data := stream.read(BLOCK * RECORD.itemsize):
+        records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
+        is_level = (records["rtype"] == _RECORD_TYPE) & (records["length"] == RECORD.itemsize // 4)
+        if not is_level.all():
+            why = f"record {first + int(np.argmin(is_level))} is not a plain `mbp-10` record"
+            do = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
+            raise refusal(name, why, do)
+        if len(data) % RECORD.itemsize:
+            raise refusal(name, "the DBN file ends within a record", "download the file again")
+        columns = {column: records[column] for column in wanted}
+        for column in ("action", "side"):
+            columns[column] = records[column].view(np.uint8).astype("<u4").view("<U1")
+        yield Block(name, columns, np.arange(first, first + len(records)), "record")
+        on_block()
+        first += len(records)

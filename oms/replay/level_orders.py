@@ -1,0 +1,218 @@
+"""Infers orders from the changes of price levels and from trades.
+
+Called by the readers of price-level data. Pure. No message depends on a later change. The rules:
+
+* A rise of a level is a new order at the back of its queue.
+* A trade removes all better levels, and executes its own level from the front. What that level
+  lacks is a hidden execution.
+* A fall that no trade explains is a cancellation, whose place in the queue the model decides.
+* Changes with the same time are one update, in which the falls come before the rises.
+"""
+
+from collections.abc import Callable, Mapping
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from oms.bounds import ORDER_QTY_MAX
+from oms.replay.blocks import Blocks
+from oms.replay.converted import Converted
+from oms.replay.level_changes import Change, Changes
+from oms.replay.level_queues import BookSide, Level, both_sides
+from oms.replay.lobster import MESSAGE, QUOTE, Kind, Row
+from oms.replay.refusal import refusal
+from oms.replay.scaling import scale
+
+QUEUE_MODELS: Final = {
+    "cautious": "cancellations come from the back of each queue",
+    "proportional": "every share in a queue is equally likely to be canceled",
+    "hopeful": "cancellations come from the front of each queue",
+}
+DEFAULT_MODEL: Final = "cautious"
+BLOCK: Final = 1 << 15  # changes
+LEVEL_SIZE_MAX: Final = 256 * ORDER_QTY_MAX  # A large level becomes several orders.
+_FAR: Final = 2  # A level may be left out if its price is this many times the market's.
+_GOLDEN: Final = 0x9E3779B97F4A7C15  # Its multiples are spread evenly over 64 bits.
+_SNAPSHOT, _EDGE, _LEVEL, _TRADE = (int(kind) for kind in Change)  # faster than members
+_HIDDEN: Final = int(Kind.EXECUTE_HIDDEN)
+
+
+class Feed(NamedTuple):
+    """How a source reports its book."""
+
+    # After this time, a level that traded but was not updated gets its stated size again.
+    update_within_ns: int
+    # Whether a level that a newer one crosses is stale. Otherwise it returns when the book uncrosses.
+    has_stale_levels: bool
+
+
+def infer_orders(
+    changes: Changes, feed: Feed, name: str, queue: str | None, on_block: Callable[[int], None]
+) -> Converted:
+    """Convert changes whose times never go backward. Raises: SettingsError."""
+    model = queue or DEFAULT_MODEL
+    is_level = changes["kind"] == _LEVEL
+    if not (is_level & (changes["size"] > 0)).any():
+        raise refusal(name, "the data has no price level with a size", "use data with a book")
+    near = changes["price"][(changes["kind"] == _TRADE) | (is_level & (changes["direction"] > 0))]
+    usual = float(np.median(changes["price"][is_level]))
+    needed = min(max(float(near.max(initial=0)), _FAR * usual), float(changes["price"].max()))
+    scaled = scale(
+        changes["price"], changes["size"], name, needed_price=needed, size_max=LEVEL_SIZE_MAX
+    )
+    is_used = scaled.is_held | ~is_level  # An edge that is too high becomes 0: the whole side.
+    columns = (changes["time_ns"], changes["kind"], changes["direction"])
+    book, blocks, quotes = _Book(model, feed), Blocks(name), []
+    for start in range(0, len(changes), BLOCK):
+        part = slice(start, start + BLOCK)
+        cells = [one[part][is_used[part]].tolist() for one in (*columns, scaled.prices, scaled.sizes)]
+        book.play(list(zip(*cells, strict=True)))
+        if start + BLOCK >= len(changes):
+            book.end_update()
+        blocks.add(np.array(book.rows, MESSAGE))
+        quotes.append(np.array(book.quotes, QUOTE))
+        book.rows.clear()
+        book.quotes.clear()
+        on_block(min(start + BLOCK, len(changes)))
+    too_high = int((~is_used).sum())
+    return Converted(
+        blocks.joined(), units=scaled.units, tick=scaled.tick, best=np.concatenate(quotes),
+        queue_model=f"{model} ({QUEUE_MODELS[model]})",
+        skipped={"price level above the engine's highest price": too_high} if too_high else {},
+        remarks=(*scaled.remarks, *book.remarks()),
+    )  # fmt: skip
+
+
+class _Book:
+    """The inferred orders. Their messages collect in `rows`, and the data's quotes in `quotes`."""
+
+    def __init__(self, model: str, feed: Feed) -> None:
+        self.rows: list[Row] = []
+        self.quotes: list[tuple[int, ...]] = []
+        self._model, self._feed = model, feed
+        self._sides = both_sides(self.rows, 1)
+        self._now_ns = 0
+        self._update: dict[int, int] = {}  # new sizes by key, whose sign is the direction
+        self._due: dict[int, int] = {}  # when to compare a level with the data again, by key
+        self._quote = (0, 0, 0, 0)
+        self._draws = self._crossed = 0
+        self._trades = self._displayed_trades = self._volume = self._displayed_volume = 0
+
+    def play(self, changes: list[tuple[int, ...]]) -> None:
+        update = self._update
+        for time_ns, kind, direction, price, size in changes:
+            if update and (time_ns != self._now_ns or kind == _TRADE):
+                self.end_update()
+            self._now_ns = time_ns
+            if kind == _LEVEL:
+                update[price * direction] = size
+            elif kind == _TRADE:
+                self._trade(direction, price, size)
+            elif kind == _EDGE:
+                side = self._sides[direction]
+                if in_view := side.move_edge(price):
+                    pending = [key for key in update if key in in_view and key * direction > 0]
+                    update.update(dict.fromkeys([*side.keys_in(in_view), *pending], 0))
+            else:  # Levels that the snapshot repeats keep their queues.
+                update.clear()
+                for side in self._sides.values():
+                    update.update(dict.fromkeys(side.keys, 0))
+
+    def end_update(self) -> None:
+        """Give the levels their new sizes."""
+        now_ns, sides, due = self._now_ns, self._sides, self._due
+        for key in [key for key, due_ns in due.items() if due_ns <= now_ns]:
+            del due[key]
+            if level := sides[1 if key > 0 else -1].levels.get(key):
+                self._update.setdefault(key, level.stated)
+        rises = []
+        for key, size in self._update.items():
+            side = sides[1 if key > 0 else -1]
+            if size or key in side.levels:
+                level = side.level(key)
+                level.stated = size
+                if size > level.size:
+                    rises.append((side, key, level))
+                    continue
+                if size < level.size:
+                    self._cancel(side, level, level.size - size)
+                if not size:
+                    side.forget_if_empty(key)
+        for side, key, level in rises:
+            other = sides[-side.direction]
+            is_crossed = other.keys and other.keys[-1] >= -key
+            if level.stated and (not is_crossed or self._uncross(other, key)):
+                side.add(now_ns, level, level.stated - level.size)
+        self._update.clear()
+        quote = (*sides[1].stated_best(), *sides[-1].stated_best())
+        if quote != self._quote:
+            self._quote = quote
+            self.quotes.append((now_ns, *quote))
+
+    def _cancel(self, side: BookSide, level: Level, size: int) -> None:
+        if self._model == "cautious" or size == level.size:
+            side.cancel_last(self._now_ns, level, size)
+        elif self._model == "hopeful":
+            side.take_first(self._now_ns, level, size, is_trade=False)
+        else:
+            # To shrink every order would take a message for each. One run of shares is canceled
+            # instead, and its start moves evenly over the queue from one fall to the next.
+            self._draws += 1
+            start = (self._draws * _GOLDEN % (1 << 64)) * level.size >> 64
+            side.cancel_from(self._now_ns, level, size, start)
+
+    def _uncross(self, other: BookSide, key: int) -> bool:
+        """Prepare for a rise at `key`, which meets the other side; returns whether it may enter."""
+        crossed = other.keys_from(-key)
+        if not self._feed.has_stale_levels:
+            if any(other.levels[one].size for one in crossed):
+                self._crossed += key not in self._due
+                self._due[key] = self._now_ns
+                return False
+            return True
+        for one in crossed:
+            level = other.levels[one]
+            self._crossed += bool(level.size)
+            other.cancel_last(self._now_ns, level, level.size)
+            level.stated = 0
+            other.forget_if_empty(one)
+        return True
+
+    def _trade(self, direction: int, price: int, size: int) -> None:
+        now_ns, lacking = self._now_ns, size
+        if direction:
+            side, key = self._sides[direction], price * direction
+            for one in side.keys_from(key):
+                level = side.levels[one]
+                self._due[one] = now_ns + self._feed.update_within_ns
+                if one == key:
+                    lacking = side.take_first(now_ns, level, size, is_trade=True)
+                else:
+                    side.cancel_last(now_ns, level, level.size)
+        self._trades += 1
+        self._displayed_trades += not lacking
+        self._volume += size
+        self._displayed_volume += size - lacking
+        while lacking:
+            part = min(lacking, ORDER_QTY_MAX)
+            self.rows.append((now_ns, _HIDDEN, direction, part, 0, price))
+            lacking -= part
+
+    def remarks(self) -> list[str]:
+        remarks = ["the data has no trades, so a resting order fills only if the book crosses it"]
+        if self._trades:
+            remarks = [
+                f"{self._displayed_trades:,} of the data's {self._trades:,} trades "
+                f"({self._displayed_volume / self._volume:.1%} of the volume) met displayed "
+                "quantity; the rest is treated as hidden executions"
+            ]
+        if self._crossed and self._feed.has_stale_levels:
+            remarks.append(f"levels removed because a newer level crossed them: {self._crossed:,}")
+        elif self._crossed:
+            remarks.append("the data's book was crossed at times; crossing levels were held back")
+        return remarks
+
+
+def counted(skipped: Mapping[str, int]) -> dict[str, int]:
+    """The reasons for which something was skipped at least once."""
+    return {reason: count for reason, count in skipped.items() if count}

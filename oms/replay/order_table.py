@@ -1,0 +1,70 @@
+"""Reads a DataFrame of orders, whose columns docs/replay.md describes.
+
+Called by `recording.py`. Pure. Its rows are the messages of a LOBSTER file, but with words for
+types and sides, decimal prices and sizes, and order IDs of any type.
+"""
+
+from typing import Final
+
+import numpy as np
+
+from oms.bounds import ORDER_QTY_MAX
+from oms.replay.converted import Converted
+from oms.replay.lobster import MESSAGE, Kind
+from oms.replay.packets import Integers
+from oms.replay.refusal import refusal
+from oms.replay.scaling import scale
+from oms.replay.table import Block, Column, OneSymbol, Table
+
+COLUMNS: Final = ("time", "type", "order_id", "side", "price", "size")
+_WORDS: Final = ("new", "reduce", "delete", "execute", "hidden")
+_KINDS: Final = {
+    text: kind for kind, word in enumerate(_WORDS, Kind.NEW) for text in (word, str(kind))
+}
+_SIDES: Final = {"buy": 1, "bid": 1, "1": 1, "sell": -1, "ask": -1, "-1": -1}
+_EXACT_FLOAT_END: Final = 2.0**53
+_DO: Final = (
+    f"name the columns {', '.join(COLUMNS)} for orders, or time, side, price, size for price "
+    "levels; prices are decimal numbers, so divide those of LOBSTER by 10,000"
+)
+
+
+def read_orders(table: Table, symbol: str | None) -> Converted:
+    """The messages of one instrument. Raises: SettingsError."""
+    table.require(COLUMNS, _DO)
+    rows, parts = OneSymbol(table, symbol), []
+    for block in rows.blocks(COLUMNS):
+        kinds = block.words("type", _KINDS, f"one of {', '.join(_WORDS)}")
+        sides = block.words("side", _SIDES, "buy or sell (the side of the resting order)")
+        ids = _order_ids(block, kinds)
+        parts.append(
+            (block.times("time"), kinds, sides, ids, block.amounts("price"), block.amounts("size"))
+        )
+    if not parts:
+        raise refusal(table.name, "the table has no rows", "pass a table with orders")
+    times, kinds, sides, ids, prices, sizes = (np.concatenate(one) for one in zip(*parts, strict=True))
+    scaled = scale(
+        prices, sizes, table.name, needed_price=float(prices.max()), size_max=ORDER_QTY_MAX
+    )
+    if ids.dtype.kind == "U":
+        ids = np.unique(ids, return_inverse=True)[1] + 1
+    messages = np.empty(len(times), MESSAGE)
+    messages["time_ns"], messages["kind"], messages["direction"] = times, kinds, sides
+    messages["order_id"], messages["price"], messages["size"] = ids, scaled.prices, scaled.sizes
+    tick = int(np.gcd.reduce(scaled.prices[kinds == Kind.NEW])) or None
+    return Converted(messages, rows.symbol, scaled.units, tick, remarks=scaled.remarks)
+
+
+def _order_ids(block: Block, kinds: Integers) -> Column:
+    """The IDs as integers, or else as texts. A hidden execution needs none."""
+    ids, is_hidden = block.columns["order_id"], kinds == Kind.EXECUTE_HIDDEN
+    if ids.dtype.kind in "iu":
+        return ids.astype(np.int64)
+    if ids.dtype.kind == "f":
+        numbers = np.where(is_hidden, 0, block.numbers("order_id"))
+        is_exact = (numbers == np.rint(numbers)) & (np.abs(numbers) < _EXACT_FLOAT_END)
+        block.require(is_exact, "order_id", "an integer or a text (a float may have lost digits)")
+        return numbers.astype(np.int64)
+    texts = ids.astype(str)
+    block.require(is_hidden | ~np.isin(texts, ["", "None", "nan", "<NA>"]), "order_id", "an ID")
+    return texts

@@ -1,0 +1,67 @@
+"""Recognizes market data that cannot be replayed, and says what to use instead.
+
+Called by `recording.py` before it tries to read a text as a message file. Pure.
+"""
+
+from collections.abc import Collection, Sequence
+from typing import Final
+
+from oms.replay.refusal import refusal
+
+_TARDIS: Final = "use the `incremental_book_L2` file of that day, with its `trades` file"
+_DATABENTO: Final = "download the data from Databento with the schema `mbo` or `mbp-10`"
+_OWN_TABLE: Final = (
+    "convert it to a table of price levels with the columns time, side, price and size, and add a "
+    "table of trades"
+)
+_DEPTH: Final = "use data with orders, or with price levels and trades"
+# The columns that identify a form, what it is, and what to do. The first match applies.
+_FORMS: Final = (
+    ({"asks[0].price", "bids[0].price"}, "Tardis book snapshots, not incremental updates", _TARDIS),
+    ({"local_timestamp", "bid_price", "ask_price"}, "Tardis quotes, without depth", _TARDIS),
+    (
+        {"local_timestamp", "id", "side", "price", "amount"},
+        "Tardis trades, without a book",
+        "give the `incremental_book_L2` file first, and this file with trades= or --trades",
+    ),
+    ({"exchange", "local_timestamp"}, "Tardis data other than book updates", _TARDIS),
+    ({"first_update_id", "last_update_id"}, "Binance depth updates", _OWN_TABLE),
+    ({"percentage", "depth", "notional"}, "Binance depth totals, without price levels", _DEPTH),
+    ({"best_bid_price", "best_ask_price"}, "best bids and offers, without depth", _DEPTH),
+    ({"is_buyer_maker"}, "Binance trades, without a book", _DEPTH),
+    ({"open", "high", "low", "close"}, "bars, which have no orders or price levels", _DEPTH),
+    ({"ts_event", "bid_px_00"}, "only the best level, as in Databento's `mbp-1`", _DATABENTO),
+    ({"ts_event", "action", "depth"}, "Databento trades, without a book", _DATABENTO),
+)
+_SCHEMAS: Final = (
+    "mbo", "mbp-1", "mbp-10", "tbbo", "trades", "ohlcv-1s", "ohlcv-1m", "ohlcv-1h", "ohlcv-1d",
+    "definition", "statistics", "status", "imbalance", "ohlcv-eod", "cmbp-1", "cbbo-1s", "cbbo-1m",
+    "tcbbo", "bbo-1s", "bbo-1m",
+)  # fmt: skip
+
+
+def refuse_columns(names: Collection[str], name: str) -> None:
+    """Refuse a table whose columns are those of a known form. Raises: SettingsError."""
+    for columns, form, do in _FORMS:
+        if columns <= set(names):
+            raise refusal(name, f"the data has {form}", do)
+
+
+def refuse_text(lines: Sequence[str], name: str) -> None:
+    """Refuse JSON, and the bars that Binance writes without a header. Raises: SettingsError."""
+    text = "".join(lines)
+    if '"depthUpdate"' in text or '"lastUpdateId"' in text:
+        raise refusal(name, "the file has Binance depth messages in JSON", _OWN_TABLE)
+    if text.lstrip().startswith(('{"', "[{", "[\n", "{\n")):
+        do = "download the data as CSV, or load it into a DataFrame with the documented columns"
+        raise refusal(name, "the file is JSON", do)
+    cells = lines[0].split(",") if lines else []
+    if len(cells) == 12 and len(cells[0]) >= 13 and cells[6].endswith("999"):
+        raise refusal(name, "the file has Binance bars, without orders or price levels", _DEPTH)
+
+
+def refuse_schema(schema: int, name: str) -> None:
+    """Refuse a DBN file that has this schema. Raises: SettingsError."""
+    known = f"`{_SCHEMAS[schema]}`" if schema < len(_SCHEMAS) else "mixed or unknown"
+    why = f"the schema of the DBN file is {known}, which has neither orders nor ten price levels"
+    raise refusal(name, why, _DATABENTO)
