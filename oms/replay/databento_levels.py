@@ -1,13 +1,13 @@
 """Reads Databento's schema `mbp-10`, as DBN, as text or as the DataFrame of its library.
 
-Called by `recording.py`. Every record has the ten best levels of both sides. The record of a trade
+Called by `conversions.py`. Every record has the ten best levels of both sides. The record of a trade
 has the book before that trade, and a later record has the result. The side of a trade is that of
 the aggressor. Nasdaq's hidden executions have no side.
 """
 
 import functools
 import io
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 import msgspec
@@ -18,6 +18,7 @@ from oms.replay.converted import Converted
 from oms.replay.level_changes import Change, Changes, Differences, changes_of, in_order, is_sorted
 from oms.replay.level_orders import Feed, infer_orders
 from oms.replay.lobster import NS
+from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.table import Block, Column, Floats, OneSymbol, Table
 
@@ -46,19 +47,17 @@ RECORD: Final = np.dtype(_FIELDS)
 _IN_SNAPSHOT: Final = 0x20  # a flag
 
 
-def is_mbp_table(table: Table) -> bool:
-    return {"ts_event", "action", "bid_px_00", "bid_px_01"} <= set(table.names)
+def has_columns(names: Sequence[str]) -> bool:
+    return {"ts_event", "bid_px_00", "bid_px_01"} <= set(names)
 
 
-def dbn_table(stream: io.BufferedReader, name: str, on_block: Callable[[], None]) -> Table:
+def dbn_table(stream: io.BufferedReader, name: str) -> Table:
     """The records that follow the metadata of a DBN file, as a table."""
-    blocks = functools.partial(_dbn_blocks, stream, name, on_block)
+    blocks = functools.partial(_dbn_blocks, stream, name)
     return Table(name, [field for field, _ in _FIELDS], blocks)
 
 
-def read_mbp(
-    table: Table, symbol: str | None, queue: str | None, on_block: Callable[[int], None]
-) -> Converted:
+def read_mbp(table: Table, symbol: str | None, queue: str | None, bar: Bar) -> Converted:
     """Infer the orders of one instrument. Raises: SettingsError."""
     depth = next(level for level in range(DEPTH + 1) if f"bid_px_{level:02}" not in table.names)
     levels = [
@@ -86,7 +85,7 @@ def read_mbp(
         why = "the records are not in order: ts_event goes back by more than a minute"
         raise refusal(table.name, why, "keep the records in the order of the download")
     changes["time_ns"] = latest
-    converted = infer_orders(changes, FEED, table.name, queue, on_block)
+    converted = infer_orders(changes, FEED, table.name, queue, bar)
     return msgspec.structs.replace(converted, symbol=rows.symbol)
 
 
@@ -141,9 +140,7 @@ def _prices(block: Block, column: str, sizes: Floats) -> Floats:
     return np.where(sizes > 0, prices, 0)
 
 
-def _dbn_blocks(
-    stream: io.BufferedReader, name: str, on_block: Callable[[], None], wanted: Sequence[str]
-) -> Iterator[Block]:
+def _dbn_blocks(stream: io.BufferedReader, name: str, wanted: Sequence[str]) -> Iterator[Block]:
     first = 1
     while data := stream.read(BLOCK * RECORD.itemsize):
         records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
@@ -158,5 +155,4 @@ def _dbn_blocks(
         for column in ("action", "side"):
             columns[column] = records[column].view(np.uint8).astype("<u4").view("<U1")
         yield Block(name, columns, np.arange(first, first + len(records)), "record")
-        on_block()
         first += len(records)

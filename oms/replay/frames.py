@@ -1,6 +1,6 @@
 """Reads a pandas or Polars DataFrame, or a dictionary of arrays, as a table of named columns.
 
-Called by `recording.py`. It imports neither library, and never changes the caller's data.
+Called by `conversions.py`. It imports neither library, and never changes the caller's data.
 """
 
 import functools

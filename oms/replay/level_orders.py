@@ -9,7 +9,7 @@ Called by the readers of price-level data. Pure. No message depends on a later c
 * Changes with the same time are one update, in which the falls come before the rises.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -20,6 +20,7 @@ from oms.replay.converted import Converted
 from oms.replay.level_changes import Change, Changes
 from oms.replay.level_queues import BookSide, Level, both_sides
 from oms.replay.lobster import MESSAGE, QUOTE, Kind, Row
+from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.scaling import scale
 
@@ -46,9 +47,7 @@ class Feed(NamedTuple):
     has_stale_levels: bool
 
 
-def infer_orders(
-    changes: Changes, feed: Feed, name: str, queue: str | None, on_block: Callable[[int], None]
-) -> Converted:
+def infer_orders(changes: Changes, feed: Feed, name: str, queue: str | None, bar: Bar) -> Converted:
     """Convert changes whose times never go backward. Raises: SettingsError."""
     model = queue or DEFAULT_MODEL
     is_level = changes["kind"] == _LEVEL
@@ -61,19 +60,25 @@ def infer_orders(
         changes["price"], changes["size"], name, needed_price=needed, size_max=LEVEL_SIZE_MAX
     )
     is_used = scaled.is_held | ~is_level  # An edge that is too high becomes 0: the whole side.
-    columns = (changes["time_ns"], changes["kind"], changes["direction"])
+    columns = (
+        changes["time_ns"],
+        changes["kind"],
+        changes["direction"],
+        scaled.prices,
+        scaled.sizes,
+    )
     book, blocks, quotes = _Book(model, feed), Blocks(name), []
-    for start in range(0, len(changes), BLOCK):
-        part = slice(start, start + BLOCK)
-        cells = [one[part][is_used[part]].tolist() for one in (*columns, scaled.prices, scaled.sizes)]
-        book.play(list(zip(*cells, strict=True)))
-        if start + BLOCK >= len(changes):
-            book.end_update()
-        blocks.add(np.array(book.rows, MESSAGE))
-        quotes.append(np.array(book.quotes, QUOTE))
-        book.rows.clear()
-        book.quotes.clear()
-        on_block(min(start + BLOCK, len(changes)))
+    with bar("inferring orders", len(changes), "changes") as progress:
+        for start in range(0, len(changes), BLOCK):
+            part = slice(start, start + BLOCK)
+            book.play(zip(*(one[part][is_used[part]].tolist() for one in columns), strict=True))
+            if part.stop >= len(changes):
+                book.end_update()
+            blocks.add(np.array(book.rows, MESSAGE))
+            quotes.append(np.array(book.quotes, QUOTE))
+            book.rows.clear()
+            book.quotes.clear()
+            progress(min(part.stop, len(changes)))
     too_high = int((~is_used).sum())
     return Converted(
         blocks.joined(), units=scaled.units, tick=scaled.tick, best=np.concatenate(quotes),
@@ -98,7 +103,7 @@ class _Book:
         self._draws = self._crossed = 0
         self._trades = self._displayed_trades = self._volume = self._displayed_volume = 0
 
-    def play(self, changes: list[tuple[int, ...]]) -> None:
+    def play(self, changes: Iterable[tuple[int, ...]]) -> None:
         update = self._update
         for time_ns, kind, direction, price, size in changes:
             if update and (time_ns != self._now_ns or kind == _TRADE):

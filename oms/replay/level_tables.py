@@ -1,11 +1,12 @@
 """Reads a table of level updates with its table of trades: those of Tardis, or a user's own.
 
-Called by `recording.py`. Tardis has the columns `timestamp` and `amount` where a user's table has
+Called by `conversions.py`. Tardis has the columns `timestamp` and `amount` where a user's table has
 `time` and `size`. The two tables are merged by the exchange's times, because a feed can deliver a
 trade after the update that it caused. With equal times, the trade comes first.
 """
 
-from collections.abc import Callable
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from datetime import UTC, datetime
 from typing import Final
 
@@ -17,6 +18,7 @@ from oms.replay.converted import Converted
 from oms.replay.level_changes import CHANGE, Change, Changes, changes_of, in_order
 from oms.replay.level_orders import Feed, counted, infer_orders
 from oms.replay.lobster import NS
+from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.table import Block, OneSymbol, Table
 
@@ -30,22 +32,23 @@ _PAIR: Final = "use the levels and the trades of the same exchange, symbol and d
 _PRICE_RATIO_MAX: Final = 2  # between the trades and the book of one instrument
 
 
-def is_level_table(table: Table) -> bool:
+def has_columns(columns: Sequence[str]) -> bool:
     """Whether the columns are those of level updates, or of a user's own trades."""
-    names = set(table.names)
+    names = set(columns)
     is_own = {"time", "side", "price", "size"} <= names and not names & {"order_id", "type"}
     return is_own or {"timestamp", "is_snapshot", "side", "price", "amount"} <= names
 
 
 def read_levels(
-    table: Table, trades: Table, symbol: str | None, queue: str | None,
-    on_block: Callable[[int], None],
+    table: Table, open_trades: AbstractContextManager[Table], symbol: str | None,
+    queue: str | None, bar: Bar,
 ) -> Converted:  # fmt: skip
     """Infer the orders of one instrument. Raises: SettingsError."""
+    with open_trades as trades:
+        trade_rows = OneSymbol(trades, symbol)
+        traded, trade_exchanges, empty = _trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
     levels, exchanges, early = _levels(table, rows)
-    trade_rows = OneSymbol(trades, symbol)
-    traded, trade_exchanges, empty = _trades(trades, trade_rows)
     for kind, ours, theirs in (
         ("symbol", {rows.symbol} - {None}, {trade_rows.symbol} - {None}),
         ("exchange", exchanges, trade_exchanges),
@@ -59,7 +62,7 @@ def read_levels(
     _check_pair(levels, traded, is_within.any(), table.name)
     changes = in_order([traded[is_within], levels])
     del levels, times
-    converted = infer_orders(changes, FEED, table.name, queue, on_block)
+    converted = infer_orders(changes, FEED, table.name, queue, bar)
     skipped = {
         "update before the first snapshot": early,
         "trade before or after the book's data": int((~is_within).sum()),
@@ -150,12 +153,11 @@ def _check_pair(levels: Changes, trades: Changes, do_overlap: np.bool_, name: st
             for one in (levels, trades)
         ]
         raise refusal(name, f"the levels cover {spans[0]}, but the trades cover {spans[1]}", _PAIR)
-    book, traded = (float(np.median(one["price"])) for one in (levels, trades))
-    if max(book, traded) > _PRICE_RATIO_MAX * min(book, traded):
-        prices = levels["price"][levels["kind"] == Change.LEVEL]
-        if not prices.min() <= traded <= prices.max():
-            why = f"the levels have prices around {book:g}, but the trades around {traded:g}"
-            raise refusal(name, why, _PAIR)
+    prices = levels["price"][levels["kind"] == Change.LEVEL]
+    book, traded = float(np.median(prices)), float(np.median(trades["price"]))
+    if not prices.min() / _PRICE_RATIO_MAX <= traded <= prices.max() * _PRICE_RATIO_MAX:
+        why = f"the levels have prices around {book:g}, but the trades around {traded:g}"
+        raise refusal(name, why, _PAIR)
 
 
 def _moment(time_ns: int) -> str:

@@ -1,11 +1,12 @@
 """Completes a LOBSTER message file with its order book file.
 
-Called by `recording.py`. Line k of the order book file has the best levels after message k. The
+Called by `conversions.py`. Line k of the order book file has the best levels after message k. The
 messages lack the orders from before the file's start, and all that happens beyond those levels.
 After each message, orders are therefore entered or canceled until the levels have their stated
 sizes. A message about an order that was never entered applies to the quantity that was added.
 """
 
+import itertools
 import re
 from collections.abc import Callable, Iterator
 from typing import Final, TextIO
@@ -36,13 +37,15 @@ _EDGE: Final = int(Change.EDGE)
 Levels = dict[int, tuple[Floats, Floats]]  # the prices and sizes of each line, by direction
 
 
-def complete(messages: Messages, file: TextIO, name: str, on_block: Callable[[], None]) -> Converted:
+def complete(
+    messages: Messages, file: TextIO, name: str, on_block: Callable[[], None]
+) -> Converted:
     """The messages with those that the order book file implies. Raises: SettingsError."""
     book = _Book(max(FIRST_ID, min(int(messages["order_id"].max()), 1 << 62) + 1))
-    blocks, quotes, differences = Blocks(name), [], {}
+    blocks, quotes, differences = Blocks(name), [], dict[int, Differences]()
     before: Levels = {}
     count = unexplained = 0
-    for levels in _read_levels(file, name, on_block):
+    for levels in _read_levels(file, name):
         start, count = count, count + len(levels[1][0])
         if count > len(messages):
             continue
@@ -57,6 +60,7 @@ def complete(messages: Messages, file: TextIO, name: str, on_block: Callable[[],
         blocks.add(np.array(book.rows, MESSAGE))
         book.rows.clear()
         quotes.append(_quotes(part, levels))
+        on_block()
     if count != len(messages):
         why = f"the order book file has {count:,} lines, but there are {len(messages):,} messages"
         raise refusal(name, why, _PAIR)
@@ -90,7 +94,9 @@ class _Book:
     def play(self, messages: Messages, changes: Changes) -> None:
         """Play messages, each followed by the changes that have its index as their time."""
         ends = np.searchsorted(changes["time_ns"], np.arange(len(messages)), "right").tolist()
-        columns = [changes[one].astype(np.int64).tolist() for one in ("kind", "direction", "price", "size")]
+        columns = [
+            changes[one].astype(np.int64).tolist() for one in ("kind", "direction", "price", "size")
+        ]
         listed, start = list(zip(*columns, strict=True)), 0
         for message, end in zip(messages.tolist(), ends, strict=True):
             time_ns, kind, direction, size, _, price = message
@@ -174,11 +180,11 @@ class _Book:
             side.cancel_last(time_ns, level, size)
 
 
-def _read_levels(file: TextIO, name: str, on_block: Callable[[], None]) -> Iterator[Levels]:
-    head = [line for _, line in zip(range(HEAD_LINES), file, strict=False)]
+def _read_levels(file: TextIO, name: str) -> Iterator[Levels]:
+    head = list(itertools.islice(file, HEAD_LINES))
     header = _header(head, name)
     wanted = [column for column in header.names if column != "index"]
-    for block in text_table(head, file, header, name, on_block).blocks(wanted):
+    for block in text_table(head, file, header, name).blocks(wanted):
         if len(block):
             depth = len(wanted) // len(_CELLS)
             yield {direction: _side(block, side, depth) for side, direction in _SIDES.items()}

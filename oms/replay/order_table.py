@@ -1,6 +1,6 @@
 """Reads a DataFrame of orders, whose columns docs/replay.md describes.
 
-Called by `recording.py`. Pure. Its rows are the messages of a LOBSTER file, but with words for
+Called by `conversions.py`. Pure. Its rows are the messages of a LOBSTER file, but with words for
 types and sides, decimal prices and sizes, and order IDs of any type.
 """
 
@@ -42,7 +42,9 @@ def read_orders(table: Table, symbol: str | None) -> Converted:
         )
     if not parts:
         raise refusal(table.name, "the table has no rows", "pass a table with orders")
-    times, kinds, sides, ids, prices, sizes = (np.concatenate(one) for one in zip(*parts, strict=True))
+    times, kinds, sides, ids, prices, sizes = (
+        np.concatenate(one) for one in zip(*parts, strict=True)
+    )
     scaled = scale(
         prices, sizes, table.name, needed_price=float(prices.max()), size_max=ORDER_QTY_MAX
     )

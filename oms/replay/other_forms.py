@@ -1,6 +1,6 @@
 """Recognizes market data that cannot be replayed, and says what to use instead.
 
-Called by `recording.py` before it tries to read a text as a message file. Pure.
+Called by `conversions.py` before it tries to read a text as a message file. Pure.
 """
 
 from collections.abc import Collection, Sequence

@@ -1,4 +1,4 @@
-"""Opens a recording as it was downloaded: plain, or packed by gzip, bzip2, xz or zip.
+"""Opens a recording as it was downloaded: plain, or packed by gzip, bzip2, xz, zstd or zip.
 
 Called by `recording.py`. The first bytes decide what a file is, not its name. From a zip file the
 message file is taken. Known formats without readable order flow are refused, with a way to convert.
@@ -10,30 +10,38 @@ import gzip
 import io
 import lzma
 import os
+import sys
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator
 from pathlib import Path, PurePosixPath
-from typing import Final, cast
+from typing import Final, TextIO, cast
 
 import msgspec
 
 from oms.replay.refusal import refusal
 
+if sys.version_info >= (3, 14):
+    from compression import zstd
+else:
+    from backports import zstd
+
 HEAD_BYTES: Final = 512
 LAYERS_MAX: Final = 4  # packed files inside packed files
 _ZIP: Final = b"PK\x03\x04"
 _TAR_AT: Final = 257
+_ZSTD_OPTIONS: Final[dict[int, int]] = {zstd.DecompressionParameter.window_log_max: 31}  # --long=31
 _OPENERS: Final[dict[bytes, Callable[[io.BufferedReader], io.BufferedIOBase]]] = {
     b"\x1f\x8b": lambda file: gzip.GzipFile(fileobj=file),
     b"BZh": bz2.BZ2File,
     b"\xfd7zXZ\x00": lzma.LZMAFile,
+    b"\x28\xb5\x2f\xfd": lambda file: zstd.ZstdFile(file, options=_ZSTD_OPTIONS),
+    b"\x50\x2a\x4d\x18": lambda file: zstd.ZstdFile(file, options=_ZSTD_OPTIONS),  # of pzstd
 }
 _UNPACK: Final = "extract it ({}), and use the message file"
 _AS_CSV: Final = "save the messages as CSV ({}), and use that file"
 _REFUSED: Final = {
     b"7z\xbc\xaf\x27\x1c": ("a 7z archive", _UNPACK.format("7z x FILE")),
-    b"\x28\xb5\x2f\xfd": ("compressed with Zstandard", _UNPACK.format("zstd -d FILE")),
     b"Rar!": ("a rar archive", _UNPACK.format("unrar x FILE")),
     b"PAR1": ("a Parquet file", _AS_CSV.format("pandas: read_parquet, to_csv")),
     b"\x89HDF": ("an HDF5 file", _AS_CSV.format("pandas: read_hdf, to_csv")),
@@ -44,6 +52,7 @@ _REFUSED: Final = {
 # Errors from unpacking a damaged or unknown file.
 UNPACK_ERRORS: Final = (
     OSError, EOFError, NotImplementedError, lzma.LZMAError, zlib.error, zipfile.BadZipFile,
+    zstd.ZstdError,
 )  # fmt: skip
 
 
@@ -54,11 +63,28 @@ class OpenedFile(msgspec.Struct, frozen=True):
     stream: io.BufferedReader
     size: int  # bytes on disk; 0: unknown (a pipe)
     position: Callable[[], int]  # how many of `size` were read
+    text: Callable[[str], TextIO]  # decodes `stream` with an encoding
 
 
 @contextlib.contextmanager
-def open_packed(path: Path) -> Iterator[OpenedFile]:
-    """Open the innermost file. Raises: SettingsError; UNPACK_ERRORS also while it is read."""
+def refusing_unreadable(name: str) -> Iterator[None]:
+    """Turn the errors of opening and unpacking a file into a SettingsError."""
+    try:
+        yield
+    except UNPACK_ERRORS as error:
+        why = str(error) or type(error).__name__
+        do = "check that the file is complete and readable; if it is compressed, extract it first"
+        if isinstance(error, FileNotFoundError):
+            do = "check the path"
+        raise refusal(name, why, do) from error
+
+
+@contextlib.contextmanager
+def open_packed(path: Path, member: str = "message") -> Iterator[OpenedFile]:
+    """Open the innermost file. In a zip archive, that is the one with `member` in its name.
+
+    Raises: SettingsError; UNPACK_ERRORS also while it is read.
+    """
     with contextlib.ExitStack() as stack:
         raw = stack.enter_context(path.open("rb"))
         name, stream = path.name, raw
@@ -66,7 +92,8 @@ def open_packed(path: Path) -> Iterator[OpenedFile]:
             inner: io.BufferedIOBase
             head = stream.peek(HEAD_BYTES)
             if head.startswith(_ZIP):
-                name, inner = _message_file(stack.enter_context(zipfile.ZipFile(stream)), str(path))
+                archive = stack.enter_context(zipfile.ZipFile(stream))
+                name, inner = _member(archive, member, str(path))
             else:
                 opener = next((o for begin, o in _OPENERS.items() if head.startswith(begin)), None)
                 if opener is None:
@@ -75,25 +102,29 @@ def open_packed(path: Path) -> Iterator[OpenedFile]:
             stream = stack.enter_context(io.BufferedReader(inner))
         _refuse_foreign(stream.peek(HEAD_BYTES), str(path))
         size = os.fstat(raw.fileno()).st_size if raw.seekable() else 0
-        yield OpenedFile(name, stream, size, raw.tell if size else lambda: 0)
+
+        def text(encoding: str) -> TextIO:
+            return stack.enter_context(io.TextIOWrapper(stream, encoding, errors="replace"))
+
+        yield OpenedFile(name, stream, size, raw.tell if size else lambda: 0, text)
 
 
-def _message_file(archive: zipfile.ZipFile, path: str) -> tuple[str, io.BufferedIOBase]:
+def _member(archive: zipfile.ZipFile, member: str, path: str) -> tuple[str, io.BufferedIOBase]:
     """The file with the order flow: by its name, or as the only one."""
     paths = [PurePosixPath(name) for name in archive.namelist() if not name.endswith("/")]
     paths = [one for one in paths if "__MACOSX" not in one.parts and one.name[0] != "."]
     if any(one.name == "workbook.xml" for one in paths):
         raise refusal(path, "the file is an Excel workbook", _AS_CSV.format("File, Save As"))
-    named = [one for one in paths if "message" in one.name.lower()] or [
+    named = [one for one in paths if member in one.name.lower()] or [
         one for one in paths if one.suffix.lower() not in {".txt", ".md", ".pdf"}
     ]
     if len(named) != 1:
         names = ", ".join(one.name for one in named[:5]) or "no data"
         why = (
-            f"the zip archive must contain one message file, but has {len(named)} candidates: "
+            f"the zip archive must contain one {member} file, but has {len(named)} candidates: "
             f"{names}"
         )
-        raise refusal(path, why, "extract the archive, and use one message file")
+        raise refusal(path, why, f"extract the archive, and use one {member} file")
     if archive.getinfo(str(named[0])).flag_bits & 1:
         raise refusal(path, "the zip archive is encrypted", "extract it, and use the message file")
     return named[0].name, cast("io.BufferedIOBase", archive.open(str(named[0])))

@@ -30,7 +30,9 @@ class Scaled(NamedTuple):
     remarks: tuple[str, ...]
 
 
-def scale(prices: Floats, sizes: Floats, name: str, *, needed_price: float, size_max: int) -> Scaled:
+def scale(
+    prices: Floats, sizes: Floats, name: str, *, needed_price: float, size_max: int
+) -> Scaled:
     """Scale the data so that all prices up to `needed_price` fit. Raises: SettingsError."""
     price_decimals, finest_price, inexact_prices = _decimals(prices, name)
     size_decimals, finest_size, inexact_sizes = _decimals(sizes, name)

@@ -1,6 +1,6 @@
 """Reads delimited text as a table of named columns.
 
-Called by `recording.py` and `lobster_book.py`. numpy parses a block of lines at once. If it cannot,
+Called by `conversions.py` and `lobster_book.py`. numpy parses a block of lines at once. If it cannot,
 the block is split line by line, and `table.py` then accepts more forms or names the invalid cell.
 """
 
@@ -8,7 +8,7 @@ import csv
 import functools
 import re
 import warnings
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, TextIO
 
 import numpy as np
@@ -47,17 +47,14 @@ def find_header(lines: Sequence[str]) -> Header | None:
     return found
 
 
-def text_table(
-    head: list[str], file: TextIO, header: Header, name: str, on_block: Callable[[], None]
-) -> Table:
+def text_table(head: list[str], file: TextIO, header: Header, name: str) -> Table:
     """The table of a text, whose first lines, `head`, have already been read from `file`."""
-    return Table(name, header.names, functools.partial(_blocks, head, file, header, name, on_block))
+    return Table(name, header.names, functools.partial(_blocks, head, file, header, name))
 
 
 def _blocks(
-    head: list[str], file: TextIO, header: Header, name: str, on_block: Callable[[], None],
-    wanted: Sequence[str],
-) -> Iterator[Block]:  # fmt: skip
+    head: list[str], file: TextIO, header: Header, name: str, wanted: Sequence[str]
+) -> Iterator[Block]:
     first = header.lines + 1
     lines = head[header.lines :] + file.readlines(BLOCK_CHARACTERS)
     # 1,234 alone could have a thousands separator, so it is no evidence of decimal commas.
@@ -69,7 +66,6 @@ def _blocks(
             yield Block(name, columns, np.arange(first, first + len(lines)), "line")
         else:
             yield _line_by_line(lines, header, wanted, name, first)
-        on_block()
         first += len(lines)
         lines = file.readlines(BLOCK_CHARACTERS)
 

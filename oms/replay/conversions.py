@@ -1,0 +1,161 @@
+"""Chooses the conversion for data that is not a plain file of orders, and checks its options.
+
+Called by `recording.py`. The columns decide what a table is, whether it is a file or a DataFrame.
+An option that the data has no use for is refused. A file is opened once, so it may be a pipe.
+"""
+
+import contextlib
+import itertools
+from collections.abc import Iterator, Sequence
+from os import PathLike
+from pathlib import Path
+from typing import Final, NamedTuple, TextIO
+
+from oms.replay import databento, databento_levels, level_tables, lobster_book, other_forms
+from oms.replay.converted import Converted
+from oms.replay.frames import Frame, frame_table, is_frame
+from oms.replay.level_orders import QUEUE_MODELS
+from oms.replay.lobster import Messages
+from oms.replay.order_table import read_orders
+from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
+from oms.replay.progress import Bar
+from oms.replay.refusal import printed, refusal
+from oms.replay.table import Block, Table
+from oms.replay.text_file import encoding_of
+from oms.replay.text_table import HEAD_LINES, find_header, text_table
+
+FRAME: Final = "the table"  # in messages
+_USES: Final = {
+    "trades": "level updates, such as a Tardis `incremental_book_L2` file",
+    "orderbook": "a LOBSTER message file",
+    "queue": "price-level data; individual orders have their real places in the queue",
+}
+_SCHEMA_AT: Final = 24  # in a DBN file
+
+
+class Options(NamedTuple):
+    """The data that accompanies a recording, and the queue model for price levels."""
+
+    trades: Frame | PathLike[str] | str | None = None
+    orderbook: PathLike[str] | str | None = None
+    queue: str | None = None
+
+    def allow_only(self, name: str, *allowed: str) -> None:
+        """Refuse the options that the data `name` has no use for. Raises: SettingsError."""
+        for option, value in self._asdict().items():
+            if value is not None and option not in allowed:
+                why = f"the option `{option}` applies only to {_USES[option]}"
+                raise refusal(name, why, f"remove {option}= or --{option}")
+        if self.queue is not None and self.queue not in list(QUEUE_MODELS):
+            why = f"{printed(str(self.queue))} is not a queue model"
+            raise refusal(name, why, f"choose one of {', '.join(QUEUE_MODELS)}")
+
+
+def convert_frame(frame: Frame, symbol: str | None, options: Options, bar: Bar) -> Converted:
+    """Convert a table of orders or of price levels. Raises: SettingsError."""
+    table = frame_table(frame, FRAME)
+    if _has_levels(table.names):
+        return _convert_levels(table, symbol, options, bar)
+    if "order_id" not in table.names:
+        other_forms.refuse_columns(table.names, FRAME)
+    converted = read_orders(table, symbol)
+    options.allow_only(FRAME)
+    return converted
+
+
+def convert_file(
+    file: OpenedFile, name: str, symbol: str | None, options: Options, bar: Bar
+) -> Converted | None:
+    """Convert a file of price levels. None: it may have orders, and nothing has been read."""
+    head = file.stream.peek(HEAD_BYTES)
+    if head.startswith(databento.SIGN):
+        schema = int.from_bytes(head[_SCHEMA_AT:][:2], "little")
+        if schema == databento_levels.SCHEMA:
+            table = databento_levels.dbn_table(file.stream, name)
+            return _convert_levels(_with_bar(table, file, bar), symbol, options, bar)
+        if schema:
+            other_forms.refuse_schema(schema, name)
+    elif encoding := encoding_of(head):
+        lines = head.decode(encoding, "replace").splitlines(keepends=True)
+        other_forms.refuse_text(lines, name)
+        if header := find_header(lines):
+            if _has_levels(header.names):
+                table = _text_table(file, name)
+                return _convert_levels(_with_bar(table, file, bar), symbol, options, bar)
+            if "order_id" not in header.names:
+                other_forms.refuse_columns(header.names, name)
+    return None
+
+
+def add_orderbook(messages: Messages, path: PathLike[str] | str, bar: Bar) -> Converted:
+    """Complete LOBSTER's messages with the order book file. Raises: SettingsError."""
+    with (
+        _opened(path, "orderbook") as file,
+        bar("reading the order book", file.size, "bytes") as progress,
+    ):
+        text = _text(file, str(path))
+        return lobster_book.complete(messages, text, str(path), lambda: progress(file.position()))
+
+
+def _has_levels(names: Sequence[str]) -> bool:
+    return databento_levels.has_columns(names) or level_tables.has_columns(names)
+
+
+def _convert_levels(table: Table, symbol: str | None, options: Options, bar: Bar) -> Converted:
+    if databento_levels.has_columns(table.names):
+        options.allow_only(table.name, "queue")
+        return databento_levels.read_mbp(table, symbol, options.queue, bar)
+    options.allow_only(table.name, "queue", "trades")
+    if options.trades is None:
+        why = "level updates need their trades, because otherwise no resting order would be filled"
+        do = "give the `trades` file or table of the same day with trades= or --trades"
+        raise refusal(table.name, why, do)
+    trades = _trades_table(options.trades)
+    return level_tables.read_levels(table, trades, symbol, options.queue, bar)
+
+
+@contextlib.contextmanager
+def _trades_table(source: Frame | PathLike[str] | str) -> Iterator[Table]:
+    if is_frame(source):
+        yield frame_table(source, "the table of trades")
+    else:
+        with _opened(source, "trades") as file:
+            yield _text_table(file, str(source))
+
+
+@contextlib.contextmanager
+def _opened(path: object, option: str) -> Iterator[OpenedFile]:
+    if not isinstance(path, str | PathLike):
+        why = f"`{option}` is a {type(path).__name__}, not a path"
+        raise refusal("the recording", why, f"pass the path of the `{option}` file")
+    with refusing_unreadable(str(path)), open_packed(Path(path), member=option) as file:
+        yield file
+
+
+def _text(file: OpenedFile, name: str) -> TextIO:
+    encoding = encoding_of(file.stream.peek(HEAD_BYTES))
+    if encoding is None:
+        raise refusal(name, "the file is not text", "use a CSV file, which may be compressed")
+    return file.text(encoding)
+
+
+def _text_table(file: OpenedFile, name: str) -> Table:
+    text = _text(file, name)
+    head = list(itertools.islice(text, HEAD_LINES))
+    header = find_header(head)
+    if header is None:
+        why = "the file has no header with the names of its columns"
+        raise refusal(name, why, "name the columns time, side, price and size")
+    return text_table(head, text, header, name)
+
+
+def _with_bar(table: Table, file: OpenedFile, bar: Bar) -> Table:
+    """The same table, which shows how much of its file has been read."""
+
+    def blocks(names: Sequence[str]) -> Iterator[Block]:
+        with bar("reading", file.size, "bytes") as progress:
+            for block in table.blocks(names):
+                yield block
+                progress(file.position())
+
+    return Table(table.name, table.names, blocks)
