@@ -24,6 +24,7 @@ from oms.local.venue import LocalVenue
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.replay import flow, preview, recording, report, runner, synthetic
 from oms.replay.own_venue import venue_config, with_guest
+from oms.replay.progress import Progress
 from oms.replay.recording import Recording
 from oms.replay.report import ReplayResult
 from oms.replay.runner import Login
@@ -333,7 +334,7 @@ def _all_refused(result: ReplayResult, texts: dict[int, str]) -> SettingsError:
 
 
 @contextlib.contextmanager
-def _progress_bar(name: str, total: int, unit: str) -> Iterator[recording.Progress]:
+def _progress_bar(name: str, total: int, unit: str) -> Iterator[Progress]:
     with progress(name, unit) as show:
         yield lambda done: show(done, total)
 

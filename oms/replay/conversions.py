@@ -29,6 +29,7 @@ _USES: Final = {
     "trades": "level updates, such as a Tardis `incremental_book_L2` file",
     "orderbook": "a LOBSTER message file",
     "queue": "price-level data; individual orders have their real places in the queue",
+    "levels": "a LOBSTER message file without its order book file",
 }
 _SCHEMA_AT: Final = 24  # in a DBN file
 
@@ -39,6 +40,7 @@ class Options(NamedTuple):
     trades: Frame | PathLike[str] | str | None = None
     orderbook: PathLike[str] | str | None = None
     queue: str | None = None
+    levels: int | None = None
 
     def allow_only(self, name: str, *allowed: str) -> None:
         """Refuse the options that the data `name` has no use for. Raises: SettingsError."""

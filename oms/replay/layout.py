@@ -19,6 +19,10 @@ from oms.replay.refusal import DO, printed, refusal
 SEPARATORS: Final = (",", ";", "\t", "|", " ")
 EXTRA_COLUMNS_MAX: Final = 1  # after the six: the market participant
 LEVEL_COLUMNS: Final = 4  # in LOBSTER's orderbook files: price and size of both sides
+_WITH_MESSAGES: Final = (
+    "use the matching message file, which has `message` in its name, and give this file with "
+    "orderbook= or --orderbook"
+)
 _NUMBER: Final = re.compile(r"\s*[+-]?\d[\d.,]*(e[+-]?\d+)?\s*", re.ASCII | re.IGNORECASE)
 # Usual names of the columns, in lower case letters alone.
 _NAMES: Final = (
@@ -157,7 +161,7 @@ def _what_it_is(lines: Sequence[str], name: str) -> SettingsError:
     is_of_numbers = all(_NUMBER.fullmatch(cell) for cell in row)
     if ("bid" in header and "ask" in header) or (is_of_numbers and len(row) % LEVEL_COLUMNS == 0):
         why = f"the {len(row)} columns are price levels, as in a LOBSTER orderbook file, not orders"
-        return refusal(name, why, "use the matching message file, which has `message` in its name")
+        return refusal(name, why, _WITH_MESSAGES)
     names = set(_names(_header(rows[:start])))
     missing = [column for column, known in zip(COLUMNS, _NAMES, strict=True) if not known & names]
     if names and missing:

@@ -63,5 +63,5 @@ def refuse_text(lines: Sequence[str], name: str) -> None:
 def refuse_schema(schema: int, name: str) -> None:
     """Refuse a DBN file that has this schema. Raises: SettingsError."""
     known = f"`{_SCHEMAS[schema]}`" if schema < len(_SCHEMAS) else "mixed or unknown"
-    why = f"the schema of the DBN file is {known}, which has neither orders nor ten price levels"
+    why = f"the schema of the DBN file is not `mbo` or `mbp-10`, but {known}"
     raise refusal(name, why, _DATABENTO)

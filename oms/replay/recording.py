@@ -5,23 +5,25 @@ that left a file with few price levels. An unusable file is refused before a ven
 """
 
 import contextlib
-import io
 import re
-from collections.abc import Callable
-from contextlib import AbstractContextManager
 from datetime import UTC, datetime
+from os import PathLike
 from pathlib import Path
 from typing import Final
 
 import msgspec
 import numpy as np
 
-from oms.replay import databento, databento_csv, itch, text_file
+from oms.replay import conversions, databento, databento_csv, itch, text_file
+from oms.replay.converted import Converted
+from oms.replay.frames import Frame
 from oms.replay.leftovers import take_out_leftovers
 from oms.replay.lobster import DAY_S, DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
-from oms.replay.packed_file import HEAD_BYTES, UNPACK_ERRORS, open_packed
+from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
 from oms.replay.packets import Integers
+from oms.replay.progress import Bar, no_bar
 from oms.replay.refusal import refusal
+from oms.replay.units import USUAL_DECIMALS, Units
 
 _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so
 _DATES: Final = (  # in file names of LOBSTER, Databento and the exchange
@@ -29,10 +31,6 @@ _DATES: Final = (  # in file names of LOBSTER, Databento and the exchange
     re.compile(r"(?<!\d)(?P<m>\d\d)(?P<d>\d\d)(?P<y>\d{4})(?!\d)"),
 )
 _YEARS: Final = range(1980, 2100)
-
-Progress = Callable[[int], None]  # how much of a step is done
-# Shows a step: its name, how much there is to do (0: nobody knows), and of what.
-Bar = Callable[[str, int, str], AbstractContextManager[Progress]]
 
 
 class Recording(msgspec.Struct, frozen=True):
@@ -55,11 +53,12 @@ class Recording(msgspec.Struct, frozen=True):
     executions: int | None = None  # in the file; None: as many as there are messages for
     best: Quotes | None = None  # the best prices and sizes according to the file, if it has them
     queue_model: str = ""  # how orders were inferred from price levels, as a sentence
+    units: Units = Units()  # what the integer prices and sizes mean in the data
 
     def notes(self) -> list[str]:
         notes = list(self.remarks)
         highest = int(self.messages["price"][self.messages["kind"] == Kind.NEW].max())
-        if highest < DOLLAR:
+        if highest < DOLLAR and self.tick is None:  # A tick comes with decimal prices.
             meant = "if the file has prices in whole dollars, multiply them by 10,000"
             notes.append(f"no price is above {highest / DOLLAR:.4f}; {meant}")
         if self.levels:
@@ -79,55 +78,83 @@ class Recording(msgspec.Struct, frozen=True):
         return notes
 
 
-def no_bar(_name: str, _total: int, _unit: str) -> AbstractContextManager[Progress]:
-    return contextlib.nullcontext(lambda _done: None)
-
-
 def read(
-    path: Path, *, symbol: str | None = None, levels: int | None = None, bar: Bar = no_bar
-) -> Recording:
-    """Read a file. `symbol`, `levels`: if its content or name has none. Raises: SettingsError."""
-    try:
-        with open_packed(path) as file, bar("reading", file.size, "bytes") as progress:
+    path: Path | Frame, *, symbol: str | None = None, levels: int | None = None,
+    bar: Bar = no_bar, trades: Frame | PathLike[str] | str | None = None,
+    orderbook: PathLike[str] | str | None = None, queue: str | None = None,
+) -> Recording:  # fmt: skip
+    """Read a file or a table. `symbol`, `levels`: if its content or name has none.
+
+    Raises: SettingsError.
+    """
+    options = conversions.Options(trades, orderbook, queue, levels)
+    if isinstance(path, Path):
+        with refusing_unreadable(str(path)), open_packed(path) as file:
             name = file.name
-
-            def on_block() -> None:
-                progress(file.position())
-
-            head = file.stream.peek(HEAD_BYTES)
-            if itch.is_itch(head):
-                symbol, messages = itch.read(file.stream, str(path), symbol, on_block)
-                recording = Recording(messages, symbol)
-            elif head.startswith(databento.SIGN):
-                messages = databento.read_dbn(file.stream, str(path), on_block)
-                recording = Recording(messages)
-            elif encoding := text_file.encoding_of(head):
-                text = io.TextIOWrapper(file.stream, encoding, errors="replace")
-                if any(map(databento_csv.header_of, head.decode(encoding, "replace").splitlines())):
-                    symbol, messages = databento_csv.read_csv(text, str(path), symbol, on_block)
-                    recording = Recording(messages, symbol)
-                else:
-                    messages = text_file.parse(text, str(path), on_block)
-                    if levels is None and (found := _LEVELS.search(file.name)):
-                        levels = int(found[1])
-                    recording = Recording(messages, levels=levels)
+            if converted := conversions.convert_file(file, str(path), symbol, options, bar):
+                recording = _of_converted(converted)
             else:
-                raise refusal(str(path), "the file is neither text nor a supported binary format")
-    except UNPACK_ERRORS as error:
-        why = str(error) or type(error).__name__
-        do = "check that the file is complete and readable; if it is compressed, extract it first"
-        if isinstance(error, FileNotFoundError):
-            do = "check the path"
-        raise refusal(str(path), why, do) from error
+                recording = _read_orders(file, str(path), symbol, options, bar)
+    else:
+        name = conversions.FRAME
+        recording = _of_converted(conversions.convert_frame(path, symbol, options, bar))
+    messages = recording.messages
     if not (messages["kind"] == Kind.NEW).any():
-        raise refusal(str(path), "the file has no new orders, only messages about earlier orders")
+        source = str(path) if isinstance(path, Path) else name
+        raise refusal(source, "the file has no new orders, only messages about earlier orders")
     midnight_ns = _take_midnight(messages["time_ns"], name)
+    if recording.best is not None and recording.best["time_ns"][0] >= EPOCH_S * NS:
+        recording.best["time_ns"] -= midnight_ns
     recording = msgspec.structs.replace(recording, midnight_ns=midnight_ns)
     if not recording.levels:
         return recording
     with bar("finding stale orders", len(messages), "messages") as progress:
         messages, taken_out = take_out_leftovers(messages, recording.levels, progress)
     return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
+
+
+def _read_orders(
+    file: OpenedFile, name: str, symbol: str | None, options: conversions.Options, bar: Bar
+) -> Recording:
+    with bar("reading", file.size, "bytes") as progress:
+
+        def on_block() -> None:
+            progress(file.position())
+
+        head = file.stream.peek(HEAD_BYTES)
+        if itch.is_itch(head):
+            options.allow_only(name, "levels")
+            symbol, messages = itch.read(file.stream, name, symbol, on_block)
+            return Recording(messages, symbol)
+        if head.startswith(databento.SIGN):
+            options.allow_only(name, "levels")
+            return Recording(databento.read_dbn(file.stream, name, on_block))
+        encoding = text_file.encoding_of(head)
+        if not encoding:
+            raise refusal(name, "the file is neither text nor a supported binary format")
+        text = file.text(encoding)
+        if any(map(databento_csv.header_of, head.decode(encoding, "replace").splitlines())):
+            options.allow_only(name, "levels")
+            symbol, messages = databento_csv.read_csv(text, name, symbol, on_block)
+            return Recording(messages, symbol)
+        messages = text_file.parse(text, name, on_block)
+    if options.orderbook is not None:
+        options.allow_only(name, "orderbook")
+        return _of_converted(conversions.add_orderbook(messages, options.orderbook, bar))
+    options.allow_only(name, "levels")
+    levels = options.levels
+    if levels is None and (found := _LEVELS.search(file.name)):
+        levels = int(found[1])
+    return Recording(messages, levels=levels)
+
+
+def _of_converted(converted: Converted) -> Recording:
+    units = converted.units
+    is_usual = (
+        units.money_decimals == USUAL_DECIMALS and 0 <= units.price_decimals <= USUAL_DECIMALS
+    )
+    scale = units.quantity_decimals if is_usual else 0
+    return Recording(**msgspec.structs.asdict(converted), quantity_scale=scale)
 
 
 def _take_midnight(times_ns: Integers, name: str) -> int:

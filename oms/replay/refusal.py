@@ -12,7 +12,10 @@ from oms.errors import InvalidArgument
 PRINTED_MAX: Final = 60
 LISTED_MAX: Final = 40
 MEND: Final = "correct or remove the line; no orders were sent"
-DO: Final = "use a LOBSTER message file, an ITCH 5.0 day file or a Databento `mbo` file"
+DO: Final = (
+    "use a LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo` or `mbp-10` file, or a "
+    "Tardis `incremental_book_L2` file"
+)
 
 
 def refusal(name: str, why: str, do: str = DO) -> SettingsError:

@@ -202,7 +202,7 @@ REFUSED = {
     "old orders only": ("34200.1,3,7,10,500000,1\n", "has no new orders", "use a LOBSTER"),
     "nothing": ("", "the file is empty", "use a LOBSTER"),
     "7z": (b"7z\xbc\xaf\x27\x1c\0\4", "a 7z archive", "7z x FILE"),
-    "Zstandard": (b"\x28\xb5\x2f\xfd" + bytes(20), "compressed with Zstandard", "zstd -d FILE"),
+    "damaged Zstandard": (b"\x28\xb5\x2f\xfd" + b"\xff" * 20, "Zstandard", "file is complete"),
     "tar": (gzip.compress(bytes(257) + b"ustar" + bytes(250)), "a tar archive", "tar xf FILE"),
     "Parquet": (b"PAR1" + bytes(20), "a Parquet file", "to_csv"),
     "a picture": (
