@@ -21,22 +21,16 @@ import msgspec
 
 from oms.replay.refusal import refusal
 
-if sys.version_info >= (3, 14):
-    from compression import zstd
-else:
-    from backports import zstd
-
 HEAD_BYTES: Final = 512
 LAYERS_MAX: Final = 4  # packed files inside packed files
 _ZIP: Final = b"PK\x03\x04"
 _TAR_AT: Final = 257
-_ZSTD_OPTIONS: Final[dict[int, int]] = {zstd.DecompressionParameter.window_log_max: 31}  # --long=31
+_ZSTD: Final = (b"\x28\xb5\x2f\xfd", b"\x50\x2a\x4d\x18")  # pzstd begins with the second
+_ZSTD_WINDOW_LOG_MAX: Final = 31  # of `zstd --long=31`
 _OPENERS: Final[dict[bytes, Callable[[io.BufferedReader], io.BufferedIOBase]]] = {
     b"\x1f\x8b": lambda file: gzip.GzipFile(fileobj=file),
     b"BZh": bz2.BZ2File,
     b"\xfd7zXZ\x00": lzma.LZMAFile,
-    b"\x28\xb5\x2f\xfd": lambda file: zstd.ZstdFile(file, options=_ZSTD_OPTIONS),
-    b"\x50\x2a\x4d\x18": lambda file: zstd.ZstdFile(file, options=_ZSTD_OPTIONS),  # of pzstd
 }
 _UNPACK: Final = "extract it ({}), and use the message file"
 _AS_CSV: Final = "save the messages as CSV ({}), and use that file"
@@ -52,7 +46,6 @@ _REFUSED: Final = {
 # Errors from unpacking a damaged or unknown file.
 UNPACK_ERRORS: Final = (
     OSError, EOFError, NotImplementedError, lzma.LZMAError, zlib.error, zipfile.BadZipFile,
-    zstd.ZstdError,
 )  # fmt: skip
 
 
@@ -94,6 +87,8 @@ def open_packed(path: Path, member: str = "message") -> Iterator[OpenedFile]:
             if head.startswith(_ZIP):
                 archive = stack.enter_context(zipfile.ZipFile(stream))
                 name, inner = _member(archive, member, str(path))
+            elif head.startswith(_ZSTD):
+                inner = stack.enter_context(_open_zstd(stream, str(path)))
             else:
                 opener = next((o for begin, o in _OPENERS.items() if head.startswith(begin)), None)
                 if opener is None:
@@ -107,6 +102,24 @@ def open_packed(path: Path, member: str = "message") -> Iterator[OpenedFile]:
             return stack.enter_context(io.TextIOWrapper(stream, encoding, errors="replace"))
 
         yield OpenedFile(name, stream, size, raw.tell if size else lambda: 0, text)
+
+
+@contextlib.contextmanager
+def _open_zstd(stream: io.BufferedReader, path: str) -> Iterator[io.BufferedIOBase]:
+    try:
+        if sys.version_info >= (3, 14):
+            from compression import zstd  # noqa: PLC0415 - Python may have been built without it
+        else:
+            from backports import zstd  # noqa: PLC0415 - as above
+    except ImportError as error:
+        why = "the file is compressed with Zstandard, for which this Python has no module"
+        do = "run `pip install backports.zstd`, or extract the file (zstd -d FILE)"
+        raise refusal(path, why, do) from error
+    options: dict[int, int] = {zstd.DecompressionParameter.window_log_max: _ZSTD_WINDOW_LOG_MAX}
+    try:
+        yield zstd.ZstdFile(stream, options=options)
+    except zstd.ZstdError as error:
+        raise OSError(str(error)) from error
 
 
 def _member(archive: zipfile.ZipFile, member: str, path: str) -> tuple[str, io.BufferedIOBase]:

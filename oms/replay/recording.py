@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 import numpy as np
 
+from oms.bounds import SYMBOL_BYTES_MAX
 from oms.replay import conversions, databento, databento_csv, itch, text_file
 from oms.replay.converted import Converted
 from oms.replay.frames import Frame
@@ -30,6 +31,7 @@ _DATES: Final = (  # in file names of LOBSTER, Databento and the exchange
     re.compile(r"(?<!\d)(?P<y>\d{4})-?(?P<m>\d\d)-?(?P<d>\d\d)(?!\d)"),
     re.compile(r"(?<!\d)(?P<m>\d\d)(?P<d>\d\d)(?P<y>\d{4})(?!\d)"),
 )
+_VENUE_SYMBOL: Final = re.compile(rf"[!-~]{{1,{SYMBOL_BYTES_MAX}}}")
 _YEARS: Final = range(1980, 2100)
 
 
@@ -154,7 +156,13 @@ def _of_converted(converted: Converted) -> Recording:
         units.money_decimals == USUAL_DECIMALS and 0 <= units.price_decimals <= USUAL_DECIMALS
     )
     scale = units.quantity_decimals if is_usual else 0
-    return Recording(**msgspec.structs.asdict(converted), quantity_scale=scale)
+    recording = Recording(**msgspec.structs.asdict(converted), quantity_scale=scale)
+    symbol = converted.symbol
+    if symbol is None or _VENUE_SYMBOL.fullmatch(symbol):
+        return recording
+    short = re.sub(r"[^A-Za-z0-9]", "", symbol)[:SYMBOL_BYTES_MAX] or None
+    remarks = (f"the venue's symbol for {symbol} is {short}",) if short else ()
+    return msgspec.structs.replace(recording, symbol=short, remarks=recording.remarks + remarks)
 
 
 def _take_midnight(times_ns: Integers, name: str) -> int:
