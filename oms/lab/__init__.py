@@ -10,7 +10,9 @@ from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms._core.engine import Strategy
+    from oms.lab.agreement import Agreement, ReplayWarning
     from oms.lab.day_report import Report
+    from oms.lab.day_venue import DayInstrument
     from oms.lab.feed import Feed
     from oms.lab.market import Market
     from oms.lab.recorded import RecordedDay
@@ -27,14 +29,17 @@ if TYPE_CHECKING:
     )
 
 __all__ = [
-    "AccountView", "BalanceView", "BookView", "Feed", "LevelView", "LimitsView", "Market",
-    "PositionView", "RecordedDay", "Report", "Strategy", "Today", "Trader", "Why",
+    "AccountView", "Agreement", "BalanceView", "BookView", "DayInstrument", "Feed", "LevelView",
+    "LimitsView", "Market", "PositionView", "RecordedDay", "ReplayWarning", "Report", "Strategy",
+    "Today", "Trader", "Why",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
     "oms._core.engine": ("Strategy",),
     "oms.lab.feed": ("Feed",),
     "oms.lab.market": ("Market",),
+    "oms.lab.agreement": ("Agreement", "ReplayWarning"),
+    "oms.lab.day_venue": ("DayInstrument",),
     "oms.lab.day_report": ("Report",),
     "oms.lab.recorded": ("RecordedDay",),
     "oms.lab.search.play": ("Today",),

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Final, Self
 
-from oms.bounds import EVENT_BYTES
+from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
 from oms.client.feed import FeedMessage, decode, read_topics
 from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer
@@ -126,9 +126,16 @@ class Feed:
 class ItchFeed(Feed):
     """The publishers' ITCH stream of the market."""
 
-    def __init__(self, venue: Venue, back_ns: int) -> None:
+    def __init__(self, venue: Venue, back_ns: int, symbols: Sequence[str] = ()) -> None:
+        # An instrument that `symbols` names by an alias has that symbol in the stream.
         super().__init__(venue, (), None, back_ns)
-        self._told = Days(lambda number: venue.directory.symbols[number])
+        aliases = venue.broker.aliases if venue.broker else {}
+        named = {
+            number: alias.encode().ljust(SYMBOL_BYTES_MAX)
+            for alias, number in aliases.items()
+            if alias in symbols
+        }
+        self._told = Days(lambda number: named.get(number) or venue.directory.symbols[number])
         self._next = 1
 
     @property

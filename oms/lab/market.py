@@ -38,6 +38,8 @@ _READ: Final = "docs/lab.md"
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
+    from oms.lab.day_venue import Tick
+    from oms.lab.read_day import Source
     from oms.lab.recorded import RecordedDay
     from oms.lab.why import Why
 
@@ -104,22 +106,39 @@ class Market:
 
     @staticmethod
     def day(
-        recording: Path | str | None = None, *, symbol: str | None = None,
-        latency_ms: float | tuple[float, float] = 0.0, at: str | None = None,
+        recording: "Source | Mapping[str, Source]" = None, *,
+        symbol: str | Sequence[str] | None = None, latency_ms: float | tuple[float, float] = 0.0,
+        at: str | None = None, tick: "Tick | Mapping[str, Tick] | None" = None,
+        time_zone: str | None = None, maker_bps: float = 0.0, taker_bps: float = 0.0,
+        **options: object,
     ) -> "RecordedDay":  # fmt: skip
         """Load a recorded trading day for a backtest.
 
+        The day is first replayed without a strategy and compared with the file. If they agree
+        poorly, a `ReplayWarning` is issued.
+
         Args:
             recording: A LOBSTER message file, an ITCH 5.0 day file or a Databento `mbo` file, or
-                the saved log or data directory of a Quorate venue. The default is a generated
-                recording of AAPL that lasts about 200 seconds.
-            symbol: The instrument to select from an ITCH file, a Databento CSV file or a log. For a
-                file without symbols, it is the name to give the instrument (default: "AAPL"). For a
-                log, the default is the first instrument.
+                the saved log or data directory of a Quorate venue. For several instruments, it is
+                a dictionary with the file of each symbol. The default is a generated recording of
+                AAPL that lasts about 200 seconds.
+            symbol: The instrument to select from a file or a log, or a list of instruments to
+                select from one ITCH or Databento file. For a LOBSTER file, or a DBN file with one
+                instrument, it is the name to give the instrument. The default is the symbol in the
+                file or its name, or else "AAPL". For a log, it is the first instrument.
             latency_ms: The one-way network delay of your strategy in milliseconds, from 0 to
                 10,000. A pair gives the delay to the venue and the delay back.
             at: The time of day at which to start, such as "10:15" or "10:15:03.250". The default is
                 the start of the recording.
+            tick: The step between valid prices, such as "0.25", or a dictionary with the tick of
+                some symbols. By default, it is derived from the recorded prices.
+            time_zone: The time zone of `at`, and of a file that has only times of day. The default
+                is "America/New_York" for LOBSTER and ITCH files, and "UTC" for others.
+            maker_bps: Your fee for a fill of a resting order, in basis points of its value. A
+                negative fee is a rebate.
+            taker_bps: Your fee for a fill of an incoming order, in basis points of its value.
+            **options: Options of the file's format, such as `levels` for a LOBSTER file. See
+                docs/replay.md.
 
         Returns:
             A market that replays the recorded orders as simulated time passes.
@@ -131,7 +150,10 @@ class Market:
         """
         from oms.lab.read_day import read_day  # noqa: PLC0415 - it is a market itself
 
-        return read_day(recording, symbol=symbol, latency_ms=latency_ms, at=at)
+        return read_day(
+            recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick, time_zone=time_zone,
+            maker_bps=maker_bps, taker_bps=taker_bps, **options,
+        )  # fmt: skip
 
     def client(self, user: str = GUEST, *, from_seq: int = 1) -> Client:
         """Log in and return a blocking client, whose waits advance simulated time.
@@ -213,7 +235,10 @@ class Market:
         Raises:
             QuorateError: The command is invalid, was rejected, or requires a data directory.
         """
-        return self._host.run(*words)
+        aliases = self._venue.broker.aliases if self._venue.broker else {}
+        symbols = self._venue.directory.symbols
+        own = {alias: symbols[number].decode().rstrip() for alias, number in aliases.items()}
+        return self._host.run(*(own.get(str(word), word) for word in words))
 
     async def async_client(self, user: str = GUEST, *, from_seq: int = 1) -> AsyncClient:
         """Log in and return an asyncio client. Call this in a coroutine that `run_async` runs.
@@ -280,7 +305,7 @@ class Market:
         Returns:
             An `oms.client.MarketData` whose waits advance simulated time.
         """
-        return MarketData(ItchFeed(self._venue, self._latency.back_ns), symbols)
+        return MarketData(ItchFeed(self._venue, self._latency.back_ns, symbols), symbols)
 
     def book(self, symbol: str, depth: int = 10) -> BookView:
         """Return the current order book of an instrument.

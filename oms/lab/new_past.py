@@ -4,16 +4,19 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
+import msgspec
 import numpy as np
 import numpy.typing as npt
 
+from oms._core.engine import Tape
 from oms.config import VenueConfig
-from oms.lab.read_day import closes_ns, join, opens_ns
-from oms.lab.tape import SESSION_ID, fills_of
-from oms.lab.venue import Venue
+from oms.lab.read_day import BEFORE_NS, with_dates
+from oms.lab.steps import SESSION_ID
+from oms.lab.tape import INSTRUMENT_ID, fills_of, tape_of
+from oms.lab.venue import GATEWAY_ID, Venue
 from oms.local.folder import DataFolder
 from oms.local.new_venue import format_folder
-from oms.messages.commands import Logout
+from oms.messages.commands import Login, Logout
 from oms.messages.enums import EventKind
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.node.genesis import split_entries
@@ -28,13 +31,18 @@ def make_past(
 ) -> tuple[DataFolder, ReplayResult]:
     """A new folder whose nodes have the day in their logs. Raises: SettingsError."""
     started = time.monotonic()
-    now_ns = opens_ns(recorded)
+    (recorded,) = with_dates([recorded])
+    config = msgspec.structs.replace(config, time_zone=recorded.time_zone)
+    midnight_ns, times_ns = recorded.midnight_ns, recorded.messages["time_ns"]
+    now_ns = midnight_ns + max(0, int(times_ns[0]) - BEFORE_NS)
     day = Venue(now_ns)
 
     def play_day(genesis: bytes) -> list[bytes]:
         day.play(enumerate(split_entries(genesis), 1))
-        day.tape = join(day, recorded)
-        day.wait(closes_ns(recorded) - day.now_ns)
+        day.submit([Login(SESSION_ID, day.next_number(), GATEWAY_ID)])
+        entries, marks = tape_of(recorded.messages, midnight_ns)
+        day.tape = Tape(entries.view(np.uint8), marks.view(np.uint8), INSTRUMENT_ID)
+        day.wait(midnight_ns + int(times_ns.max()) - day.now_ns)
         day.submit([Logout(SESSION_ID, 1)])
         return [entry for _, entry in day.entries()]
 

@@ -1,106 +1,274 @@
 """Makes a recorded day from recordings, or from the log of a venue. Called by `Market.day`."""
 
+import heapq
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import repeat
 from pathlib import Path
-from typing import Final
+from typing import Any, Final, TypeGuard
 
 import msgspec
 import numpy as np
 
 from oms._core.engine import Tape
-from oms.admin.samples import GUEST, GUEST_FIRM, replay_config
-from oms.config import VenueConfig
-from oms.lab.day_venue import DayInstrument
-from oms.lab.market import number_of
+from oms.admin.samples import GUEST_FIRM
+from oms.admin.trading_day import date_of, midnight_ns, trading_day
+from oms.bounds import SYMBOL_BYTES_MAX
+from oms.config import SettingsError, VenueConfig
+from oms.errors import InvalidArgument
+from oms.lab.agreement import warn_if_poor
+from oms.lab.broker import Broker
+from oms.lab.comparison import compare
+from oms.lab.day_venue import DayInstrument, Listing, Tick, day_config, list_instrument
+from oms.lab.market import number_of, read_latency
 from oms.lab.past import Past, is_log, moment_of
 from oms.lab.recorded import RecordedDay
-from oms.lab.tape import INSTRUMENT_ID, SESSION_ID, play_alone, tape_of
+from oms.lab.recorded_book import Counts, RecordedBook
+from oms.lab.steps import EXCHANGE_SESSION_ID, SESSION_ID, STEP, StepWriter, forms_of
+from oms.lab.tape import play_alone
 from oms.lab.undisturbed import Undisturbed
-from oms.lab.venue import GATEWAY_ID, START_NS, Venue, open_venue
+from oms.lab.venue import GATEWAY_ID, START_NS, open_venue
 from oms.messages.commands import Login
 from oms.replay import recording, synthetic
-from oms.replay.own_venue import with_us_equity_ticks
+from oms.replay.conversions import Options
+from oms.replay.frames import Frame, is_frame
+from oms.replay.halts import hold_during_halts
+from oms.replay.lobster import DAY_S, NS, Kind, Row
+from oms.replay.recording import Recording
+from oms.replay.units import USUAL_DECIMALS, Units
 
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file
-BEFORE_NS: Final = 1_000_000_000  # the market opens so long before the first message
-_DAY_NS: Final = 86_400_000_000_000
+BEFORE_NS: Final = NS  # the market opens so long before the first message
+BLOCK: Final = 1 << 14  # messages that are converted at once
+
+Source = Path | str | Frame | None
+Latency = float | tuple[float, float]
 
 
 def read_day(
-    path: Path | str | None,
-    *,
-    symbol: str | None = None,
-    latency_ms: float | tuple[float, float] = 0.0,
-    at: str | None = None,
-) -> RecordedDay:
-    if path is not None and is_log(Path(path)):
-        return _read_log(Path(path), symbol, latency_ms, at)
-    if path is None:
-        recorded = recording.Recording(synthetic.generate(1, MADE_UP))
+    source: Source | Mapping[str, Source], *, symbol: str | Sequence[str] | None = None,
+    latency_ms: Latency = 0.0, at: str | None = None,
+    tick: Tick | Mapping[str, Tick] | None = None, time_zone: str | None = None,
+    maker_bps: float = 0.0, taker_bps: float = 0.0, **options: Any,
+) -> RecordedDay:  # fmt: skip
+    """See `Market.day`. `options` are those of `recording.read`."""
+    _check_options(options)
+    if isinstance(source, str | os.PathLike) and is_log(Path(source)):
+        terms = {"tick": tick, "time_zone": time_zone, "maker_bps": maker_bps or None}
+        _refuse_for_a_log({**terms, "taker_bps": taker_bps or None, **options})
+        return _read_log(Path(source), symbol, latency_ms, at)
+    recordings = _on_one_day(_read(source, symbol, time_zone, options))
+    ticks = tick if isinstance(tick, Mapping) else dict.fromkeys(recordings, tick)
+    if unknown := sorted(ticks.keys() - recordings.keys()):
+        raise _invalid(f"tick= names {unknown[0]}", f"use the symbols {', '.join(recordings)}")
+    listings = [
+        list_instrument(recorded, number, name, ticks.get(name))
+        for number, (name, recorded) in enumerate(recordings.items(), 1)
+    ]
+    fees = {"maker": maker_bps, "taker": taker_bps}
+    config = day_config(listings, listings[0].recorded.time_zone, fees)
+    is_named = symbol is not None or _is_by_symbol(source) or SYMBOL in recordings
+    day = _open_day(listings, config, latency_ms, at, "" if is_named else SYMBOL)
+    warn_if_poor(day.agreements, stacklevel=3)
+    return day
+
+
+def _check_options(options: Mapping[str, object]) -> None:
+    if unknown := sorted(options.keys() - Options._fields):
+        raise TypeError(f"Market.day() got an unexpected keyword argument {unknown[0]!r}")
+
+
+def _is_by_symbol(value: object) -> TypeGuard[Mapping[str, Any]]:
+    return isinstance(value, Mapping) and not is_frame(value)
+
+
+def _read(
+    source: Source | Mapping[str, Source], symbol: str | Sequence[str] | None,
+    time_zone: str | None, options: Mapping[str, Any],
+) -> dict[str, Recording]:  # fmt: skip
+    """The recordings by symbol. A file that is named for several symbols is read once."""
+    if _is_by_symbol(source):
+        if symbol is not None:
+            raise _invalid("the keys of the dictionary are the symbols", "omit symbol=")
+        sources = dict(source)
+    elif symbol is None or isinstance(symbol, str):
+        (one,) = _read_source(source, [symbol], time_zone, options, 1)
+        return {_name_of(one, symbol): one}
     else:
-        recorded = recording.read(Path(path), symbol=symbol)
-    config = _two_traders(recorded.symbol or symbol or SYMBOL)
-    venue = open_venue(config, opens_ns(recorded))
-    tape = join(venue, recorded)
+        sources = dict.fromkeys(symbol, source)
+    if not sources:
+        raise _invalid("no instrument was given", "name at least one symbol")
+    found: dict[str, Recording] = {}
+    for name, own in sources.items():
+        if name not in found:
+            names = [other for other in sources if other == name or _is_same(sources[other], own)]
+            several = _read_source(own, names, time_zone, options, len(found) + 1)
+            found.update(zip(names, several, strict=True))
+    named = {_name_of(found[name], name): found[name] for name in sources}
+    if len(named) < len(sources):
+        why = f"two symbols are the same when shortened to {SYMBOL_BYTES_MAX} characters"
+        raise _invalid(why, "rename one of the instruments in its data")
+    return named
+
+
+def _read_source(
+    source: Source, symbols: Sequence[str | None], time_zone: str | None,
+    options: Mapping[str, Any], seed: int,
+) -> list[Recording]:  # fmt: skip
+    """An option can be a dictionary with a value for each symbol."""
+    own = {
+        name: value.get(symbols[0] or "") if _is_by_symbol(value) else value
+        for name, value in options.items()
+    }
+    if source is None:
+        if given := [name for name, value in own.items() if value is not None]:
+            raise _invalid(f"{given[0]}= applies only to a file", "give a file, or omit it")
+        zone = recording.known_zone(time_zone)
+        return [Recording(synthetic.generate(seed, MADE_UP), time_zone=zone)]
+    data = source if is_frame(source) else Path(source)
+    return recording.read_several(data, symbols, Options(**own), time_zone=time_zone)
+
+
+def _is_same(one: object, other: object) -> bool:
+    paths = [Path(path) for path in (one, other) if isinstance(path, str | os.PathLike)]
+    return len(paths) == 2 and paths[0] == paths[1]
+
+
+def _name_of(recorded: Recording, symbol: str | None) -> str:
+    """A reader that has selected by `symbol` may have shortened it."""
+    return _checked(
+        _usable(symbol) or recorded.symbol or symbol or _usable(recorded.named) or SYMBOL
+    )
+
+
+def _usable(symbol: object) -> str | None:
+    is_valid = isinstance(symbol, str) and symbol.isascii() and symbol.isprintable()
+    return str(symbol) if is_valid and 0 < len(str(symbol).strip()) <= SYMBOL_BYTES_MAX else None
+
+
+def _checked(symbol: str) -> str:
+    if _usable(symbol) is None:
+        why = f"the symbol {symbol!r} does not have 1 to {SYMBOL_BYTES_MAX} ASCII characters"
+        raise _invalid(why, "give the instrument a shorter symbol")
+    return symbol
+
+
+def with_dates(recordings: Sequence[Recording]) -> list[Recording]:
+    """Give the recordings without a date that of the first one with a date, or a default."""
+    dated = [one for one in recordings if one.midnight_ns]
+    now_ns, zone = (dated[0].midnight_ns, dated[0].time_zone) if dated else (START_NS, "UTC")
+    date = date_of(trading_day(now_ns, zone)[0])
+    return [
+        msgspec.structs.replace(
+            one, midnight_ns=one.midnight_ns or midnight_ns(date, one.time_zone)
+        )
+        for one in recordings
+    ]
+
+
+def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
+    """The recordings with dates. Raises: InvalidArgument if they do not fit together."""
+    found = dict(zip(recordings, with_dates(list(recordings.values())), strict=True))
+    (first_name, first), *others = found.items()
+    for name, one in others:
+        if abs(one.midnight_ns - first.midnight_ns) >= DAY_S * NS:
+            why = f"{first_name} and {name} were recorded on different days"
+            raise _invalid(why, "use recordings of the same day")
+        if one.units != first.units:
+            why = f"the prices or quantities of {first_name} and {name} need different scales"
+            raise _invalid(why, "backtest them separately")
+    return found
+
+
+def _open_day(
+    listings: list[Listing], config: VenueConfig, latency_ms: Latency, at: str | None,
+    alias: str,
+) -> RecordedDay:  # fmt: skip
+    spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
+    opens_ns = min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans)
+    closes_ns = max(midnight + int(times.max()) for midnight, times in spans)
+    venue = open_venue(config, opens_ns)
+    venue.use_broker(Broker(venue.directory.accounts[GUEST_FIRM.encode()], alias))
+    tape, counts = _tape_of(listings)
+    sessions = [SESSION_ID] + [EXCHANGE_SESSION_ID] * any(one.halts for one in counts)
+    venue.submit([Login(one, venue.next_number(), GATEWAY_ID) for one in sessions])
+    alone, agreements = compare(venue.engine.snapshot(), tape.copy(), listings, counts)
     if at is not None:
         venue.tape = tape
-        between = (tape.next_ns, closes_ns(recorded))
-        venue.wait(moment_of(at, _midnight_ns(recorded), between) - venue.now_ns)
-    instrument = DayInstrument(INSTRUMENT_ID, config.instruments[0].symbol, 100, 0)
-    undisturbed = Undisturbed(venue.engine.snapshot(), tape.copy())
-    return RecordedDay(venue, tape, config, latency_ms, (instrument,), undisturbed)
+        first_ns = min(midnight + int(times[0]) for midnight, times in spans)
+        moment_ns = moment_of(at, venue.directory.midnight_ns, (first_ns, closes_ns))
+        if (seen_ns := moment_ns - read_latency(latency_ms).back_ns) > venue.now_ns:
+            venue.wait(seen_ns - venue.now_ns)
+        venue.now_ns = moment_ns  # The day sets its clock back by that delay.
+    undisturbed = Undisturbed(alone, 1, venue.engine.last_timestamp_ns, closes_ns, agreements)
+    instruments = tuple(one.instrument for one in listings)
+    units = listings[0].recorded.units
+    return RecordedDay(venue, tape, config, latency_ms, instruments, undisturbed, units)
 
 
-def opens_ns(recorded: recording.Recording) -> int:
-    midnight_ns = _midnight_ns(recorded)
-    return max(midnight_ns, midnight_ns + int(recorded.messages["time_ns"][0]) - BEFORE_NS)
+def _tape_of(listings: list[Listing]) -> tuple[Tape, list[Counts]]:
+    """One tape with all recordings, in the order of their times."""
+    writer, books = StepWriter(), []
+    for one in listings:
+        messages = one.recorded.messages
+        # Nasdaq's newer files mark every hidden execution as a buy.
+        has_sides = bool((messages["direction"][messages["kind"] == Kind.EXECUTE_HIDDEN] < 0).any())
+        number = one.instrument.instrument_id
+        books.append(RecordedBook(writer, number, one.tick_at, has_hidden_sides=has_sides))
+    if len(books) == 1:
+        books[0].take(_rows(listings[0].recorded))
+    else:
+        streams = [
+            zip(_rows(one.recorded), repeat(book))
+            for one, book in zip(listings, books, strict=True)
+        ]
+        for row, book in heapq.merge(*streams, key=lambda pair: pair[0][0]):
+            book.take((row,))
+    steps = np.frombuffer(writer.data, STEP).view(np.uint8)
+    return Tape(steps, b"", 1, forms=forms_of(len(books))), [book.counts for book in books]
 
 
-def closes_ns(recorded: recording.Recording) -> int:
-    return _midnight_ns(recorded) + int(recorded.messages["time_ns"].max())
+def _rows(recorded: Recording) -> Iterator[Row]:
+    messages = hold_during_halts(recorded.messages)
+    for start in range(0, len(messages), BLOCK):
+        block = messages[start : start + BLOCK].copy()
+        block["time_ns"] += recorded.midnight_ns
+        yield from block.tolist()
 
 
-def join(venue: Venue, recorded: recording.Recording) -> Tape:
-    """Log in the sender of the recorded orders; returns the recording as a tape."""
-    venue.submit([Login(SESSION_ID, venue.next_number(), GATEWAY_ID)])
-    entries, marks = tape_of(recorded.messages, _midnight_ns(recorded))
-    return Tape(entries.view(np.uint8), marks.view(np.uint8), INSTRUMENT_ID)
-
-
-def _midnight_ns(recorded: recording.Recording) -> int:
-    return recorded.midnight_ns or START_NS - START_NS % _DAY_NS
+def _refuse_for_a_log(options: Mapping[str, object]) -> None:
+    for name, value in options.items():
+        if value is not None:
+            why = f"{name}= does not apply to the log of a venue, which has its own terms"
+            raise _invalid(why, f"omit {name}=; `day.admin` changes fees and ticks")
 
 
 def _read_log(
-    path: Path, symbol: str | None, latency_ms: float | tuple[float, float], at: str | None
+    path: Path, symbol: str | Sequence[str] | None, latency_ms: Latency, at: str | None
 ) -> RecordedDay:
     """A venue's own day. A first run without the strategy finds what its orders had left."""
+    if not (symbol is None or isinstance(symbol, str)):
+        why = "the report for the log of a venue covers one instrument"
+        raise _invalid(why, "give one symbol; a client can still trade all instruments of the log")
     past = Past(path)
-    venue, tape = past.open(past.first_ns if at is None else past.moment_ns(at))
-    instruments = venue.directory.instruments
-    number = number_of(symbol, instruments, "instrument") if symbol else 1
+    moment_ns = past.first_ns if at is None else past.moment_ns(at)
+    venue, tape = past.open(max(moment_ns - read_latency(latency_ms).back_ns, past.first_ns))
+    number = number_of(symbol, venue.directory.instruments, "instrument") if symbol else 1
     alone = play_alone(venue.engine.snapshot(), Tape(past.data, b"", number, tape.at))
     tape = Tape(past.data, alone.marks.view(np.uint8), number, tape.at)
     tape.end = alone.end
     config = VenueConfig(instruments=[], participants=[], accounts=[], users=[])
     view = venue.directory.views.instruments[number - 1]
-    instrument = DayInstrument(
-        number, view.symbol.strip("\0 "), view.tick_size, view.quantity_scale
-    )
-    undisturbed = Undisturbed(venue.engine.snapshot(), tape.copy(), alone)
-    return RecordedDay(venue, tape, config, latency_ms, (instrument,), undisturbed)
+    name = view.symbol.strip("\0 ")
+    instrument = DayInstrument(number, name, view.tick_size, view.quantity_scale)
+    undisturbed = Undisturbed(alone, number, venue.now_ns, alone.end_ns)
+    venue.now_ns += read_latency(latency_ms).back_ns  # The day sets its clock back by that delay.
+    units = Units(USUAL_DECIMALS - view.quantity_scale, view.quantity_scale)
+    return RecordedDay(venue, tape, config, latency_ms, (instrument,), undisturbed, units)
 
 
-def _two_traders(symbol: str) -> VenueConfig:
-    """A venue with the recording's trader and a guest with the same means."""
-    config = with_us_equity_ticks(replay_config(symbol=symbol, account_count=1))
-    mine = msgspec.structs.replace(config.accounts[0], firm=GUEST_FIRM, participant=GUEST)
-    guest = msgspec.structs.replace(
-        config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM]
-    )
-    return msgspec.structs.replace(
-        config,
-        participants=[*config.participants, GUEST],
-        accounts=[*config.accounts, mine],
-        users=[*config.users, guest],
+def _invalid(why: str, do: str) -> SettingsError:
+    return InvalidArgument(
+        what="cannot load the recorded day", why=why, do=do, read="docs/replay.md"
     )

@@ -6,7 +6,7 @@ each recorded message: no order has more left than it had in the recording, and 
 canceled at once. An order may have less, where the strategy traded with it.
 """
 
-from collections.abc import Callable
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator
 from contextlib import AbstractContextManager
 from functools import partial
 from types import FrameType
@@ -16,7 +16,8 @@ from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST
 from oms.client.blocking import Client
 from oms.config import VenueConfig
-from oms.errors import CommandRejected
+from oms.errors import CommandRejected, InvalidArgument
+from oms.lab.agreement import warn_if_poor
 from oms.lab.awake import awake
 from oms.lab.backtest import RUNNING, Record, play_backtest
 from oms.lab.day_report import Report, report_of
@@ -29,7 +30,7 @@ from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
 from oms.messages.views import SessionView
-from oms.replay.units import USUAL_DECIMALS, Units
+from oms.replay.units import Units
 
 HOUR_S: Final = 3_600
 STILL_S: Final = 20.0  # of computing between two waits
@@ -37,6 +38,17 @@ STILL_S: Final = 20.0  # of computing between two waits
 
 class DayOver(BaseException):
     """The recording has ended. It passes through the strategy, which need not handle it."""
+
+
+def _refuse_unstarted(result: object) -> NoReturn:
+    if isinstance(result, Coroutine):
+        result.close()
+    raise InvalidArgument(
+        what="the strategy did not run",
+        why="it is defined with `async def` or contains `yield`, but `play` calls a plain function",
+        do="define it with `def`, or run a coroutine with `day.run_async` and `day.async_client`",
+        read="docs/lab.md",
+    )
 
 
 class RecordedDay(Market):
@@ -50,12 +62,15 @@ class RecordedDay(Market):
     Attributes:
         instruments: The recorded instruments. The first one is the default wherever a symbol is
             optional.
+        agreements: For each instrument, how well the replay without a strategy agrees with the
+            file. It is empty for the log of a venue.
+        units: The meaning of the integer prices, quantities and money.
     """
 
     def __init__(
         self, venue: Venue, tape: Tape, config: VenueConfig,
         latency_ms: float | tuple[float, float], instruments: tuple[DayInstrument, ...],
-        undisturbed: Undisturbed,
+        undisturbed: Undisturbed, units: Units,
     ) -> None:  # fmt: skip
         self.config = config
         # The venue's clock is behind the strategy's by the delay back, and commands take the whole
@@ -64,6 +79,8 @@ class RecordedDay(Market):
         self._latency = Latency(self._delays.to_venue_ns + self._delays.back_ns, 0)
         venue.lag(self._delays.back_ns)
         self.instruments = instruments
+        self.units = units
+        self.agreements = undisturbed.agreements
         self._undisturbed = undisturbed
         venue.tape = tape
         self._use_venue(venue)
@@ -131,7 +148,7 @@ class RecordedDay(Market):
         Raises:
             InvalidArgument: The user does not exist, or the day already has a strategy.
         """
-        instruments = [(one, self._units_of(one)) for one in self.instruments]
+        instruments = [(one, self.units) for one in self.instruments]
         host = SeatHost(
             self._venue, user.upper(), self._session_of(user), instruments, self._delays,
             has_log=log,
@@ -140,9 +157,6 @@ class RecordedDay(Market):
         if self._tape.at == 0:
             first.step(until="best")
         return first
-
-    def _units_of(self, instrument: DayInstrument) -> Units:
-        return Units(USUAL_DECIMALS - instrument.quantity_scale, instrument.quantity_scale)
 
     def _session_of(self, user: str) -> SessionView:
         self._check_user(user)
@@ -184,12 +198,15 @@ class RecordedDay(Market):
 
         Raises:
             CommandRejected: The strategy used 20 seconds of CPU time without waiting.
+            InvalidArgument: The strategy is a coroutine or a generator, which would never run.
         """
         client = self.client()
         self._venue.before_wait = self._end_if_over
         try:
             with self._watched("client.sleep(0.1)"):
-                strategy(client)
+                result = strategy(client)
+                if isinstance(result, Coroutine | Generator | AsyncGenerator):
+                    _refuse_unstarted(result)
         except DayOver:
             pass
         except Exception as error:
@@ -234,4 +251,5 @@ class RecordedDay(Market):
         Returns:
             The report up to the current simulated time, for all users that you have logged in.
         """
-        return report_of(self._venue, self._undisturbed)
+        warn_if_poor(self.agreements, stacklevel=2)
+        return report_of(self._venue, self._undisturbed, self.instruments, self.units)

@@ -8,6 +8,7 @@ import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
+from oms.lab.steps import ACCOUNT_ID, SESSION_ID
 from oms.messages.enums import OUCH_POLICY, CommandKind, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import PLACES
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION, LAYOUTS
@@ -26,8 +27,6 @@ def _numpy_layout(places: Mapping[str, tuple[int, str]], size: int) -> np.dtype[
 
 
 INSTRUMENT_ID: Final = 1
-ACCOUNT_ID: Final = 1
-SESSION_ID: Final = 2  # the recorded orders' session
 NIGHT_NS: Final = 21_600_000_000_000  # a longer gap ends the day
 MINUTE_NS: Final = 60_000_000_000  # of the market, played at once
 NAME_END: Final = np.uint64(10**14)  # a client order id has 14 digits
@@ -52,7 +51,7 @@ _ENTRY: Final = _numpy_layout(_HEAD | _ORDER, BATCH_HEADER_BYTES + COMMAND_BYTES
 
 
 def tape_of(messages: Messages, midnight_ns: int) -> tuple[Rows, Rows]:
-    """A log entry for each message that becomes an order or cancel, and the marks (MARK)."""
+    """The entries for the orders and cancels that `oms replay` sends, and their marks (MARK)."""
     entries, intended = follow_orders(messages)
     is_sent = (entries >= 0) & (messages["kind"] <= Kind.EXECUTE)
     kind, size = messages["kind"], messages["size"].astype(np.int64)
@@ -116,6 +115,8 @@ class Alone(NamedTuple):
     times_ns: Integers  # times of the trades
     marks: Rows  # MARK
     end: int  # offset in the tape where the day ends: hours without events follow
+    end_ns: int  # the time of the last entry
+    other_best: bytearray  # see `other_best_of`
 
 
 def play_alone(begin: bytes, tape: Tape) -> Alone:
@@ -131,19 +132,26 @@ def play_alone(begin: bytes, tape: Tape) -> Alone:
         events.clear()
     trades, times_ns = (np.concatenate(column) for column in zip(*found, strict=True))
     marks = np.frombuffer(tape.noted, MARK)
-    return Alone(best_of(tape), trades, times_ns, marks, tape.at)
+    return Alone(
+        best_of(tape), trades, times_ns, marks, tape.at, engine.last_timestamp_ns, tape.other_best
+    )
+
+
+def records_of(events: bytes | bytearray) -> Rows:
+    """A copy of the events, with the fields that an execution has."""
+    return np.frombuffer(bytes(events), _EVENT)
 
 
 def fills_of(events: bytes | bytearray) -> Rows:
     """Every execution of an order: two for each trade."""
-    records = np.frombuffer(bytes(events), _EVENT)
+    records = records_of(events)
     fills: Rows = records[records["kind"] == EventKind.ORDER_EXECUTED]
     return fills
 
 
 def rejections_of(events: bytes | bytearray, is_own: Callable[[int], bool]) -> list[int]:
     """The offsets of the rejected orders of the sessions for which `is_own` is true."""
-    records = np.frombuffer(bytes(events), _EVENT)
+    records = records_of(events)
     rows = np.flatnonzero(records["kind"] == EventKind.ORDER_REJECTED)
     sessions = records["session_id"][rows]
     own = [one for one in np.unique(sessions).tolist() if is_own(one)]
@@ -152,7 +160,7 @@ def rejections_of(events: bytes | bytearray, is_own: Callable[[int], bool]) -> l
 
 def trips_of(events: bytes | bytearray, account_ids: Integers) -> list[int]:
     """The offsets of the events with which a daily limit tripped one of these accounts."""
-    records = np.frombuffer(bytes(events), _EVENT)
+    records = records_of(events)
     rows = np.flatnonzero(records["kind"] == EventKind.ACCOUNT_TRIPPED)
     own = rows[np.isin(records["account_id"][rows], account_ids)]
     return [row * EVENT_BYTES for row in own.tolist()]
@@ -169,8 +177,18 @@ def best_of(tape: Tape) -> Rows:
     return np.frombuffer(bytes(tape.best), BEST)
 
 
-def different_share(one: Rows, other: Rows, until_ns: int) -> float:
+def other_best_of(other_best: bytearray, instrument_id: int) -> Rows:
+    """The same for another instrument than the tape's own, from `Tape.other_best`."""
+    rows = np.frombuffer(bytes(other_best), np.int64).reshape(-1, 4)
+    return np.ascontiguousarray(rows[rows[:, 3] == instrument_id, :3]).view(BEST).ravel()
+
+
+def different_share(one: Rows, other: Rows, from_ns: int, until_ns: int) -> float:
+    """The fraction of that period in which two histories of best prices differ."""
+    if not len(one) or not len(other):
+        return 0.0
     times = np.union1d(one["time_ns"], other["time_ns"])
+    times = np.unique(np.maximum(times, from_ns))
     times = times[times < until_ns]
     if not len(times):
         return 0.0

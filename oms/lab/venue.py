@@ -15,6 +15,7 @@ from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
 from oms.history.log_files import numbered
+from oms.lab.broker import Broker
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
 from oms.link.directory import DirectoryIndex
@@ -117,11 +118,13 @@ class Venue(Clock):
         self.now_ns = now_ns
         self._began_ns = now_ns - 1  # clients take a time of 0 for "never"
         self.directory: DirectoryIndex
+        self.broker: Broker | None = None  # of a recorded day
+        self._symbols = Symbols(self.engine)
         self.queries = Queries(
             engine=self.engine,
             event_log=self.events,
             index=EventIndex(self.events),
-            symbols=Symbols(self.engine),
+            symbols=self._symbols,
             status=self._status,
             digest_at=lambda _index: None,
             is_left_out=lambda _index, _batch: False,
@@ -146,9 +149,21 @@ class Venue(Clock):
         self.before = before
         self.events.event_seq = self.engine.event_seq
         self.now_ns = max(self.now_ns, self.engine.last_timestamp_ns)
-        self.directory = DirectoryIndex(self.engine.directory())
+        self.directory = self._read_directory()
         if before:
             self._began_ns = self.now_ns - 1
+
+    def use_broker(self, broker: Broker) -> None:
+        self.broker, self._symbols.aliases = broker, broker.aliases
+        self.directory = self._read_directory()
+
+    def _read_directory(self) -> DirectoryIndex:
+        directory = DirectoryIndex(self.engine.directory())
+        if self.broker is not None:
+            self.broker.use_limits(self.engine.account(self.broker.account_id))
+            for alias, instrument_id in self.broker.aliases.items():
+                directory.instruments.setdefault(alias.encode(), instrument_id)
+        return directory
 
     def fork(self) -> "Venue":
         """A copy that continues from here, without connections."""
@@ -159,6 +174,8 @@ class Venue(Clock):
         fork.moments = self.moments.copy()
         fork.tape = self.tape.copy() if self.tape else None
         fork.directory = self.directory
+        if self.broker is not None:
+            fork.broker, fork._symbols.aliases = self.broker.copy(), self.broker.aliases
         fork._number = self._number
         return fork
 
@@ -309,7 +326,7 @@ class Venue(Clock):
 
     def submit(self, commands: Sequence[Command]) -> None:
         """Append commands to the log, and those that their events cause."""
-        self._waiting += commands
+        self._waiting += commands if self.broker is None else map(self.broker.to_engine, commands)
         if self._is_busy:
             return
         self._is_busy = True
@@ -326,7 +343,7 @@ class Venue(Clock):
         if self.tape is not None and isinstance(command, Login):
             self.tape.take_over(command.session_id)
         self.submit([command])
-        self.directory = DirectoryIndex(self.engine.directory())
+        self.directory = self._read_directory()
         for member, _ in list(self._members.values()):
             member.use_directory(self.directory)
         return self.events.read(before + 1, self.events.event_seq - before)

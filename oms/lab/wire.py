@@ -7,6 +7,8 @@ events. Bytes travel both ways in order, as on TCP, each with the delay `latency
 from functools import partial
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from oms.bounds import COMMAND_TTL_NS
 from oms.faults import Passed, Way, Wishes
 from oms.gateways.binary.session import Session
@@ -38,7 +40,7 @@ class Wire(Way, Member):
     def __init__(self, venue: Venue, latency: Latency, wishes: Wishes | None = None) -> None:
         self._venue = venue
         self._latency = latency
-        self._session = Session(venue.directory, venue.now_ns)
+        self._session = Session(self._seen(venue.directory), venue.now_ns)
         super().__init__()
         self._wishes = wishes or Wishes("binary")
         self._inbox: list[bytes] = []
@@ -146,13 +148,22 @@ class Wire(Way, Member):
         )
         records = self._venue.queries.answer(request, Role.GATEWAY)
         assert isinstance(records, Records), "that is the answer to it"
-        self._carry_out(self._session.replayed(records.data))
+        self._carry_out(self._session.replayed(self._as_sent(records.data)))
 
     def _list_orders(self, wanted: ListOrders) -> None:
         request = GetOpenOrders(wanted.session_id, with_session=True)
         found = self._venue.queries.answer(request, Role.GATEWAY)
         assert isinstance(found, Orders), "that is the answer to it"
+        if (broker := self._venue.broker) is not None:
+            found = replace(found, orders=[broker.order_as_sent(one) for one in found.orders])
         self._carry_out(self._session.orders_listed(found))
+
+    def _seen(self, directory: DirectoryIndex) -> DirectoryIndex:
+        broker = self._venue.broker
+        return directory if broker is None else broker.for_connections(directory)
+
+    def _as_sent(self, events: bytes) -> bytes:
+        return events if self._venue.broker is None else self._venue.broker.events_as_sent(events)
 
     def _write_to_client(self, data: bytes) -> None:
         self._session.sent(self._venue.now_ns)
@@ -185,6 +196,7 @@ class Wire(Way, Member):
         self._carry_out(self._session.voided(reason))
 
     def deliver(self, data: bytes, start: int, end: int) -> None:
+        data = self._as_sent(data)
         packets, start = self._session.deliver_run(data, start, end)
         if packets:
             self._write_to_client(b"".join(packets))
@@ -193,4 +205,4 @@ class Wire(Way, Member):
                 self._carry_out(self._session.deliver(data, offset, out_seq))
 
     def use_directory(self, directory: DirectoryIndex) -> None:
-        self._session.use_directory(directory)
+        self._session.use_directory(self._seen(directory))

@@ -38,4 +38,5 @@ class Blocks:
     def joined(self) -> Messages:
         if not self._count:
             raise refusal(self._name, "the file has no messages")
-        return np.concatenate(self._blocks)
+        blocks, self._blocks = self._blocks, []
+        return np.concatenate(blocks)

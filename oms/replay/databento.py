@@ -1,34 +1,41 @@
-"""Reads Databento's market-by-order files in DBN, and converts their records.
+"""Reads Databento's market-by-order files in DBN.
 
-Called by `recording.py`, and by `databento_csv.py` for the same records as text. An execution has
-two records, a fill and a cancel of the same shares; they become one message. An order with a new
-price or a larger size becomes a deletion and a new order. Prices are in 10^-9, times since 1970.
+Called by `recording.py`, and by `databento_csv.py` for the same records as text. Prices are in
+10^-9, and times count from 1970. `databento_book.py` converts the records to messages.
 
-Only the records of new and changed orders have a price. Orders of a snapshot have the times of
-their entry, perhaps days before; they get the time of the next record, like records without a time.
+Orders of a snapshot have the times of their entry, perhaps days before. They get the time of the
+next record, like records without a time.
 """
 
+import contextlib
 import io
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass
-from typing import Final
+import struct
+from collections.abc import Callable, Iterable, Sequence
+from typing import Final, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
 
 from oms.replay.blocks import Blocks
-from oms.replay.lobster import MESSAGE, Kind, Messages, Row
-from oms.replay.refusal import refusal
+from oms.replay.databento_book import Event, Orders
+from oms.replay.halts import hold_during_halts
+from oms.replay.lobster import Messages, Quotes
+from oms.replay.refusal import choose_symbol, refusal
 
 BLOCK: Final = 1 << 16  # records
 SIGN: Final = b"DBN"
 AS_CSV: Final = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
 _SCHEMA_AT: Final = 24  # after sign, version, length and name of the data set
+_SYMBOL_BYTES_AT: Final = 45  # in the metadata, from version 2 on
+_SYMBOL_BYTES_V1: Final = 22
+_LISTS_AT: Final = 100  # in the metadata
 _ORDERS_TYPE: Final = 0xA0
 PRICE_UNIT: Final = 100_000  # 10^-9 in 10^-4
 ACTIONS: Final = "ACFMNRT"
 SIDES: Final = "ABN"
-PRICED: Final = "AM"  # actions that have a price
+PRICED: Final = "AM"  # actions that must have a price
+TRADED: Final = "FT"  # actions that may have one
+NO_PRICE: Final = (1 << 63) - 1
 NO_TIME: Final = (1 << 64) - 1
 TIME_END: Final = 1 << 63
 IN_SNAPSHOT: Final = 0x20  # a flag
@@ -40,62 +47,32 @@ _RECORD: Final = np.dtype(
         ("ts_recv", "<u8"), ("ts_in_delta", "<i4"), ("sequence", "<u4"),
     ]
 )  # fmt: skip
-# Time since 1970 (0: none), action, side, price in 10^-4, size, order.
-Event = tuple[int, str, str, int, int, int]
 
 
-@dataclass(slots=True, eq=False)
-class _Order:
-    order_id: int
-    direction: int
-    price: int
-    left: int
-    filled: int = 0  # shares of a fill whose cancel follows
+class Instrument(NamedTuple):
+    """The result for one instrument, with times since 1970."""
+
+    symbol: str | None
+    messages: Messages
+    best: Quotes
+    skipped: dict[str, int]
 
 
-class Orders:
-    """Converts records to messages."""
+class Converter:
+    """Converts the records of one instrument, block by block."""
 
-    def __init__(self) -> None:
-        self._open: dict[int, _Order] = {}
+    def __init__(self, name: str, on_block: Callable[[], None]) -> None:
+        self._orders = Orders()
+        self._blocks = Blocks(name, on_block)
 
-    def messages(self, events: Iterable[Event]) -> Messages:
-        """The messages for these records, with times since 1970."""
-        rows: list[Row] = []
-        for time_ns, action, side, price, size, order_id in events:
-            order = self._open.get(order_id)
-            if action == "A" or (action == "M" and order is None):
-                rows.append(self._enter(time_ns, order_id, 1 if side == "B" else -1, price, size))
-            elif action == "R":
-                rows += [_row(time_ns, Kind.DELETE, one, one.left) for one in self._open.values()]
-                self._open.clear()
-            elif order is None or action not in "MFC":
-                continue  # entered before the file begins, or no change of the book
-            elif action == "F":
-                order.filled += size
-                rows.append(_row(time_ns, Kind.EXECUTE, order, size))
-            elif action == "M" and (price != order.price or size > order.left):
-                rows.append(_row(time_ns, Kind.DELETE, order, order.left))
-                rows.append(self._enter(time_ns, order_id, order.direction, price, size))
-            else:
-                gone = size if action == "C" else order.left - size
-                canceled = max(gone - order.filled, 0)
-                order.filled = max(order.filled - gone, 0)
-                order.left -= gone
-                if canceled:
-                    rows.append(_row(time_ns, Kind.REDUCE, order, canceled))
-                if order.left <= 0:
-                    del self._open[order_id]
-        return np.array(rows, dtype=MESSAGE)
+    def add(self, events: Iterable[Event]) -> None:
+        self._blocks.add(self._orders.messages(events))
 
-    def _enter(self, time_ns: int, order_id: int, direction: int, price: int, size: int) -> Row:
-        signed = order_id - (order_id >> 63 << 64)
-        order = self._open[order_id] = _Order(signed, direction, price, size)
-        return _row(time_ns, Kind.NEW, order, size)
-
-
-def _row(time_ns: int, kind: Kind, order: _Order, size: int) -> Row:
-    return time_ns, kind, order.direction, size, order.order_id, order.price
+    def finish(self, symbol: str | None) -> Instrument:
+        last, best = self._orders.finish()
+        self._blocks.add(last)
+        messages = hold_during_halts(fill_times(self._blocks.joined()))
+        return Instrument(symbol, messages, best, dict(self._orders.skipped))
 
 
 def fill_times(messages: Messages) -> Messages:
@@ -116,8 +93,13 @@ def _is_valid(records: npt.NDArray[np.void]) -> bool:
     return bool((is_time & is_known & is_side).all())
 
 
-def read_dbn(stream: io.BufferedReader, name: str, on_block: Callable[[], None]) -> Messages:
-    """The messages of the one instrument in it. Raises: SettingsError."""
+def read_dbn(
+    stream: io.BufferedReader, name: str, symbols: Sequence[str | None],
+    on_block: Callable[[], None],
+) -> list[Instrument]:  # fmt: skip
+    """The instruments with these symbols. A file with one instrument is read whatever the one
+    symbol is. Raises: SettingsError.
+    """
     head = stream.read(8)
     described = stream.read(int.from_bytes(head[4:], "little"))
     if len(described) < _SCHEMA_AT:
@@ -125,32 +107,80 @@ def read_dbn(stream: io.BufferedReader, name: str, on_block: Callable[[], None])
     if described[_SCHEMA_AT - 8 :][:2] != bytes(2):
         why = "the schema of the DBN file is not `mbo`, so it has no individual orders"
         raise refusal(name, why, "download the data from Databento with the schema `mbo`")
-    orders = Orders()
-    blocks = Blocks(name, on_block)
-    instruments: set[int] = set()
+    names = _symbols_by_number(described, version=head[len(SIGN)])
+    is_any = len(symbols) == 1 and symbols[0] not in names.values()
+    converters: dict[str, Converter] = {}
+    seen: set[str] = set()
     while data := stream.read(BLOCK * _RECORD.itemsize):
-        records = np.frombuffer(data[: len(data) // _RECORD.itemsize * _RECORD.itemsize], _RECORD)
-        instruments.update(np.unique(records["instrument_id"]).tolist())
-        if not _is_valid(records):
-            why = "the DBN file contains invalid records"
-            raise refusal(name, why, "download the file again, because it is damaged")
-        actions = records["action"].astype("U1")
-        has_price = np.isin(actions, list(PRICED))
-        prices = np.where(has_price, records["price"] // PRICE_UNIT, 0)
-        is_exact = (prices * PRICE_UNIT == records["price"]) | ~has_price
-        has_time = (records["flags"] & IN_SNAPSHOT == 0) & (records["ts_event"] != NO_TIME)
-        if len(data) % _RECORD.itemsize or not (records["rtype"] == _ORDERS_TYPE).all():
-            raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
-        if len(instruments) > 1:
-            raise refusal(name, "the DBN file contains several instruments", AS_CSV)
-        if (prices[has_price] <= 0).any():
-            why = "the file has orders with a zero or negative price"
-            raise refusal(name, why, "replay an outright instrument instead of a spread")
-        if not is_exact.all():
-            why = "the file has orders without a price, or with more than four decimal places"
-            raise refusal(name, why, "replay another instrument")
-        columns = [np.where(has_time, records["ts_event"], 0).tolist(), actions.tolist()]
-        columns += [records["side"].astype("U1").tolist(), prices.tolist()]
-        columns += [records["size"].tolist(), records["order_id"].tolist()]
-        blocks.add(orders.messages(zip(*columns, strict=True)))
-    return fill_times(blocks.joined())
+        records = _records(data, name)
+        numbers = records["instrument_id"]
+        found: dict[str, list[int]] = {}
+        for number in np.unique(numbers).tolist():
+            found.setdefault(names.get(number, str(number)), []).append(number)
+        seen.update(found)
+        if is_any and len(seen) > 1:
+            choose_symbol(seen | set(names.values()), symbols[0], name)
+        for symbol, own in found.items():
+            if symbol in symbols or (is_any and len(seen) == 1):
+                converter = converters.setdefault(symbol, Converter(name, on_block))
+                converter.add(_events(records[np.isin(numbers, own)], name))
+    if not seen:
+        raise refusal(name, "the file has no messages")
+    chosen = list(seen) if is_any and len(seen) == 1 else symbols
+    return [
+        converters[symbol].finish(None if symbol.isdigit() and is_any else symbol)
+        for symbol in [choose_symbol(seen, one, name) for one in chosen]
+    ]
+
+
+def _symbols_by_number(described: bytes, *, version: int) -> dict[int, str]:
+    """The symbols of the metadata by instrument id, as far as it has them."""
+    stream, names = io.BytesIO(described[_LISTS_AT:]), {}
+    width = int.from_bytes(described[_SYMBOL_BYTES_AT:][:2], "little")
+    width = _SYMBOL_BYTES_V1 if version == 1 else width
+
+    def count() -> int:
+        return int(struct.unpack("<I", stream.read(4))[0])
+
+    def text() -> str:
+        return stream.read(width).partition(b"\0")[0].decode("ascii", "replace")
+
+    with contextlib.suppress(struct.error):  # the metadata may end before the mappings
+        stream.read(count())  # the definition of the schema
+        for _ in ("requested", "partly found", "not found"):
+            stream.read(count() * width)
+        for _ in range(count()):
+            symbol = text()
+            for _ in range(count()):
+                count(), count()  # the dates between which the mapping holds
+                if (number := text()).isdigit():
+                    names[int(number)] = symbol
+    return names
+
+
+def _records(data: bytes, name: str) -> npt.NDArray[np.void]:
+    records = np.frombuffer(data[: len(data) // _RECORD.itemsize * _RECORD.itemsize], _RECORD)
+    if not _is_valid(records):
+        why = "the DBN file contains invalid records"
+        raise refusal(name, why, "download the file again, because it is damaged")
+    if len(data) % _RECORD.itemsize or not (records["rtype"] == _ORDERS_TYPE).all():
+        raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
+    return records
+
+
+def _events(records: npt.NDArray[np.void], name: str) -> Iterable[Event]:
+    actions = records["action"].astype("U1")
+    is_order = np.isin(actions, list(PRICED))
+    is_trade = np.isin(actions, list(TRADED)) & (records["price"] != NO_PRICE)
+    prices = np.where(is_order | is_trade, records["price"] // PRICE_UNIT, 0)
+    if (prices[is_order] <= 0).any():
+        why = "the file has orders with a zero or negative price"
+        raise refusal(name, why, "replay an outright instrument instead of a spread")
+    if (prices * PRICE_UNIT != records["price"])[is_order].any():
+        why = "the file has orders without a price, or with more than four decimal places"
+        raise refusal(name, why, "replay another instrument")
+    has_time = (records["flags"] & IN_SNAPSHOT == 0) & (records["ts_event"] != NO_TIME)
+    columns = [np.where(has_time, records["ts_event"], 0).tolist(), actions.tolist()]
+    columns += [records["side"].astype("U1").tolist(), np.maximum(prices, 0).tolist()]
+    columns += [records["size"].tolist(), records["order_id"].tolist()]
+    return zip(*columns, strict=True)

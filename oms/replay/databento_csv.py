@@ -7,16 +7,16 @@ of 10^-9; times are UTC text or nanoseconds since 1970. Invalid cells are refuse
 import csv
 import itertools
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import Decimal
 from typing import Final, TextIO
 
 import numpy as np
 
 from oms.replay import databento
-from oms.replay.blocks import Blocks
+from oms.replay.databento_book import Event
 from oms.replay.layout import SEPARATORS, cells_of
-from oms.replay.lobster import DOLLAR, Messages
+from oms.replay.lobster import DOLLAR
 from oms.replay.refusal import MEND, choose_symbol, printed, refusal
 
 COLUMNS: Final = ("ts_event", "action", "side", "price", "size", "order_id")
@@ -45,6 +45,14 @@ def _price(text: str) -> int:
     if price != int(price) or not 0 < price < _DOLLARS_MAX * DOLLAR:
         raise ValueError(text)
     return int(price)
+
+
+def _traded_price(text: str) -> int:
+    """The price of a trade in 10^-4, rounded down; 0 without one."""
+    price = (
+        Decimal(text or 0) * DOLLAR if "." in text else Decimal(text or 0) / databento.PRICE_UNIT
+    )
+    return int(price) if 0 < price < _DOLLARS_MAX * DOLLAR else 0
 
 
 def _whole(text: str, end: int = _ID_END) -> int:
@@ -80,9 +88,12 @@ def header_of(line: str) -> tuple[str, list[str]] | None:
 
 
 def read_csv(
-    file: TextIO, name: str, symbol: str | None, on_block: Callable[[], None]
-) -> tuple[str | None, Messages]:
-    """The symbol, if the file names one, and its messages. Raises: SettingsError."""
+    file: TextIO, name: str, symbols: Sequence[str | None], on_block: Callable[[], None]
+) -> list[databento.Instrument]:
+    """The instruments with these symbols. None stands for the file's only one.
+
+    Raises: SettingsError.
+    """
     above, found = next(
         ((line, found) for line, text in enumerate(file, 1) if (found := header_of(text))),
         (0, None),
@@ -91,22 +102,29 @@ def read_csv(
         raise refusal(name, f"the file has no header with the columns {', '.join(COLUMNS)}")
     separator, names = found
     rows = _rows(file, separator, len(names), name, above)
-    first = list(itertools.islice(rows, databento.BLOCK))
-    if not first:
-        raise refusal(name, "the file has no messages")
     symbol_at = names.index("symbol") if "symbol" in names else None
-    if symbol_at is not None:
-        symbol = choose_symbol({row[symbol_at] for _, row in first}, symbol, name)
-    chosen = (
-        (line, row)
-        for line, row in itertools.chain(first, rows)
-        if symbol_at is None or row[symbol_at] == symbol
-    )
-    events = _events(chosen, names, name)
-    orders, blocks = databento.Orders(), Blocks(name, on_block)
-    while block := list(itertools.islice(events, databento.BLOCK)):
-        blocks.add(orders.messages(block))
-    return symbol, databento.fill_times(blocks.joined())
+    if symbol_at is None and len(symbols) > 1:
+        raise refusal(name, "the file has no symbol column", "give one file for each symbol")
+    is_any = symbol_at is None or symbols[0] is None
+    converters: dict[str, databento.Converter] = {}
+    seen: set[str] = set()
+    while block := list(itertools.islice(rows, databento.BLOCK)):
+        by_symbol: dict[str, list[tuple[int, list[str]]]] = {}
+        for line, row in block:
+            by_symbol.setdefault("" if symbol_at is None else row[symbol_at], []).append(
+                (line, row)
+            )
+        seen.update(by_symbol)
+        if is_any:
+            choose_symbol(seen, None, name)
+        for symbol, own in by_symbol.items():
+            if is_any or symbol in symbols:
+                converter = converters.setdefault(symbol, databento.Converter(name, on_block))
+                converter.add(_events(own, names, name))
+    if not seen:
+        raise refusal(name, "the file has no messages")
+    chosen = [choose_symbol(seen, None if is_any else symbol, name) for symbol in symbols]
+    return [converters[symbol].finish(symbol or None) for symbol in chosen]
 
 
 def _rows(
@@ -130,9 +148,7 @@ def _rows(
         yield line, row if separator == "," else [cell.replace(",", ".") for cell in row]
 
 
-def _events(
-    rows: Iterable[tuple[int, list[str]]], names: list[str], name: str
-) -> Iterator[databento.Event]:
+def _events(rows: Iterable[tuple[int, list[str]]], names: list[str], name: str) -> Iterator[Event]:
     """The records. Raises: SettingsError for the first invalid cell."""
     places = [names.index(column) for column in COLUMNS]
     flags_at = names.index("flags") if "flags" in names else None
@@ -141,6 +157,7 @@ def _events(
         try:
             is_old = flags_at is not None and _whole(row[flags_at]) & databento.IN_SNAPSHOT
             at = _price(price) if action in databento.PRICED else 0
+            at = _traded_price(price) if action in databento.TRADED else at
             told = 0 if is_old else _time_ns(time), _ACTIONS[action], _SIDES[side], at
             yield *told, _size(size), _whole(order_id)
         except (LookupError, ValueError, ArithmeticError) as error:

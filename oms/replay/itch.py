@@ -1,4 +1,4 @@
-"""Reads one symbol's orders from a day file in NASDAQ TotalView-ITCH 5.0.
+"""Reads the orders of some symbols from a day file in NASDAQ TotalView-ITCH 5.0.
 
 Called by `recording.py`. The file has the messages of all symbols, each after its length in two
 bytes. A replace becomes a deletion and a new order. An execution in a cross (not printable) becomes
@@ -7,13 +7,13 @@ a reduction, since the book did not trade. The file is read in blocks.
 
 import re
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Sequence
 from typing import BinaryIO, Final
 
 import numpy as np
 
 from oms.replay.blocks import Blocks
-from oms.replay.lobster import MESSAGE, Kind, Messages, Row
+from oms.replay.lobster import HALTED, MESSAGE, RESUMED, Kind, Messages, Row
 from oms.replay.refusal import choose_symbol, refusal
 
 BODY_AT: Final = 11  # after type, stock locate, tracking number and time
@@ -24,6 +24,7 @@ _REDUCED: Final = struct.Struct(">QI")  # X: order, shares
 _DELETED: Final = struct.Struct(">Q")  # D: order
 _REPLACED: Final = struct.Struct(">QQII")  # U: order, its new number, shares, price
 _CROSSED: Final = struct.Struct(">Q8sIQc")  # Q: shares, symbol, price, match, cross
+_ACTION: Final = struct.Struct(">8sc")  # H: symbol, trading state
 BLOCK_BYTES: Final = 1 << 24  # the directory of all symbols is in the first one
 SYMBOL_BYTES: Final = 8
 SIZES: Final = {ord("S"): 12, ord("R"): 39, ord("A"): 36, ord("F"): 40}  # a file begins so
@@ -43,6 +44,7 @@ class _Orders:
     def __init__(self) -> None:
         self.rows: list[Row] = []
         self._entered: dict[int, tuple[int, int]] = {}  # direction and price by reference
+        self._state = RESUMED
 
     def take(self, message: bytes) -> None:
         time_ns = int.from_bytes(message[5:BODY_AT], "big")
@@ -73,6 +75,11 @@ class _Orders:
             case b"Q":
                 shares, _, price, *_ = _CROSSED.unpack_from(message, BODY_AT)
                 self.rows.append((time_ns, Kind.AUCTION, -1, min(shares, 0xFFFF_FFFF), -1, price))
+            case b"H":
+                state = RESUMED if _ACTION.unpack_from(message, BODY_AT)[1] == b"T" else HALTED
+                if state != self._state:
+                    self._state = state
+                    self.rows.append((time_ns, Kind.HALT, -1, 0, 0, state))
 
     def _enter(self, time_ns: int, reference: int, direction: int, shares: int, price: int) -> None:
         self._entered[reference] = (direction, price)
@@ -87,17 +94,17 @@ class _Orders:
 
 
 def read(
-    stream: BinaryIO, name: str, symbol: str | None, on_block: Callable[[], None]
-) -> tuple[str, Messages]:
-    """The symbol (by default the file's only one) and its messages. Raises: SettingsError."""
-    orders = _Orders()
-    blocks = Blocks(name, on_block)
+    stream: BinaryIO, name: str, symbols: Sequence[str | None], on_block: Callable[[], None]
+) -> dict[str, Messages]:
+    """The messages of each symbol. None stands for the file's only one. Raises: SettingsError."""
     data = stream.read(BLOCK_BYTES)
     if not data[1]:
         why = "the file looks like ITCH 5.0, but the length prefix of its messages is 0"
         raise refusal(name, why, "use the exchange's original day file")
-    symbol, locate = _choose(data, name, symbol)
-    others = _messages_of_others(locate)
+    chosen = _choose(data, name, symbols)
+    orders = {locate: _Orders() for locate in chosen}
+    blocks = {locate: Blocks(name, on_block) for locate in chosen}
+    others = _messages_of_others(chosen)
     try:
         while data:
             at = 0
@@ -106,11 +113,12 @@ def read(
                 size = int.from_bytes(data[at : at + _HEAD], "big")
                 if at + _HEAD + size > len(data):
                     break
-                if data[at + 3 : at + 5] == locate:
-                    orders.take(data[at + _HEAD : at + _HEAD + size])
+                if (own := orders.get(data[at + 3 : at + 5])) is not None:
+                    own.take(data[at + _HEAD : at + _HEAD + size])
                 at += _HEAD + size
-            blocks.add(np.array(orders.rows, dtype=MESSAGE))
-            orders.rows.clear()
+            for locate, own in orders.items():
+                blocks[locate].add(np.array(own.rows, dtype=MESSAGE))
+                own.rows.clear()
             more = stream.read(BLOCK_BYTES)
             if not more and at < len(data):
                 why = "the file ends in the middle of a message"
@@ -119,22 +127,22 @@ def read(
     except (struct.error, OverflowError) as error:
         why = "the file contains invalid ITCH messages"
         raise refusal(name, why, "download the file again, because it is damaged") from error
-    return symbol, blocks.joined()
+    return {symbol: blocks.pop(locate).joined() for locate, symbol in chosen.items()}
 
 
-def _messages_of_others(locate: bytes) -> re.Pattern[bytes]:
+def _messages_of_others(locates: Collection[bytes]) -> re.Pattern[bytes]:
     """Matches many of them in a row, since a day has hundreds of millions."""
+    wanted = b"|".join(map(re.escape, locates))
     forms = [
-        rb"\x00%b.(?!%b).{%d}" % (re.escape(bytes([size])), re.escape(locate), size - 1)
-        for size in _LENGTHS
+        rb"\x00%b.(?!%b).{%d}" % (re.escape(bytes([size])), wanted, size - 1) for size in _LENGTHS
     ]
     # The limit bounds the matcher's stack. A possessive `*+` gives wrong matches before Python
     # 3.11.5, and Debian 12 has 3.11.2.
     return re.compile(b"(?:%b){0,1000}" % b"|".join(forms), re.DOTALL)
 
 
-def _choose(data: bytes, name: str, symbol: str | None) -> tuple[str, bytes]:
-    """The symbol and its number on this day. Raises: SettingsError, which lists all symbols."""
+def _choose(data: bytes, name: str, symbols: Sequence[str | None]) -> dict[bytes, str]:
+    """The symbols by their numbers on this day. Raises: SettingsError, which lists all symbols."""
     locates: dict[str, bytes] = {}
     at = 0
     while at + _HEAD < len(data):
@@ -143,5 +151,5 @@ def _choose(data: bytes, name: str, symbol: str | None) -> tuple[str, bytes]:
             text = data[at + _HEAD + start : at + _HEAD + start + SYMBOL_BYTES]
             locates[text.decode("ascii", "replace").rstrip()] = data[at + 3 : at + 5]
         at += _HEAD + (data[at] << 8 | data[at + 1])
-    chosen = choose_symbol(locates, symbol, name)
-    return chosen, locates[chosen]
+    chosen = [choose_symbol(locates, symbol, name) for symbol in symbols]
+    return {locates[symbol]: symbol for symbol in chosen}

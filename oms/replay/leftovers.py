@@ -4,7 +4,8 @@ Called by `recording.py` for LOBSTER files, which cover some price levels: the d
 beyond them is not recorded. Pure. Orders that a message proves gone are deleted right before it:
 
 * Where an order is in the book, no order of the other side that would trade with it is.
-* An executed order was first: there was none at a better price, nor before it at its own.
+* An executed order was first: there was none at a better price, nor before it at its own. An order
+  before it stays if a later message is about it, since a file's queue can be out of order.
 * In a file of one level every message is about the best price: there was no better one.
 
 Other orders stay, though some of them may be gone, too.
@@ -12,11 +13,14 @@ Other orders stay, though some of them may be gone, too.
 
 import heapq
 from collections.abc import Callable
+from functools import cached_property
+from itertools import takewhile
 from typing import Final
 
 import numpy as np
 
 from oms.replay.lobster import MESSAGE, Kind, Messages, Row
+from oms.replay.packets import Integers
 
 BLOCK: Final = 1 << 16
 _BUY: Final = 1
@@ -45,11 +49,28 @@ class _Side:
         return time_ns, _DELETE, self.direction, left, order_id, -key * self.direction
 
 
+class _Mentions:
+    """Finds the last message about an order. The index is built when it is first needed."""
+
+    def __init__(self, messages: Messages) -> None:
+        self._ids = messages["order_id"]
+
+    @cached_property
+    def _index(self) -> tuple[Integers, Integers]:
+        places = np.argsort(self._ids, kind="stable")
+        return self._ids[places], places
+
+    def has_later(self, order_id: int, place: int) -> bool:
+        ids, places = self._index
+        return bool(places[np.searchsorted(ids, order_id, "right") - 1] > place)
+
+
 def take_out_leftovers(
     messages: Messages, levels: int, on_block: Callable[[int], None] | None = None
 ) -> tuple[Messages, int]:
     """The messages with the missing deletions, and how many. `levels`: the file's price levels."""
     buys, sells = _Side(_BUY), _Side(-_BUY)
+    mentions = _Mentions(messages)
     rows: list[Row] = []
     places: list[int] = []  # of the message that follows each of `rows`
     for start in range(0, len(messages), BLOCK):
@@ -70,8 +91,10 @@ def take_out_leftovers(
                     heapq.heappush(own.best, key)
                 level[order_id] = size
             elif level is not None and order_id in level:
-                while kind == _EXECUTE and (before := next(iter(level))) != order_id:
-                    rows.append(own.deletion(time_ns, before, level.pop(before), key))
+                if kind == _EXECUTE and next(iter(level)) != order_id:
+                    for before in list(takewhile(order_id.__ne__, level)):
+                        if not mentions.has_later(before, place):
+                            rows.append(own.deletion(time_ns, before, level.pop(before), key))
                 level[order_id] -= size
                 if kind == _DELETE or level[order_id] <= 0:
                     del level[order_id]

@@ -52,6 +52,8 @@ CELLS: Final = np.dtype(  # the columns of a file as numbers
 )
 Cells = npt.NDArray[np.void]  # of CELLS
 
+HALTED: Final = -1  # the price of a message that halts trading
+RESUMED: Final = 1  # and of one that resumes it; with 0, only quoting resumes
 NS: Final = 1_000_000_000
 DOLLAR: Final = 10_000  # 10^-4
 DAY_S: Final = 86_400

@@ -15,7 +15,7 @@ from oms.replay.refusal import refusal
 
 ACCOUNT_COUNT: Final = 4
 CENT: Final = 100  # 10^-4
-_TICKS: Final = TickTableConfig(name="DOLLAR", rows=["0:0.0001", "1.00:0.01"])
+US_EQUITY_TICKS: Final = TickTableConfig(name="DOLLAR", rows=["0:0.0001", "1.00:0.01"])
 
 
 def venue_config(messages: Messages, name: str, *, symbol: str, session_count: int) -> VenueConfig:
@@ -34,9 +34,9 @@ def venue_config(messages: Messages, name: str, *, symbol: str, session_count: i
 def with_us_equity_ticks(config: VenueConfig) -> VenueConfig:
     """Give every instrument a tick size of 0.01, and of 0.0001 below a price of 1.00."""
     instruments: list[InstrumentConfig] = [
-        msgspec.structs.replace(one, tick_table=_TICKS.name) for one in config.instruments
+        msgspec.structs.replace(one, tick_table=US_EQUITY_TICKS.name) for one in config.instruments
     ]
-    return msgspec.structs.replace(config, instruments=instruments, tick_tables=[_TICKS])
+    return msgspec.structs.replace(config, instruments=instruments, tick_tables=[US_EQUITY_TICKS])
 
 
 def with_guest(config: VenueConfig, messages: Messages) -> VenueConfig:

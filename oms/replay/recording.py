@@ -6,7 +6,8 @@ that left a file with few price levels. An unusable file is refused before a ven
 
 import contextlib
 import re
-from datetime import UTC, datetime
+from collections.abc import Sequence
+from datetime import date
 from os import PathLike
 from pathlib import Path
 from typing import Final
@@ -14,14 +15,15 @@ from typing import Final
 import msgspec
 import numpy as np
 
+from oms.admin import trading_day
 from oms.bounds import SYMBOL_BYTES_MAX
+from oms.errors import InvalidArgument
 from oms.replay import conversions, databento, databento_csv, itch, text_file
 from oms.replay.converted import Converted
 from oms.replay.frames import Frame
 from oms.replay.leftovers import take_out_leftovers
-from oms.replay.lobster import DAY_S, DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
+from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
 from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
-from oms.replay.packets import Integers
 from oms.replay.progress import Bar, no_bar
 from oms.replay.refusal import refusal
 from oms.replay.units import USUAL_DECIMALS, Units
@@ -32,7 +34,11 @@ _DATES: Final = (  # in file names of LOBSTER, Databento and the exchange
     re.compile(r"(?<!\d)(?P<m>\d\d)(?P<d>\d\d)(?P<y>\d{4})(?!\d)"),
 )
 _VENUE_SYMBOL: Final = re.compile(rf"[!-~]{{1,{SYMBOL_BYTES_MAX}}}")
+_SYMBOL: Final = re.compile(r"([A-Z][A-Z0-9.]{0,7})_(?:\d{4}-\d\d-\d\d_|message)")  # LOBSTER's
 _YEARS: Final = range(1980, 2100)
+_PRICES_FOR_A_TICK: Final = 16  # fewer could have a common divisor by chance
+_BLOCK: Final = 1 << 18  # messages
+NEW_YORK: Final = "America/New_York"
 
 
 class Recording(msgspec.Struct, frozen=True):
@@ -56,6 +62,7 @@ class Recording(msgspec.Struct, frozen=True):
     best: Quotes | None = None  # the best prices and sizes according to the file, if it has them
     queue_model: str = ""  # how orders were inferred from price levels, as a sentence
     units: Units = Units()  # what the integer prices and sizes mean in the data
+    named: str | None = None  # the symbol according to the file's name or metadata
 
     def notes(self) -> list[str]:
         notes = list(self.remarks)
@@ -66,12 +73,9 @@ class Recording(msgspec.Struct, frozen=True):
         if self.levels:
             gone = f"stale orders canceled: {self.taken_out:,}"
             notes.append(f"price levels in the file: {self.levels}; {gone}")
-        by_order = np.argsort(self.messages["order_id"], kind="stable")
-        ids, kinds = self.messages["order_id"][by_order], self.messages["kind"][by_order]
-        is_again = (ids[1:] == ids[:-1]) & (kinds[1:] == Kind.NEW) & (kinds[:-1] != Kind.DELETE)
-        again = ids[1:][is_again]
-        if len(again):
-            count = f"{len(np.unique(again)):,} duplicate IDs in total"
+        again = _entered_twice(self.messages)
+        if again:
+            count = f"{len(set(again)):,} duplicate IDs in total"
             meant = "later messages apply to the second order"
             notes.append(f"order {again[0]} was entered twice ({count}); {meant}")
         back = int((np.diff(self.messages["time_ns"]) < 0).sum())
@@ -82,7 +86,8 @@ class Recording(msgspec.Struct, frozen=True):
 
 def read(
     path: Path | Frame, *, symbol: str | None = None, levels: int | None = None,
-    bar: Bar = no_bar, trades: Frame | PathLike[str] | str | None = None,
+    time_zone: str | None = None, bar: Bar = no_bar,
+    trades: Frame | PathLike[str] | str | None = None,
     orderbook: PathLike[str] | str | None = None, queue: str | None = None,
 ) -> Recording:  # fmt: skip
     """Read a file or a table. `symbol`, `levels`: if its content or name has none.
@@ -90,34 +95,43 @@ def read(
     Raises: SettingsError.
     """
     options = conversions.Options(trades, orderbook, queue, levels)
+    return read_several(path, [symbol], options, time_zone=time_zone, bar=bar)[0]
+
+
+def read_several(
+    path: Path | Frame, symbols: Sequence[str | None], options: conversions.Options, *,
+    time_zone: str | None = None, bar: Bar = no_bar,
+) -> list[Recording]:  # fmt: skip
+    """Read the instruments with these symbols; a file of orders in one pass.
+
+    Raises: SettingsError.
+    """
+    known_zone(time_zone)
+    source = name = str(path) if isinstance(path, Path) else conversions.FRAME
     if isinstance(path, Path):
-        with refusing_unreadable(str(path)), open_packed(path) as file:
+        with refusing_unreadable(source), open_packed(path) as file:
             name = file.name
-            if converted := conversions.convert_file(file, str(path), symbol, options, bar):
-                recording = _of_converted(converted)
-            else:
-                recording = _read_orders(file, str(path), symbol, options, bar)
+            converted = conversions.convert_file(file, source, symbols[0], options, bar)
+            if converted is None:
+                recordings = _read_orders(file, source, symbols, options, bar)
     else:
-        name = conversions.FRAME
-        recording = _of_converted(conversions.convert_frame(path, symbol, options, bar))
-    messages = recording.messages
-    if not (messages["kind"] == Kind.NEW).any():
-        source = str(path) if isinstance(path, Path) else name
+        converted = conversions.convert_frame(path, symbols[0], options, bar)
+    if converted is not None:
+        recordings = [_of_converted(converted)]
+    if not all((one.messages["kind"] == Kind.NEW).any() for one in recordings):
         raise refusal(source, "the file has no new orders, only messages about earlier orders")
-    midnight_ns = _take_midnight(messages["time_ns"], name)
-    if recording.best is not None and recording.best["time_ns"][0] >= EPOCH_S * NS:
-        recording.best["time_ns"] -= midnight_ns
-    recording = msgspec.structs.replace(recording, midnight_ns=midnight_ns)
-    if not recording.levels:
-        return recording
-    with bar("finding stale orders", len(messages), "messages") as progress:
-        messages, taken_out = take_out_leftovers(messages, recording.levels, progress)
-    return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
+    recordings = [_without_leftovers(_dated(one, name, time_zone), bar) for one in recordings]
+    if len(recordings) == len(symbols):
+        return recordings
+    if converted is None or converted.symbol is None:
+        raise refusal(source, "the file has only one instrument", "give a file for each symbol")
+    return recordings + read_several(path, symbols[1:], options, time_zone=time_zone, bar=bar)
 
 
 def _read_orders(
-    file: OpenedFile, name: str, symbol: str | None, options: conversions.Options, bar: Bar
-) -> Recording:
+    file: OpenedFile, name: str, symbols: Sequence[str | None], options: conversions.Options,
+    bar: Bar,
+) -> list[Recording]:  # fmt: skip
     with bar("reading", file.size, "bytes") as progress:
 
         def on_block() -> None:
@@ -126,28 +140,33 @@ def _read_orders(
         head = file.stream.peek(HEAD_BYTES)
         if itch.is_itch(head):
             options.allow_only(name, "levels")
-            symbol, messages = itch.read(file.stream, name, symbol, on_block)
-            return Recording(messages, symbol)
+            found = itch.read(file.stream, name, symbols, on_block)
+            return [Recording(found[symbol], symbol, time_zone=NEW_YORK) for symbol in found]
         if head.startswith(databento.SIGN):
             options.allow_only(name, "levels")
-            return Recording(databento.read_dbn(file.stream, name, on_block))
+            instruments = databento.read_dbn(file.stream, name, symbols, on_block)
+            return [_of_databento(one) for one in instruments]
         encoding = text_file.encoding_of(head)
         if not encoding:
             raise refusal(name, "the file is neither text nor a supported binary format")
         text = file.text(encoding)
         if any(map(databento_csv.header_of, head.decode(encoding, "replace").splitlines())):
             options.allow_only(name, "levels")
-            symbol, messages = databento_csv.read_csv(text, name, symbol, on_block)
-            return Recording(messages, symbol)
+            instruments = databento_csv.read_csv(text, name, symbols, on_block)
+            return [_of_databento(one, symbol=one.symbol) for one in instruments]
         messages = text_file.parse(text, name, on_block)
     if options.orderbook is not None:
         options.allow_only(name, "orderbook")
-        return _of_converted(conversions.add_orderbook(messages, options.orderbook, bar))
-    options.allow_only(name, "levels")
-    levels = options.levels
-    if levels is None and (found := _LEVELS.search(file.name)):
-        levels = int(found[1])
-    return Recording(messages, levels=levels)
+        recording = _of_converted(conversions.add_orderbook(messages, options.orderbook, bar))
+    else:
+        options.allow_only(name, "levels")
+        levels = options.levels
+        if levels is None and (in_name := _LEVELS.search(file.name)):
+            levels = int(in_name[1])
+        recording = Recording(messages, levels=levels)
+    named = _SYMBOL.match(file.name)
+    time_zone = "UTC" if messages["time_ns"][0] >= EPOCH_S * NS else NEW_YORK
+    return [msgspec.structs.replace(recording, time_zone=time_zone, named=named and named[1])]
 
 
 def _of_converted(converted: Converted) -> Recording:
@@ -165,16 +184,78 @@ def _of_converted(converted: Converted) -> Recording:
     return msgspec.structs.replace(recording, symbol=short, remarks=recording.remarks + remarks)
 
 
-def _take_midnight(times_ns: Integers, name: str) -> int:
-    """The start of the recorded day, by its times or the file's name; 0: unknown."""
-    if times_ns[0] >= EPOCH_S * NS:
-        midnight_ns = int(times_ns[0]) // (DAY_S * NS) * DAY_S * NS
-        times_ns -= midnight_ns
-        return midnight_ns
+def _of_databento(converted: databento.Instrument, symbol: str | None = None) -> Recording:
+    """The tick is coarser than a cent if many prices show it, as those of a future do."""
+    messages = converted.messages
+    prices = np.unique(messages["price"][messages["kind"] == Kind.NEW])
+    step = int(np.gcd.reduce(prices)) if len(prices) >= _PRICES_FOR_A_TICK else 0
+    return Recording(
+        messages, symbol, tick=step if step > DOLLAR // 100 else None, skipped=converted.skipped,
+        best=converted.best, named=converted.symbol,
+    )  # fmt: skip
+
+
+def _without_leftovers(recording: Recording, bar: Bar) -> Recording:
+    if not recording.levels:
+        return recording
+    with bar("finding stale orders", len(recording.messages), "messages") as progress:
+        messages, taken_out = take_out_leftovers(recording.messages, recording.levels, progress)
+    return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
+
+
+def known_zone(time_zone: str | None) -> str:
+    """The name of a time zone, by default UTC. Raises: SettingsError if it is unknown."""
+    try:
+        trading_day.zone(time_zone or "UTC")
+    except ValueError as error:
+        raise InvalidArgument(
+            what="cannot use the time zone",
+            why=str(error),
+            do="give the name of a time zone that this machine knows",
+            read="docs/replay.md, The instrument",
+        ) from error
+    return time_zone or "UTC"
+
+
+def _dated(recording: Recording, name: str, time_zone: str | None) -> Recording:
+    """Find the start of the recorded day by its times or the file's name, and count from it."""
+    time_zone = known_zone(time_zone or recording.time_zone)
+    first_ns, midnight_ns = int(recording.messages["time_ns"][0]), 0
+    if first_ns >= EPOCH_S * NS:
+        _, midnight_ns = trading_day.trading_day(first_ns, time_zone)
+        recording.messages["time_ns"] -= midnight_ns
+        if recording.best is not None and (recording.best["time_ns"][:1] >= EPOCH_S * NS).all():
+            recording.best["time_ns"] -= midnight_ns
+    elif day := _date_in(name):
+        midnight_ns = trading_day.midnight_ns(day, time_zone)
+    return msgspec.structs.replace(recording, midnight_ns=midnight_ns, time_zone=time_zone)
+
+
+def _date_in(name: str) -> date | None:
     for form in _DATES:
         for found in form.finditer(name):
             year, month, day = (int(found[part]) for part in "ymd")
             with contextlib.suppress(ValueError):
                 if year in _YEARS:
-                    return round(datetime(year, month, day, tzinfo=UTC).timestamp()) * NS
-    return 0
+                    return date(year, month, day)
+    return None
+
+
+def _entered_twice(messages: Messages) -> list[int]:
+    """The ids with which an order is entered while another order with that id is open."""
+    ids = np.sort(messages["order_id"][messages["kind"] == Kind.NEW])
+    repeated = np.unique(ids[1:][ids[1:] == ids[:-1]])
+    left: dict[int, int] = {}
+    again = []
+    for start in range(0, len(messages) if len(repeated) else 0, _BLOCK):
+        block = messages[start : start + _BLOCK]
+        places = np.minimum(np.searchsorted(repeated, block["order_id"]), len(repeated) - 1)
+        block = block[(repeated[places] == block["order_id"]) & (block["kind"] <= Kind.EXECUTE)]
+        for kind, size, order_id in block[["kind", "size", "order_id"]].tolist():
+            before = left.pop(order_id, 0)
+            if kind == Kind.NEW:
+                again += [order_id] * (before > 0)
+                left[order_id] = size
+            elif kind != Kind.DELETE and before > size:
+                left[order_id] = before - size
+    return again

@@ -1,0 +1,97 @@
+"""How well the replay of a recording, without any strategy, agrees with the file. Plain data."""
+
+import warnings
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Final
+
+AGREEMENT_MIN: Final = 0.95  # of the executions, and of the seconds
+REJECTED_MAX: Final = 0.001  # of the recorded orders
+
+
+class ReplayWarning(UserWarning):
+    """The replay agrees poorly with the file, so the result of a backtest may be wrong."""
+
+
+@dataclass(frozen=True, slots=True)
+class Agreement:
+    """A comparison of the complete file with its replay, in which no strategy takes part.
+
+    Attributes:
+        symbol: The instrument.
+        executions: The number of executions of displayed orders in the file.
+        reproduced: How many of them the replay has with the same price and quantity.
+        hidden: The number of hidden executions whose aggressor is replayed, so that it can trade
+            with your orders.
+        orders: The number of orders that the replay sends.
+        rejected: The number of those orders that the venue rejects, by reason.
+        skipped: The number of the file's messages that are not replayed, by reason.
+        seconds: The number of seconds at which the book was compared with the file's own best
+            prices. It is 0 if the file has none.
+        seconds_equal: At how many of them both best prices and their sizes were the same.
+        queue_model: How orders were inferred from price levels, or an empty string if the file has
+            individual orders.
+        notes: Other remarks about the file.
+    """
+
+    symbol: str
+    executions: int = 0
+    reproduced: int = 0
+    hidden: int = 0
+    orders: int = 0
+    rejected: dict[str, int] = field(default_factory=dict)
+    skipped: dict[str, int] = field(default_factory=dict)
+    seconds: int = 0
+    seconds_equal: int = 0
+    queue_model: str = ""
+    notes: tuple[str, ...] = ()
+
+    @property
+    def problems(self) -> list[str]:
+        """The reasons why the agreement is poor. The list is empty if it is good."""
+        found, rejected = [], sum(self.rejected.values())
+        if rejected > REJECTED_MAX * self.orders:
+            reason = max(self.rejected, key=self.rejected.__getitem__)
+            found.append(
+                f"the venue rejects {rejected:,} of {self.orders:,} recorded orders, "
+                f"most with {reason}"
+            )
+        if self.reproduced < AGREEMENT_MIN * self.executions:
+            found.append(
+                f"only {self.reproduced:,} of {self.executions:,} executions are reproduced"
+            )
+        if self.seconds_equal < AGREEMENT_MIN * self.seconds:
+            share = self.seconds_equal / self.seconds
+            found.append(f"the best prices and sizes match in only {share:.1%} of the seconds")
+        return found
+
+    def __str__(self) -> str:
+        executions = f"{self.reproduced:,} of the file's {self.executions:,} visible"
+        lines = [
+            f"without your orders, the replay reproduces {executions} {self.symbol} executions"
+        ]
+        if self.seconds:
+            equal = f"{self.seconds_equal:,} of {self.seconds:,} seconds"
+            lines.append(f"  the best prices and sizes match the file in {equal}")
+        if self.hidden:
+            lines.append(f"  hidden executions that can trade with your orders: {self.hidden:,}")
+        lines += [f"  skipped {reason}: {count:,}" for reason, count in self.skipped.items()]
+        lines += [f"  rejected with {reason}: {count:,}" for reason, count in self.rejected.items()]
+        lines += [f"  {note}" for note in (self.queue_model, *self.notes) if note]
+        return "\n".join(lines)
+
+
+def poor_agreement(agreements: Iterable[Agreement]) -> list[str]:
+    """One sentence for each instrument whose replay agrees poorly with its file."""
+    return [
+        f"the replay of {one.symbol} agrees poorly with the file, so results are unreliable: "
+        + "; ".join(one.problems)
+        for one in agreements
+        if one.problems
+    ]
+
+
+def warn_if_poor(agreements: Iterable[Agreement], stacklevel: int) -> None:
+    """Issue a `ReplayWarning` for each of them. `stacklevel` counts from the caller."""
+    for text in poor_agreement(agreements):
+        warnings.warn(ReplayWarning(text), stacklevel=stacklevel + 1)
