@@ -10,7 +10,7 @@ from oms.client import PriceUnits
 from oms.config import SettingsError
 from oms.lab import Market, recorded
 from oms.lab.read_day import MADE_UP
-from oms.lab.tape import SESSION_ID
+from oms.lab.steps import SESSION_ID, STEP
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.replay import synthetic
@@ -88,7 +88,7 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
     while not market.is_over:
         before = market._tape.at
         market._venue._do_next(1 << 61, 4)
-        for _ in range((market._tape.at - before) // 160):
+        for _ in range((market._tape.at - before) // STEP.itemsize):
             message = next(messages)
             order = int(message["order_id"])
             if message["kind"] == Kind.NEW:
@@ -96,7 +96,7 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
             else:
                 done = left[order] if message["kind"] == Kind.DELETE else int(message["size"])
                 left[order] -= done
-        assert market._tape.at % 160 == 0
+        assert market._tape.at % STEP.itemsize == 0
         for order in market._venue.engine.session_orders(SESSION_ID):
             if order.user_ref_num not in name_of:
                 name_of.update(names(market))
@@ -146,9 +146,8 @@ def test_a_trade_has_its_price():
 
     spent = []
     report = market.play(strategy)
-    last_price = market._venue.engine.directory().instruments[0].last_price
     assert (report.bought, report.sold, report.position) == (10, 0, 10)
-    assert report.profit == 10 * last_price - spent[0]
+    assert report.profit == 10 * sum(market.best) / 2 - spent[0]
     assert "do not react to your orders" in str(report)
 
 

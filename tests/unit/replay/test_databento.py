@@ -157,7 +157,7 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
     [
         (b"DBN\x03", "ends within its metadata", "convert the file to CSV"),
         (dbn(day(), schema=1), "is not `mbo`", "schema `mbo`"),
-        (dbn(day(), instruments=(5, 6)), "several instruments", "convert the file to CSV"),
+        (dbn(day(), instruments=(5, 6)), "symbols in the file are: 5, 6", "choose a symbol"),
         (dbn(day())[:-9], "records that are not orders", "convert the file to CSV"),
         (
             dbn(FINE).replace(struct.pack("<q", 100_000), struct.pack("<q", 100_001)),
