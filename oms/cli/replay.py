@@ -51,6 +51,9 @@ class Source(msgspec.Struct, frozen=True):
     file: Path | None
     seed: int | None
     levels: int | None = None  # price levels of the file; None: its name has the number
+    trades: Path | None = None
+    orderbook: Path | None = None
+    queue: str | None = None
 
 
 class Target(msgspec.Struct, frozen=True):
@@ -74,7 +77,7 @@ class Pace(msgspec.Struct, frozen=True):
 def replay_verb(
     file: Annotated[
         Path | None,
-        typer.Argument(help="A LOBSTER, ITCH 5.0 or Databento file, which may be compressed."),
+        typer.Argument(help="A LOBSTER, ITCH 5.0, Databento or Tardis file, which may be compressed."),
     ] = None,
     *,
     synthetic: Annotated[
@@ -137,6 +140,24 @@ def replay_verb(
             ),
         ),
     ] = None,
+    trades: Annotated[
+        Path | None,
+        typer.Option(help="The trades that belong to a file of level updates, such as Tardis L2."),
+    ] = None,
+    orderbook: Annotated[
+        Path | None,
+        typer.Option(help="LOBSTER's order book file, which supplies the orders that FILE lacks."),
+    ] = None,
+    queue: Annotated[
+        str | None,
+        typer.Option(
+            metavar="MODEL",
+            help=(
+                "Queue model for price-level data: cautious, proportional or hopeful (default: "
+                "cautious)."
+            ),
+        ),
+    ] = None,
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Print what would be sent, without starting a venue.")
     ] = False,
@@ -150,7 +171,7 @@ def replay_verb(
     Example: oms replay --synthetic 1
     """
     target = parse_target(venue, user or [], password or [], firm or [], data)
-    source = Source(file, synthetic, levels)
+    source = Source(file, synthetic, levels, trades, orderbook, queue)
     pace = Pace(repeat, sessions, speed)
     code = replay(source, target, pace, symbol=symbol, as_json=as_json, is_dry_run=dry_run)
     raise typer.Exit(code)
@@ -170,15 +191,17 @@ def replay(
         raise _usage(
             f"--sessions {pace.sessions} requires one --user and one --password per session"
         )
-    if symbol is not None:
+    if symbol is not None and source.trades is None:  # Tardis has longer symbols.
         _check_text("--symbol", symbol, SYMBOL_BYTES_MAX)
     _raise_on_first_signal()
     try:
         recorded = _read_source(source, symbol)
-        symbol = symbol or recorded.symbol or SYMBOL
+        if symbol is None or len(symbol) > SYMBOL_BYTES_MAX:
+            symbol = recorded.symbol or symbol or SYMBOL
+        _check_text("--symbol", symbol, SYMBOL_BYTES_MAX)
         if is_dry_run:
             return _preview(source, recorded, target, pace, symbol, as_json=as_json)
-        say(preview.price_line(recorded.messages))
+        say(preview.price_line(recorded.messages, recorded.units))
         result = _replay_into_venue(source, recorded, target, pace, symbol)
     except KeyboardInterrupt:
         say(
@@ -243,7 +266,12 @@ def _read_source(source: Source, symbol: str | None) -> Recording:
     if (source.file is None) == (source.seed is None):
         raise _usage("specify either FILE or --synthetic SEED")
     if source.file is not None:
-        return recording.read(source.file, symbol=symbol, levels=source.levels, bar=_progress_bar)
+        return recording.read(
+            source.file, symbol=symbol, levels=source.levels, bar=_progress_bar,
+            trades=source.trades, orderbook=source.orderbook, queue=source.queue,
+        )  # fmt: skip
+    if source.trades or source.orderbook or source.queue is not None:
+        raise _usage("--trades, --orderbook and --queue require FILE")
     return Recording(synthetic.generate(source.seed or 0))
 
 
@@ -255,7 +283,7 @@ def _preview(
         firms = [account.firm for account in _config_for(source, recorded, pace, symbol).accounts]
     one = preview.preview(recorded, _build_flows(recorded, firms, pace, symbol))
     json = msgspec.json.encode(one).decode()
-    _print(json, preview.to_text(one), recorded.notes(), as_json=as_json)
+    _print(json, preview.to_text(one, recorded.units), recorded.notes(), as_json=as_json)
     return 0
 
 

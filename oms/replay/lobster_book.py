@@ -135,8 +135,11 @@ class _Book:
     def _apply(self, message: Row, side: BookSide, level: Level) -> None:
         time_ns, kind, _, size, order_id, _ = message
         if kind == _NEW:
+            self._remove_from(time_ns, -side.direction, -level.price * side.direction)
             self._sure[order_id] = side.enter(time_ns, level, size, order_id)
             return
+        if kind == _EXECUTE:
+            self._remove_from(time_ns, side.direction, level.price * side.direction + 1)
         order = next((one for one in level.queue if one.order_id == order_id), None)
         if kind != _EXECUTE:
             rest = side.take(time_ns, level, order, size, is_trade=False) if order else size
@@ -144,6 +147,7 @@ class _Book:
         elif order and order.left >= size and level.queue[0].order_id in self._sure:
             side.take(time_ns, level, order, size, is_trade=True)
         else:  # The executed order was first, whichever order stands for it here.
+            self._remove_from(time_ns, -side.direction, -level.price * side.direction)
             side.add(time_ns, level, max(size - level.size, 0))
             self.split += level.queue[0].left < size
             is_first = order is level.queue[0]
@@ -169,7 +173,16 @@ class _Book:
             side.forget_if_empty(key)
         for side, level in rises:
             self.added += 1
+            self._remove_from(time_ns, -side.direction, -level.price * side.direction)
             side.add(time_ns, level, level.stated - level.size)
+
+    def _remove_from(self, time_ns: int, direction: int, key: int) -> None:
+        """Cancel the levels from `key` on. There are some only if the files contradict themselves."""
+        side = self._sides[direction]
+        if side.keys and side.keys[-1] >= key:
+            for level in [side.levels[one] for one in side.keys_from(key)]:
+                self.removed += bool(level.size)
+                side.cancel_last(time_ns, level, level.size)
 
     def _cancel(self, time_ns: int, side: BookSide, level: Level, size: int) -> None:
         """Cancel a quantity whose order is unknown: from the back, and from sure orders last."""

@@ -9,8 +9,9 @@ from collections.abc import Sequence
 import msgspec
 
 from oms.replay.flow import Flow
-from oms.replay.lobster import DOLLAR, NS, Kind, Messages
+from oms.replay.lobster import NS, Kind, Messages
 from oms.replay.recording import Recording
+from oms.replay.units import Units
 
 
 class Preview(msgspec.Struct, frozen=True):
@@ -23,7 +24,7 @@ class Preview(msgspec.Struct, frozen=True):
     executions_known: int
     first_ns: int  # after midnight
     last_ns: int
-    lowest_price: int  # of the orders sent, 10^-4
+    lowest_price: int  # of the orders sent, in the engine's units
     highest_price: int
     levels: int | None
     taken_out: int
@@ -49,23 +50,24 @@ def preview(recording: Recording, flows: Sequence[Flow]) -> Preview:
     )
 
 
-def price_line(messages: Messages) -> str:
+def price_line(messages: Messages, units: Units) -> str:
     """The range of prices, so that a wrong unit is noticed at once."""
     prices = messages["price"][messages["kind"] == Kind.NEW]
-    return _price_line(int(prices.min()), int(prices.max()))
+    return _price_line(int(prices.min()), int(prices.max()), units)
 
 
-def _price_line(lowest: int, highest: int) -> str:
-    return f"prices      {lowest / DOLLAR:.4f} to {highest / DOLLAR:.4f}"
+def _price_line(lowest: int, highest: int, units: Units) -> str:
+    texts = [units.price_text(price).replace(",", "") for price in (lowest, highest)]
+    return f"prices      {texts[0]} to {texts[1]}"
 
 
-def to_text(one: Preview) -> list[str]:
+def to_text(one: Preview, units: Units) -> list[str]:
     recorded = [f"{count:,} {kind.replace('_', ' ')}" for kind, count in one.recorded.items()]
     sent = f"{one.messages:,} messages: {one.orders:,} orders, {one.cancels:,} cancels"
     return [
         f"recorded    {', '.join(recorded)}",
         f"time        {_clock(one.first_ns)} to {_clock(one.last_ns)}",
-        _price_line(one.lowest_price, one.highest_price),
+        _price_line(one.lowest_price, one.highest_price, units),
         f"would send  {sent}",
         f"executions  {one.executions_known:,} recorded executions to compare",
     ]
