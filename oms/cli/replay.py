@@ -77,7 +77,9 @@ class Pace(msgspec.Struct, frozen=True):
 def replay_verb(
     file: Annotated[
         Path | None,
-        typer.Argument(help="A LOBSTER, ITCH 5.0, Databento or Tardis file, which may be compressed."),
+        typer.Argument(
+            help="A LOBSTER, ITCH 5.0, Databento or Tardis file, which may be compressed."
+        ),
     ] = None,
     *,
     synthetic: Annotated[
@@ -299,7 +301,9 @@ def _print(json: str, lines: list[str], notes: list[str], *, as_json: bool) -> N
 
 def _config_for(source: Source, recorded: Recording, pace: Pace, symbol: str) -> VenueConfig:
     name = str(source.file or "the generated flow")
-    return venue_config(recorded.messages, name, symbol=symbol, session_count=pace.sessions)
+    return venue_config(
+        recorded.messages, name, symbol=symbol, session_count=pace.sessions, tick=recorded.tick
+    )
 
 
 def _build_flows(recorded: Recording, firms: list[str], pace: Pace, symbol: str) -> list[flow.Flow]:

@@ -118,7 +118,8 @@ class Market:
         poorly, a `ReplayWarning` is issued.
 
         Args:
-            recording: A LOBSTER message file, an ITCH 5.0 day file or a Databento `mbo` file, or
+            recording: A LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo` or `mbp-10`
+                file, a Tardis `incremental_book_L2` file, a DataFrame or dictionary of arrays, or
                 the saved log or data directory of a Quorate venue. For several instruments, it is
                 a dictionary with the file of each symbol. The default is a generated recording of
                 AAPL that lasts about 200 seconds.
@@ -137,8 +138,11 @@ class Market:
             maker_bps: Your fee for a fill of a resting order, in basis points of its value. A
                 negative fee is a rebate.
             taker_bps: Your fee for a fill of an incoming order, in basis points of its value.
-            **options: Options of the file's format, such as `levels` for a LOBSTER file. See
-                docs/replay.md.
+            **options: Options of the data's format, which docs/replay.md describes. `trades` is the
+                file or DataFrame with the trades that belong to level updates. `queue` is the queue
+                model for price levels: "cautious" (the default), "proportional" or "hopeful".
+                `orderbook` is LOBSTER's order book file, and `levels` is the number of price levels
+                in a LOBSTER message file that is used without it.
 
         Returns:
             A market that replays the recorded orders as simulated time passes.

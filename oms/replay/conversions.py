@@ -11,9 +11,11 @@ from os import PathLike
 from pathlib import Path
 from typing import Final, NamedTuple, TextIO
 
+import msgspec
+
 from oms.replay import databento, databento_levels, level_tables, lobster_book, other_forms
 from oms.replay.converted import Converted
-from oms.replay.frames import Frame, frame_table, is_frame
+from oms.replay.frames import Frame, frame_table, is_frame, zone_of
 from oms.replay.level_orders import QUEUE_MODELS
 from oms.replay.lobster import Messages
 from oms.replay.order_table import read_orders
@@ -31,7 +33,6 @@ _USES: Final = {
     "queue": "price-level data; individual orders have their real places in the queue",
     "levels": "a LOBSTER message file without its order book file",
 }
-_SCHEMA_AT: Final = 24  # in a DBN file
 
 
 class Options(NamedTuple):
@@ -57,12 +58,13 @@ def convert_frame(frame: Frame, symbol: str | None, options: Options, bar: Bar) 
     """Convert a table of orders or of price levels. Raises: SettingsError."""
     table = frame_table(frame, FRAME)
     if _has_levels(table.names):
-        return _convert_levels(table, symbol, options, bar)
-    if "order_id" not in table.names:
-        other_forms.refuse_columns(table.names, FRAME)
-    converted = read_orders(table, symbol)
-    options.allow_only(FRAME)
-    return converted
+        converted = _convert_levels(table, symbol, options, bar)
+    else:
+        if "order_id" not in table.names:
+            other_forms.refuse_columns(table.names, FRAME)
+        converted = read_orders(table, symbol)
+        options.allow_only(FRAME)
+    return msgspec.structs.replace(converted, time_zone=zone_of(frame) or "UTC")
 
 
 def convert_file(
@@ -71,7 +73,7 @@ def convert_file(
     """Convert a file of price levels. None: it may have orders, and nothing has been read."""
     head = file.stream.peek(HEAD_BYTES)
     if head.startswith(databento.SIGN):
-        schema = int.from_bytes(head[_SCHEMA_AT:][:2], "little")
+        schema = databento.schema_of(head)
         if schema == databento_levels.SCHEMA:
             table = databento_levels.dbn_table(file.stream, name)
             return _convert_levels(_with_bar(table, file, bar), symbol, options, bar)

@@ -13,6 +13,7 @@ class Converted(msgspec.Struct, frozen=True):
     symbol: str | None = None
     units: Units = Units()
     tick: int | None = None
+    time_zone: str = "UTC"
     best: Quotes | None = None
     queue_model: str = ""
     skipped: dict[str, int] = {}

@@ -100,14 +100,7 @@ def read_dbn(
     """The instruments with these symbols. A file with one instrument is read whatever the one
     symbol is. Raises: SettingsError.
     """
-    head = stream.read(8)
-    described = stream.read(int.from_bytes(head[4:], "little"))
-    if len(described) < _SCHEMA_AT:
-        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
-    if described[_SCHEMA_AT - 8 :][:2] != bytes(2):
-        why = "the schema of the DBN file is not `mbo`, so it has no individual orders"
-        raise refusal(name, why, "download the data from Databento with the schema `mbo`")
-    names = _symbols_by_number(described, version=head[len(SIGN)])
+    names = read_metadata(stream, name)
     is_any = len(symbols) == 1 and symbols[0] not in names.values()
     converters: dict[str, Converter] = {}
     seen: set[str] = set()
@@ -131,6 +124,20 @@ def read_dbn(
         converters[symbol].finish(None if symbol.isdigit() and is_any else symbol)
         for symbol in [choose_symbol(seen, one, name) for one in chosen]
     ]
+
+
+def schema_of(head: bytes) -> int:
+    """The number of the schema of a DBN file that begins so. That of `mbo` is 0."""
+    return int.from_bytes(head[_SCHEMA_AT:][:2], "little")
+
+
+def read_metadata(stream: io.BufferedReader, name: str) -> dict[int, str]:
+    """Read up to the first record; returns the symbols by instrument id. Raises: SettingsError."""
+    head = stream.read(8)
+    described = stream.read(int.from_bytes(head[4:], "little"))
+    if len(described) < _SCHEMA_AT:
+        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
+    return _symbols_by_number(described, version=head[len(SIGN)])
 
 
 def _symbols_by_number(described: bytes, *, version: int) -> dict[int, str]:

@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 import numpy as np
 
+from oms.replay import databento
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.level_changes import Change, Changes, Differences, changes_of, in_order, is_sorted
@@ -27,7 +28,7 @@ SCHEMA: Final = 2
 FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
 BLOCK: Final = 1 << 13  # records
 _RECORD_TYPE: Final = 0x0A
-_NO_PRICE: Final = float((1 << 63) - 1)
+_NO_PRICE: Final = float(databento.NO_PRICE)
 _RAW_PRICE_MIN: Final = 10_000_000  # Whole numbers from here on are in units of 10^-9.
 _SIDES: Final = {"bid": 1, "ask": -1}
 _ACTIONS: Final = {action: int(action == "t") for action in "acfmnrt"}
@@ -44,7 +45,6 @@ _FIELDS: Final = [
     *((f"{name}_{level:02}", kind) for level in range(DEPTH) for name, kind in _PAIR),
 ]  # fmt: skip
 RECORD: Final = np.dtype(_FIELDS)
-_IN_SNAPSHOT: Final = 0x20  # a flag
 
 
 def has_columns(names: Sequence[str]) -> bool:
@@ -52,9 +52,10 @@ def has_columns(names: Sequence[str]) -> bool:
 
 
 def dbn_table(stream: io.BufferedReader, name: str) -> Table:
-    """The records that follow the metadata of a DBN file, as a table."""
-    blocks = functools.partial(_dbn_blocks, stream, name)
-    return Table(name, [field for field, _ in _FIELDS], blocks)
+    """The records of a DBN file as a table, with a symbol if the metadata has one."""
+    symbols = databento.read_metadata(stream, name)
+    names = [field for field, _ in _FIELDS] + ["symbol"] * bool(symbols)
+    return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols))
 
 
 def read_mbp(table: Table, symbol: str | None, queue: str | None, bar: Bar) -> Converted:
@@ -125,7 +126,7 @@ def _times(block: Block) -> Column:
     if not {"flags", "ts_recv"} <= block.columns.keys():
         return block.times("ts_event")
     flags = block.amounts("flags", may_be_zero=True)
-    is_old = flags // _IN_SNAPSHOT % 2 == 1
+    is_old = flags // databento.IN_SNAPSHOT % 2 == 1
     times = np.zeros(len(block), np.int64)
     times[is_old] = block.only(is_old).times("ts_recv")
     times[~is_old] = block.only(~is_old).times("ts_event")
@@ -140,18 +141,23 @@ def _prices(block: Block, column: str, sizes: Floats) -> Floats:
     return np.where(sizes > 0, prices, 0)
 
 
-def _dbn_blocks(stream: io.BufferedReader, name: str, wanted: Sequence[str]) -> Iterator[Block]:
+def _dbn_blocks(
+    stream: io.BufferedReader, name: str, symbols: dict[int, str], wanted: Sequence[str]
+) -> Iterator[Block]:
     first = 1
     while data := stream.read(BLOCK * RECORD.itemsize):
         records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
         is_level = (records["rtype"] == _RECORD_TYPE) & (records["length"] == RECORD.itemsize // 4)
         if not is_level.all():
             why = f"record {first + int(np.argmin(is_level))} is not a plain `mbp-10` record"
-            do = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
-            raise refusal(name, why, do)
+            raise refusal(name, why, databento.AS_CSV)
         if len(data) % RECORD.itemsize:
             raise refusal(name, "the DBN file ends within a record", "download the file again")
-        columns = {column: records[column] for column in wanted}
+        columns = {column: records[column] for column in wanted if column != "symbol"}
+        numbers, places = np.unique(records["instrument_id"], return_inverse=True)
+        columns["symbol"] = np.array([symbols.get(one, str(one)) for one in numbers.tolist()])[
+            places
+        ]
         for column in ("action", "side"):
             columns[column] = records[column].view(np.uint8).astype("<u4").view("<U1")
         yield Block(name, columns, np.arange(first, first + len(records)), "record")

@@ -18,8 +18,16 @@ CENT: Final = 100  # 10^-4
 US_EQUITY_TICKS: Final = TickTableConfig(name="DOLLAR", rows=["0:0.0001", "1.00:0.01"])
 
 
-def venue_config(messages: Messages, name: str, *, symbol: str, session_count: int) -> VenueConfig:
+def venue_config(
+    messages: Messages, name: str, *, symbol: str, session_count: int, tick: int | None = None
+) -> VenueConfig:
     """The venue for these messages. Raises: SettingsError when no share has such prices."""
+    config = replay_config(symbol=symbol, account_count=ACCOUNT_COUNT, session_count=session_count)
+    if tick is not None:
+        instrument = msgspec.structs.replace(
+            config.instruments[0], tick_size=f"{tick / DOLLAR:.4f}"
+        )
+        return msgspec.structs.replace(config, instruments=[instrument])
     most = int(messages["price"][messages["kind"] == Kind.NEW].max())
     if most < CENT:
         why = (
@@ -27,7 +35,6 @@ def venue_config(messages: Messages, name: str, *, symbol: str, session_count: i
             f"${most / DOLLAR:.4f}"
         )
         raise refusal(name, why, "write the prices in units of $0.0001 (585.33 is 5853300)")
-    config = replay_config(symbol=symbol, account_count=ACCOUNT_COUNT, session_count=session_count)
     return with_us_equity_ticks(config)
 
 

@@ -26,7 +26,7 @@ from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
 from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
 from oms.replay.progress import Bar, no_bar
 from oms.replay.refusal import refusal
-from oms.replay.units import USUAL_DECIMALS, Units
+from oms.replay.units import Units
 
 _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so
 _DATES: Final = (  # in file names of LOBSTER, Databento and the exchange
@@ -170,11 +170,7 @@ def _read_orders(
 
 
 def _of_converted(converted: Converted) -> Recording:
-    units = converted.units
-    is_usual = (
-        units.money_decimals == USUAL_DECIMALS and 0 <= units.price_decimals <= USUAL_DECIMALS
-    )
-    scale = units.quantity_decimals if is_usual else 0
+    scale = converted.units.quantity_scale
     recording = Recording(**msgspec.structs.asdict(converted), quantity_scale=scale)
     symbol = converted.symbol
     if symbol is None or _VENUE_SYMBOL.fullmatch(symbol):

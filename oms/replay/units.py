@@ -33,6 +33,12 @@ class Units(msgspec.Struct, frozen=True):
         """An integer amount of money counts units of `10 ** -money_decimals`."""
         return self.price_decimals + self.quantity_decimals
 
+    @property
+    def quantity_scale(self) -> int:
+        """The `quantity_scale` of an instrument with these units, or 0 if no instrument has them."""
+        is_usual = self.money_decimals == USUAL_DECIMALS and self.price_decimals >= 0
+        return max(self.quantity_decimals, 0) if is_usual else 0
+
     def price(self, units: _Amount) -> _Amount:
         """Convert an integer price, or an array of them, to the unit of the data."""
         return _shifted(units, self.price_decimals)

@@ -65,7 +65,9 @@ def test_the_proportional_model_cancels_in_proportion_to_size(tmp_path):
     messages = tardis(tmp_path, rows, queue="proportional").messages
     canceled = messages[messages["kind"] != Kind.NEW]
     assert canceled["size"].sum() == 4_000
-    assert int(canceled["size"][canceled["order_id"] <= 400].sum()) == pytest.approx(1_200, rel=0.03)
+    assert int(canceled["size"][canceled["order_id"] <= 400].sum()) == pytest.approx(
+        1_200, rel=0.03
+    )
 
 
 def test_a_trade_executes_from_the_front_and_its_update_cancels_nothing(tmp_path):
