@@ -10,7 +10,7 @@ import typer
 from oms.lab.search.day import Day, check_day_path, read_day, write_day
 from oms.lab.search.play import Play
 from oms.lab.search.program import Program
-from oms.lab.search.search import Found, Tally, difference, search, shortest
+from oms.lab.search.search import Found, Tally, difference, search, shortest, untested
 from oms.lab.search.story import story
 
 LOOK_S: Final = 1.0  # between two lines of progress
@@ -68,6 +68,8 @@ def lab_search(
                 f"{played}: the program did not fail, but its position was never checked. It must "
                 "define `believes()`, and be idle long enough for a check."
             )
+        if missed := untested(tally.days):
+            print(missed)
         return
     print(f"day {tally.days:,} ({found.what.value}): {found.failure}")
     raise typer.Exit(_hand_back(searched, found, day_path))

@@ -8,6 +8,7 @@ quantity prints in its smallest unit, and a price prints per such unit.
 from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from enum import IntEnum, IntFlag
+from itertools import zip_longest
 from typing import Final
 
 import msgspec
@@ -89,6 +90,21 @@ def row_text(row: tuple[object, ...], *price_columns: int) -> str:
         for column, cell in enumerate(row)
     )
     return f"({', '.join(cells)})"
+
+
+def book_html(bids: Iterable[object], asks: Iterable[object]) -> str:
+    """Format the price levels of both sides as an HTML table, with the prices in the middle."""
+
+    def cells(level: object, names: Iterable[str]) -> str:
+        scale = getattr(level, "quantity_scale", 0)
+        texts = (field_text(name, getattr(level, name, ""), scale) for name in names)
+        return "".join(f"<td>{text}</td>" for text in texts)
+
+    names = ("order_count", "qty", "price")
+    titles = ("orders", "bid size", "bid", "ask", "ask size", "orders")
+    rows = ["".join(f"<th>{title}</th>" for title in titles)]
+    rows += [cells(bid, names) + cells(ask, names[::-1]) for bid, ask in zip_longest(bids, asks)]
+    return f"<table>{''.join(f'<tr>{row}</tr>' for row in rows)}</table>"
 
 
 def code_text(codes: Callable[[int], IntEnum | IntFlag], code: int) -> str:

@@ -5,12 +5,13 @@ array-like, fields only appended.
 """
 
 from bisect import bisect_right
+from dataclasses import make_dataclass
 
 import msgspec
 
 from oms.messages.enums import DayLimit, Restriction, RiskField, ShortSale
 from oms.messages.links import Membership
-from oms.messages.printing import code_text, object_text, price_text, struct_text
+from oms.messages.printing import book_html, code_text, object_text, price_text, struct_text
 
 
 class LimitsView(msgspec.Struct, frozen=True, array_like=True):
@@ -398,6 +399,12 @@ class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):
         return struct_text(self)
 
 
+# pandas and Polars make a column of each field if the items of a list look like data classes.
+LevelView.__dataclass_fields__ = make_dataclass(  # type: ignore[attr-defined]
+    "LevelView", [(name, int) for name in LevelView.__struct_fields__]
+).__dataclass_fields__  # type: ignore[attr-defined]
+
+
 class BookView(msgspec.Struct, frozen=True, array_like=True):
     """The best price levels of an order book at one moment.
 
@@ -412,6 +419,10 @@ class BookView(msgspec.Struct, frozen=True, array_like=True):
     bids: list[LevelView]
     asks: list[LevelView]
     applied_index: int = 0
+
+    def _repr_html_(self) -> str:
+        """Show both sides as one table in a notebook."""
+        return book_html(self.bids, self.asks)
 
 
 class CurrencyTotals(msgspec.Struct, frozen=True, array_like=True):

@@ -9,6 +9,8 @@ the filled orders. The conversion follows these rules:
   shows, becomes a deletion and a new order.
 * A fill on the side of the trade belongs to the aggressor, and a fill without a side to an auction.
 * What a trade has beyond its displayed fills is a hidden execution.
+* An order that is canceled in the same event as a trade, and not filled, was gone before the trade.
+  Exchanges list it afterwards when they cancel it to prevent a trade of a firm with itself.
 * A book that is crossed is in a call, which becomes a halt.
 """
 
@@ -37,6 +39,7 @@ class _Order:
     price: int
     size: int  # in the file's book
     shown: int  # `size` without the fills whose change has not come yet
+    filled_ns: int = 0  # the time of its last fill
 
 
 @dataclass(slots=True)
@@ -77,6 +80,7 @@ class Orders:
         self._levels = {1: _Levels(), -1: _Levels()}
         self._rows: list[Row] = []
         self._trade: _Trade | None = None
+        self._event_at: int | None = None  # where the rows of the present event's trades begin
         self._is_in_call = False
         self._quotes = array("q")
         self._latest_ns = 0
@@ -93,6 +97,7 @@ class Orders:
             if self._trade is not None:
                 self._end_trade(self._trade)
             if action == "T":
+                self._event_at = len(self._rows) if self._event_at is None else self._event_at
                 self._trade = _Trade(time_ns, _DIRECTIONS[side], price, size)
             elif action != "N":
                 self._change(time_ns, action, 1 if side == "B" else -1, price, size, order_id)
@@ -106,7 +111,10 @@ class Orders:
         return self._take_rows(), np.frombuffer(self._quotes, QUOTE).copy()
 
     def _take_rows(self) -> Messages:
-        rows, self._rows = self._rows, []
+        """The rows before the present event, to which a cancel may still be added."""
+        end = len(self._rows) if self._event_at is None else self._event_at
+        rows, self._rows = self._rows[:end], self._rows[end:]
+        self._event_at = None if self._event_at is None else 0
         return np.array(rows, dtype=MESSAGE)
 
     def _advance(self, time_ns: int) -> None:
@@ -115,7 +123,7 @@ class Orders:
                 bids, asks = self._levels[1], self._levels[-1]
                 self._quotes.extend((self._latest_ns, *bids.best(), *asks.best()))
             self._second_ns = -(-time_ns // NS) * NS
-        self._latest_ns = time_ns
+        self._latest_ns, self._event_at = time_ns, None
 
     def _fill(self, time_ns: int, direction: int, price: int, size: int, order_id: int) -> None:
         trade, order = self._trade, self._open.get(order_id)
@@ -126,7 +134,7 @@ class Orders:
             return
         if order is not None:
             size = min(size, order.shown)
-            order.shown -= size
+            order.shown, order.filled_ns = order.shown - size, time_ns
             if size:
                 self._say(time_ns, Kind.EXECUTE, order, size)
         elif direction and price:
@@ -165,6 +173,7 @@ class Orders:
 
     def _enter(self, time_ns: int, order_id: int, direction: int, price: int, size: int) -> None:
         order = self._open[order_id] = _Order(_signed(order_id), direction, price, size, size)
+        self._event_at = None
         self._levels[direction].add(price * direction, size)
         if not self._is_in_call and self._is_crossed():
             self._is_in_call = True
@@ -177,6 +186,9 @@ class Orders:
         order.size = size
         if order.shown > size:
             self._say(time_ns, Kind.REDUCE, order, order.shown - size)
+            if self._event_at is not None and not size and order.filled_ns != time_ns:
+                self._rows.insert(self._event_at, self._rows.pop())
+                self._event_at += 1
             order.shown = size
         if not size:
             del self._open[order_id]

@@ -49,6 +49,16 @@ def search(
     return None
 
 
+def untested(days: int) -> str:
+    """A sentence about the kinds of faults that a search of so many days does not reach."""
+    missed = [what.value for what in list(Round)[-(-days // FIRST_DAYS) :]]
+    if not missed:
+        return ""
+    missed = [f"{name} together" if name == Round.ALL.value else name for name in missed]
+    needed = FIRST_DAYS * len(Round)
+    return f"Not tested: {', '.join(missed)}. Use --seeds {needed} or more to include them."
+
+
 def _seeds_and_rounds() -> Iterator[tuple[int, Round]]:
     """Some days of each round, then more days of each."""
     first, size = 1, FIRST_DAYS

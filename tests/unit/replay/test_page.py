@@ -11,6 +11,7 @@ from tests.unit.replay.recordings import LINES, written
 
 PAGE = Path(__file__).resolve().parents[3].joinpath("docs", "replay.md").read_text(encoding="utf-8")
 DAY_MS = 86_400_000
+BEHIND_UTC_MS = 4 * 3_600_000  # New York in June
 SECTIONS = sections("replay.md")
 
 
@@ -30,7 +31,7 @@ def test_the_spread_has_the_recorded_times(tmp_path, monkeypatch):
     exec(compile(textwrap.dedent(code), "replay.md", "exec"), {})
     lines = (tmp_path / "spread.csv").read_text().splitlines()
     spreads = [tuple(map(int, line.split(","))) for line in lines]
-    assert [(time_ns // 10**6 % DAY_MS, spread) for time_ns, spread in spreads] == [
+    assert [(time_ns // 10**6 % DAY_MS - BEHIND_UTC_MS, spread) for time_ns, spread in spreads] == [
         (34_200_300, 100), (34_200_500, 100), (34_200_600, 100), (34_200_700, 100),
         (34_200_800, 100), (34_200_900, 200),
     ]  # fmt: skip
