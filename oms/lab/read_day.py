@@ -33,7 +33,7 @@ from oms.replay import recording, synthetic
 from oms.replay.conversions import Options
 from oms.replay.frames import Frame, is_frame
 from oms.replay.halts import hold_during_halts
-from oms.replay.lobster import DAY_S, NS, Kind, Row
+from oms.replay.lobster import DAY_S, NS, Row
 from oms.replay.recording import Recording
 from oms.replay.units import USUAL_DECIMALS, Units
 
@@ -211,10 +211,7 @@ def _tape_of(listings: list[Listing]) -> tuple[Tape, list[Counts]]:
     """One tape with all recordings, in the order of their times."""
     writer, books = StepWriter(), []
     for one in listings:
-        messages = one.recorded.messages
-        # Nasdaq's newer files mark every hidden execution as a buy.
-        has_sides = bool((messages["direction"][messages["kind"] == Kind.EXECUTE_HIDDEN] < 0).any())
-        number = one.instrument.instrument_id
+        number, has_sides = one.instrument.instrument_id, one.recorded.has_hidden_sides
         books.append(RecordedBook(writer, number, one.tick_at, has_hidden_sides=has_sides))
     if len(books) == 1:
         books[0].take(_rows(listings[0].recorded))

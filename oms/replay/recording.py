@@ -63,6 +63,13 @@ class Recording(msgspec.Struct, frozen=True):
     queue_model: str = ""  # how orders were inferred from price levels, as a sentence
     units: Units = Units()  # what the integer prices and sizes mean in the data
     named: str | None = None  # the symbol according to the file's name or metadata
+    is_nasdaq: bool = False  # its newer files mark every hidden execution as a buy
+
+    @property
+    def has_hidden_sides(self) -> bool:
+        """Whether the directions of hidden executions are true."""
+        directions = self.messages["direction"][self.messages["kind"] == Kind.EXECUTE_HIDDEN]
+        return not self.is_nasdaq or bool((directions < 0).any())
 
     def notes(self) -> list[str]:
         notes = list(self.remarks)
@@ -141,7 +148,10 @@ def _read_orders(
         if itch.is_itch(head):
             options.allow_only(name, "levels")
             found = itch.read(file.stream, name, symbols, on_block)
-            return [Recording(found[symbol], symbol, time_zone=NEW_YORK) for symbol in found]
+            return [
+                Recording(found[symbol], symbol, time_zone=NEW_YORK, is_nasdaq=True)
+                for symbol in found
+            ]
         if head.startswith(databento.SIGN):
             options.allow_only(name, "levels")
             instruments = databento.read_dbn(file.stream, name, symbols, on_block)
@@ -166,7 +176,11 @@ def _read_orders(
         recording = Recording(messages, levels=levels)
     named = _SYMBOL.match(file.name)
     time_zone = "UTC" if messages["time_ns"][0] >= EPOCH_S * NS else NEW_YORK
-    return [msgspec.structs.replace(recording, time_zone=time_zone, named=named and named[1])]
+    return [
+        msgspec.structs.replace(
+            recording, time_zone=time_zone, named=named and named[1], is_nasdaq=True
+        )
+    ]
 
 
 def _of_converted(converted: Converted) -> Recording:
