@@ -84,6 +84,24 @@ cdef class Tape:
         memcpy(other.is_own, self.is_own, PLAYED_SESSIONS)
         return other
 
+    def __reduce__(self):
+        """Pickle what `copy` copies, for the worker processes of a sweep."""
+        entries = self.entries if hasattr(self.entries, "dtype") else bytes(self.entries)
+        state = (
+            self.mark, self.clock, self.gave_way, self.bid, self.ask, self.end, self.best,
+            self.other_best, self.other_prices, self.takers, self.takens,
+            self.is_own[:PLAYED_SESSIONS],
+        )
+        return Tape, (entries, self.limits, self.instrument_id, self.at, self.forms), state
+
+    def __setstate__(self, state):
+        cdef bytes is_own
+        (
+            self.mark, self.clock, self.gave_way, self.bid, self.ask, self.end, self.best,
+            self.other_best, self.other_prices, self.takers, self.takens, is_own,
+        ) = state
+        memcpy(self.is_own, PyBytes_AS_STRING(is_own), min(len(is_own), <int>PLAYED_SESSIONS))
+
     def take_over(self, uint32_t session_id):
         self.is_own[min(session_id, PLAYED_SESSIONS - 1)] = 1
 
