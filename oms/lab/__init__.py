@@ -15,8 +15,12 @@ if TYPE_CHECKING:
     from oms.lab.day_venue import DayInstrument
     from oms.lab.feed import Feed
     from oms.lab.market import Market
+    from oms.lab.performance import Summary
     from oms.lab.recorded import RecordedDay
+    from oms.lab.run import Run
+    from oms.lab.run_of import BacktestWarning
     from oms.lab.search.play import Today
+    from oms.lab.tables import Table
     from oms.lab.trader import Trader
     from oms.lab.why import Why
     from oms.messages.views import (
@@ -29,9 +33,9 @@ if TYPE_CHECKING:
     )
 
 __all__ = [
-    "AccountView", "Agreement", "BalanceView", "BookView", "DayInstrument", "Feed", "LevelView",
-    "LimitsView", "Market", "PositionView", "RecordedDay", "ReplayWarning", "Report", "Strategy",
-    "Today", "Trader", "Why",
+    "AccountView", "Agreement", "BacktestWarning", "BalanceView", "BookView", "DayInstrument",
+    "Feed", "LevelView", "LimitsView", "Market", "PositionView", "RecordedDay", "ReplayWarning",
+    "Report", "Run", "Strategy", "Summary", "Table", "Today", "Trader", "Why",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
@@ -41,8 +45,12 @@ _NAMES_BY_MODULE = {
     "oms.lab.agreement": ("Agreement", "ReplayWarning"),
     "oms.lab.day_venue": ("DayInstrument",),
     "oms.lab.day_report": ("Report",),
+    "oms.lab.performance": ("Summary",),
     "oms.lab.recorded": ("RecordedDay",),
+    "oms.lab.run": ("Run",),
+    "oms.lab.run_of": ("BacktestWarning",),
     "oms.lab.search.play": ("Today",),
+    "oms.lab.tables": ("Table",),
     "oms.lab.trader": ("Trader",),
     "oms.lab.why": ("Why",),
     "oms.messages.views": (

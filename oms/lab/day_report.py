@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields
-from typing import Final, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 import numpy as np
 
@@ -29,6 +29,9 @@ from oms.messages.trips import trip_at
 from oms.replay.packets import Integers
 from oms.replay.units import Units, decimal_text
 
+if TYPE_CHECKING:
+    from oms.lab.run import Run
+
 DIFFERENT_SHARE_MAX: Final = 0.05  # of the time; beyond, the result is about another market
 
 
@@ -36,8 +39,15 @@ class _Printer(Protocol):
     def text(self, text: str) -> None: ...
 
 
+class _WithRun:
+    """Holds the run outside the fields, so that it is neither compared, copied nor pickled."""
+
+    __slots__ = ("_run",)
+    _run: "Run"
+
+
 @dataclass(frozen=True, slots=True, repr=False)
-class Report:
+class Report(_WithRun):
     """The result of a backtest. Printing it gives a summary.
 
     Attributes:
@@ -86,6 +96,14 @@ class Report:
     fees: int = 0
     agreements: tuple[Agreement, ...] = field(default=(), hash=False)
     units: Units = field(default_factory=Units)
+
+    @property
+    def run(self) -> "Run":
+        """The tables, the summary and the chart, in the report that `RecordedDay.play` returns."""
+        try:
+            return self._run
+        except AttributeError:
+            raise AttributeError("only the report of play() has a run; call day.result()") from None
 
     def __repr__(self) -> str:
         names = [one.name for one in fields(self)]
@@ -137,19 +155,31 @@ class Report:
         return "\n".join([*lines, *(f"Warning: {text}." for text in self._own_warnings())])
 
     def _own_warnings(self) -> list[str]:
-        found = []
-        if self.rejected:
-            count = "1 order was" if self.rejected == 1 else f"{self.rejected:,} orders were"
-            found.append(f"{count} rejected, the first with {self.first_reject_reason}")
-        found += self.trips
-        if self.different > DIFFERENT_SHARE_MAX:
-            found.append("your orders changed the market, so the result is unreliable")
-        return found
+        return strategy_warnings(
+            self.rejected, self.first_reject_reason, self.trips, self.different
+        )
 
     @property
     def warnings(self) -> tuple[str, ...]:
         """All warnings of the summary, with those about the file first."""
         return (*poor_agreement(self.agreements), *self._own_warnings())
+
+
+def attach_run(report: Report, run: "Run") -> None:
+    object.__setattr__(report, "_run", run)
+
+
+def strategy_warnings(
+    rejected: int, first_reason: str, trips: Sequence[str], different: float
+) -> list[str]:
+    texts = []
+    if rejected:
+        count = "1 order was" if rejected == 1 else f"{rejected:,} orders were"
+        texts.append(f"{count} rejected, the first with {first_reason}")
+    texts += trips
+    if different > DIFFERENT_SHARE_MAX:
+        texts.append("your orders changed the market, so the result is unreliable")
+    return texts
 
 
 def _trimmed(number: str) -> str:
@@ -164,7 +194,6 @@ def report_of(
     """The report for these instruments, up to the current time of the venue."""
     tape, events = venue.tape, venue.events.open()
     assert tape is not None, "a recorded day has one"
-    venue.engine.play(tape, 0)  # this notes the best prices after the strategy's last order
     alone, now_ns = undisturbed.alone, venue.now_ns
     fills, rejections = fills_of(events), rejections_of(events, tape.is_taken_over)
     first = refusal_at(bytes(events), rejections[0], (SCALE, 0)).reason if rejections else ""
@@ -176,15 +205,12 @@ def report_of(
     signed = np.where(mine["side"] == int(Side.BUY), 1, -1) * mine["qty"].astype(np.int64)
     fees = int(mine["fee"].sum())
     profit = -int((signed * mine["price"]).sum()) - fees
-    positions, midpoints, different = {}, {}, 0.0
-    period = undisturbed.start_ns, min(now_ns, undisturbed.end_ns)
+    positions, midpoints = {}, {}
     for number, symbol, *_ in instruments:
         positions[symbol] = int(signed[mine["instrument_id"] == number].sum())
         midpoints[symbol] = float(undisturbed.midpoints(number, now_ns))
         profit += positions[symbol] * round(2 * midpoints[symbol]) // 2
-        is_first = number == tape.instrument_id
-        best = best_of(tape) if is_first else other_best_of(tape.other_best, number)
-        different = max(different, different_share(best, undisturbed.best(number), *period))
+    different = different_in(venue, undisturbed, instruments)
     return Report(
         symbol=", ".join(positions), fills=len(mine), bought=int(signed[signed > 0].sum()),
         sold=-int(signed[signed < 0].sum()), position=int(signed.sum()), profit=profit,
@@ -193,6 +219,21 @@ def report_of(
         trips=_trips(venue, bytes(events), fills["account_id"]), positions=positions,
         midpoints=midpoints, fees=fees, agreements=undisturbed.agreements, units=units,
     )  # fmt: skip
+
+
+def different_in(
+    venue: Venue, undisturbed: Undisturbed, instruments: Sequence[DayInstrument]
+) -> float:
+    """`Report.different`, which needs no log."""
+    tape, different = venue.tape, 0.0
+    assert tape is not None, "a recorded day has one"
+    venue.engine.play(tape, 0)  # this notes the best prices after the strategy's last order
+    period = undisturbed.start_ns, min(venue.now_ns, undisturbed.end_ns)
+    for number, *_ in instruments:
+        is_first = number == tape.instrument_id
+        best = best_of(tape) if is_first else other_best_of(tape.other_best, number)
+        different = max(different, different_share(best, undisturbed.best(number), *period))
+    return different
 
 
 def _trips(venue: Venue, events: bytes, account_ids: Integers) -> tuple[str, ...]:

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from oms.lab.read_day import Source
     from oms.lab.recorded import RecordedDay
     from oms.lab.why import Why
+    from oms.replay.units import Units
 
 T = TypeVar("T")
 
@@ -389,7 +390,11 @@ class Market:
         if isinstance(order, BlockingOrder):
             refused = order.urn, order.client.session.user  # a refused order has no other number
             order, user = (order.order_id, "") if order.order_id else refused
-        return explain(KeptLog(self._venue), str(order), user)
+        return explain(KeptLog(self._venue), str(order), user, self._scaled_units())
+
+    def _scaled_units(self) -> "Units | None":
+        """The meaning of prices and quantities, if it is not the one that the engine assumes."""
+        return None
 
     def chart(self, path: Path | str, symbol: str = "", firm: str = GUEST_FIRM) -> None:
         """Write an SVG chart of the trading day, with the price and an account's fills and

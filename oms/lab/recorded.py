@@ -8,9 +8,10 @@ canceled at once. An order may have less, where the strategy traded with it.
 
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator
 from contextlib import AbstractContextManager
+from copy import copy
 from functools import partial
 from types import FrameType
-from typing import Final, NoReturn
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST
@@ -19,18 +20,23 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.agreement import warn_if_poor
 from oms.lab.awake import awake
-from oms.lab.backtest import RUNNING, Record, play_backtest
-from oms.lab.day_report import Report, report_of
+from oms.lab.backtest import RUNNING, play_backtest
+from oms.lab.day_report import Report, attach_run, report_of
 from oms.lab.day_venue import DayInstrument
 from oms.lab.market import Market, read_latency
 from oms.lab.past import clock
+from oms.lab.run import Run
+from oms.lab.run_of import run_of_events, run_of_record
 from oms.lab.seat import SeatHost
 from oms.lab.trader import Trader
 from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
 from oms.messages.views import SessionView
-from oms.replay.units import Units
+from oms.replay.units import USUAL_DECIMALS, Units
+
+if TYPE_CHECKING:
+    from oms.lab.tables import Table
 
 HOUR_S: Final = 3_600
 STILL_S: Final = 20.0  # of computing between two waits
@@ -85,6 +91,10 @@ class RecordedDay(Market):
         venue.tape = tape
         self._use_venue(venue)
 
+    def __deepcopy__(self, _copies: object) -> "RecordedDay":
+        """Return a fork. Gymnasium copies the arguments of an environment."""
+        return self.fork()
+
     @property
     def is_over(self) -> bool:
         """Whether all recorded messages have been replayed."""
@@ -112,7 +122,9 @@ class RecordedDay(Market):
         day = running[1] if running is not None and running[0] is self else self
         return day._venue  # noqa: SLF001 - it is of this class
 
-    def backtest(self, strategy: Callable[..., object], /, **parameters: object) -> Record:
+    def backtest(
+        self, strategy: Callable[..., object], /, *, log: bool = True, **parameters: object
+    ) -> Run:
         """Run a strategy in a fork of the day until the recording ends.
 
         The day itself does not change, so the call can be repeated. If the strategy returns
@@ -121,15 +133,57 @@ class RecordedDay(Market):
         Args:
             strategy: A function that takes a `Strategy` and the parameters. It may be compiled
                 with `numba.njit`.
+            log: Whether the run keeps its log, which needs about 300 bytes for each message. A run
+                without a log has no `why`, `book` and `report`.
             **parameters: The keyword arguments to pass to the strategy.
 
         Returns:
-            The result of the run.
+            The result of the run. A `BacktestWarning` is issued if orders were rejected or changed
+            the market.
 
         Raises:
             CommandRejected: The strategy used 20 seconds of CPU time without a step.
         """
-        return play_backtest(self, strategy, parameters, log=True)
+        record = play_backtest(self, strategy, parameters, log=log)
+        return run_of_record(record, strategy, parameters)
+
+    def sweep(
+        self, strategy: Callable[..., object], /, *, workers: int | None = None,
+        progress: bool | None = None, **grid: object,
+    ) -> "Table":  # fmt: skip
+        """Backtest a strategy with every combination of parameters, in several processes.
+
+        The runs keep no log, and have the same results as with `backtest`. An exception from the
+        strategy ends the sweep, and is raised again with its parameters attached as a note.
+
+        Args:
+            strategy: A function, as for `backtest`.
+            workers: The maximum number of processes. The default is the number of cores. With 1,
+                the runs are played in this process.
+            progress: Whether to show a progress bar on standard error. By default, it is shown in
+                a terminal and in a notebook.
+            **grid: The values of each parameter, as a list or another iterable. A number, a string
+                or a dictionary is a single value.
+
+        Returns:
+            One row for each run, in which the last parameter varies fastest. The columns are the
+            parameters, the attributes of `Summary`, and `warnings`. A parameter that has the name
+            of another column gets the prefix `parameter_`.
+
+        Raises:
+            ValueError: A parameter has no values, or `workers` is less than 1.
+        """
+        from oms.lab.sweep import sweep  # noqa: PLC0415 - it imports the modules for processes
+
+        return sweep(self, strategy, grid, workers=workers, progress=progress)
+
+    def result(self) -> Run:
+        """Collect the tables and the summary of a day that you have advanced yourself.
+
+        Returns:
+            The result up to the current simulated time, for all users that you have logged in.
+        """
+        return run_of_events(self, self.report(), keeps_day=True)
 
     def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
         """Log in and return the direct interface, with which you advance this day step by step.
@@ -157,6 +211,10 @@ class RecordedDay(Market):
         if self._tape.at == 0:
             first.step(until="best")
         return first
+
+    def _scaled_units(self) -> Units | None:
+        scale = self.instruments[0].quantity_scale
+        return None if self.units == Units(USUAL_DECIMALS - scale, scale) else self.units
 
     def _session_of(self, user: str) -> SessionView:
         self._check_user(user)
@@ -194,7 +252,7 @@ class RecordedDay(Market):
             strategy: A function that takes a connected `oms.client.Client`.
 
         Returns:
-            The report for the complete recording.
+            The report for the complete recording. Its attribute `run` has the tables.
 
         Raises:
             CommandRejected: The strategy used 20 seconds of CPU time without waiting.
@@ -216,7 +274,9 @@ class RecordedDay(Market):
             self._venue.before_wait = None
         while not self.is_over:
             self.sleep(HOUR_S)
-        return self.report()
+        report = self.report()
+        attach_run(report, run_of_events(self, copy(report), keeps_day=False))
+        return report
 
     def _end_if_over(self) -> None:
         if self.is_over:

@@ -41,6 +41,7 @@ from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
 from oms.messages.trips import is_canceled_by_trip, trip_of
 from oms.messages.views import Directory
+from oms.replay.units import Units
 
 TICKS: Final = (1, 2, 5, -1)  # better than the order's price
 LINES_MAX: Final = 20  # events that are listed
@@ -66,14 +67,17 @@ _ENTER_NAMED: Final = (
 )
 
 
-def explain(log: Log | Entries, name: str, user: str = "") -> "Why":
-    """`name`: the venue's number of an order, or its client order id. Raises: SettingsError."""
+def explain(log: Log | Entries, name: str, user: str = "", units: Units | None = None) -> "Why":
+    """`name`: the venue's number of an order, or its client order id. Raises: SettingsError.
+
+    `units` are those of a recording whose prices or quantities were scaled to fit the engine.
+    """
     log, user = StreamedLog(log) if callable(log) else log, user.upper()
     found, directory = log.find(name, user)
     if found is None:
         raise _no_such_order(name, user, directory)
     order, replay = found.order, log.replay_from(found.time_ns)
-    why = Why(replay.engine, order)
+    why = Why(replay.engine, order, units)
     offset = (found.event_seq - replay.engine.event_seq - 1) * EVENT_BYTES
     replay.advance()
     if refusal := _refusal(replay.engine, replay.engine.events(), offset):
@@ -130,12 +134,13 @@ class Why:
             another limit price.
     """
 
-    def __init__(self, engine: Engine, order: OrderState) -> None:
+    def __init__(self, engine: Engine, order: OrderState, units: Units | None = None) -> None:
         # The engine has the state immediately before the order's entry.
         self.became = ""
         self.lines: list[tuple[str, str]] = []  # time of day or price, and the result
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
         self._quantity_scale = _quantity_scale(engine, order.instrument_id)
+        self._units = units
         self._terms = copy(order)  # Its prices follow a split.
         self._is_split = False
         self._fill_lines: dict[int, int] = {}  # the index of each fill's line, by match ID
@@ -178,9 +183,14 @@ class Why:
         return f"{words.SIDES[order.side]} {what} at {at}{stop}{link}"
 
     def _price(self, price: int) -> str:
+        if self._units is not None:
+            whole, _, fraction = self._units.price_text(price).partition(".")
+            return f"{whole}.{fraction.rstrip('0'):0<2}"
         return price_text(price, self._quantity_scale)
 
     def _quantity(self, quantity: int) -> str:
+        if self._units is not None:
+            return self._units.quantity_text(quantity)
         return quantity_text(quantity, self._quantity_scale)
 
     def _add_line(self, time_ns: int, what: str) -> None:

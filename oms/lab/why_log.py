@@ -155,6 +155,7 @@ class KeptLog:
     """The log of a market in memory, with its events and snapshots."""
 
     def __init__(self, venue: Venue) -> None:
+        venue.check_log()
         self._venue = venue
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:

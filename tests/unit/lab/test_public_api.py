@@ -36,7 +36,7 @@ def attributes(cls):
 
 def entries(docstring, section):
     found = re.search(rf"^{section}:\n((?: .*\n?)+)", docstring, re.MULTILINE)
-    return set(re.findall(r"^    \*?(\w+): ", found[1], re.MULTILINE)) if found else set()
+    return set(re.findall(r"^    \*{0,2}(\w+): ", found[1], re.MULTILINE)) if found else set()
 
 
 def parameters(function):
