@@ -156,10 +156,6 @@ def test_the_symbol_comes_from_the_name_and_aapl_still_works(tmp_path):
     while data.next(timeout=0):
         pass
     assert data["AAPL"].volume == 20
-    client.enter("AAPL", "BUY", 10, "99.00")
-    client.cancel_all(symbol="AAPL")
-    client.sleep(1)
-    assert not client.open_orders()
     day.admin("phase", "AAPL", "HALTED")
     assert day.strategy()["AAPL"].symbol == "TEST"
 

@@ -25,7 +25,7 @@ def test_the_examples_print_what_the_page_shows(title, tmp_path):
 def test_the_spread_has_the_recorded_times(tmp_path, monkeypatch):
     """They are not the times at which the lab played the day."""
     monkeypatch.chdir(tmp_path)
-    (code,) = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
+    (code,) = re.findall(r"```python\n( *# spread\.py.*?)```", PAGE, re.DOTALL)
     (name,) = re.findall(r'Market\.day\("(.*?)"\)', code)
     written(tmp_path, name, LINES)
     exec(compile(textwrap.dedent(code), "replay.md", "exec"), {})
