@@ -168,7 +168,7 @@ class _Worker(Generic[T]):
 
 
 def _pickled(work: Work[T]) -> bytes:
-    """Use cloudpickle, which also copies closures, and functions that were defined in a notebook."""
+    """Prefer cloudpickle, which also copies closures and the functions of a notebook."""
     hint, file = "", io.BytesIO()
     try:
         from cloudpickle import Pickler  # noqa: PLC0415 - it is optional

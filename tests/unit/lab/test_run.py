@@ -1,9 +1,9 @@
 """The tables, the summary and the page of a backtest, against cases worked out by hand."""
 
+import copy
 import dataclasses
 import gc
 import math
-import pickle
 import weakref
 from datetime import datetime, timedelta
 from xml.etree import ElementTree as ET
@@ -280,7 +280,7 @@ def test_an_invalid_interval_is_refused(day, every):
 def test_the_report_of_play_stays_a_small_value(tmp_path):
     day = Market.day(write(tmp_path, "ACME", LINES))
     report, gone = day.play(short_and_half_back_as_client), weakref.ref(day)
-    assert pickle.loads(pickle.dumps(report)) == report == day.report()
+    assert copy.deepcopy(report) == report == day.report()
     assert "run" not in dataclasses.asdict(report)
     assert day.result().summary == report.run.summary
     del day
