@@ -16,7 +16,7 @@ from oms.lab.steps import CONTINUED, EXECUTION, FORM_COUNT, ORDER, STEP, Steps
 from oms.lab.tape import MARK, Alone, Rows, best_of, fills_of, records_of, trades_of
 from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
-from oms.replay.lobster import NS, Kind
+from oms.replay.lobster import NS, UNKNOWN_QUOTE, Kind
 from oms.replay.packets import Integers
 
 BLOCK_BYTES: Final = STEP.itemsize << 16  # played at once, which bounds the events in memory
@@ -60,7 +60,7 @@ def compare(
 
 
 def _quotes(listing: Listing) -> Iterator[tuple[int, ...]]:
-    """The file's best prices and sizes at each whole second, except while they are crossed."""
+    """The file's best prices and sizes at each whole second, unless crossed or unknown."""
     best, midnight_ns = listing.recorded.best, listing.recorded.midnight_ns
     if best is None or not len(best):
         return
@@ -68,7 +68,7 @@ def _quotes(listing: Listing) -> Iterator[tuple[int, ...]]:
     seconds_ns = np.arange(-(-times_ns[0] // NS) * NS, times_ns[-1] + 1, NS)
     rows = best[np.searchsorted(times_ns, seconds_ns, "right") - 1].tolist()
     for time_ns, (_, *quote) in zip(seconds_ns.tolist(), rows, strict=True):
-        if not 0 < quote[2] <= quote[0]:
+        if tuple(quote) != UNKNOWN_QUOTE and not 0 < quote[2] <= quote[0]:
             yield midnight_ns + time_ns, listing.instrument.instrument_id, *quote
 
 

@@ -175,10 +175,11 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
         if abs(one.midnight_ns - first.midnight_ns) >= DAY_S * NS:
             why = f"{first_name} and {name} were recorded on different days"
             raise _invalid(why, "use recordings of the same day")
-        if one.units != first.units:
-            why = f"the prices or quantities of {first_name} and {name} need different scales"
-            raise _invalid(why, "backtest them separately")
-    return found
+    scaled = recording.in_common_units(list(found.values()))
+    if scaled is None:
+        why = f"the prices and quantities of {', '.join(found)} need different scales"
+        raise _invalid(why, "backtest them separately")
+    return dict(zip(found, scaled, strict=True))
 
 
 def _open_day(

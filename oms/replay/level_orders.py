@@ -19,7 +19,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.level_changes import Change, Changes
 from oms.replay.level_queues import BookSide, Level, both_sides
-from oms.replay.lobster import MESSAGE, QUOTE, Kind, Row
+from oms.replay.lobster import MESSAGE, QUOTE, UNKNOWN_QUOTE, Kind, Row
 from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.scaling import scale
@@ -149,10 +149,12 @@ class _Book:
             if level.stated and (not is_crossed or self._uncross(other, key)):
                 side.add(now_ns, level, level.stated - level.size)
         self._update.clear()
-        quote = (*sides[1].stated_best(), *sides[-1].stated_best())
+        self._state_quote((*sides[1].stated_best(), *sides[-1].stated_best()))
+
+    def _state_quote(self, quote: tuple[int, int, int, int]) -> None:
         if quote != self._quote:
             self._quote = quote
-            self.quotes.append((now_ns, *quote))
+            self.quotes.append((self._now_ns, *quote))
 
     def _cancel(self, side: BookSide, level: Level, size: int) -> None:
         if self._model == "cautious" or size == level.size:
@@ -184,7 +186,7 @@ class _Book:
         return True
 
     def _trade(self, direction: int, price: int, size: int) -> None:
-        now_ns, lacking = self._now_ns, size
+        now_ns, lacking, has_removed = self._now_ns, size, False
         if direction:
             side, key = self._sides[direction], price * direction
             for one in side.keys_from(key):
@@ -193,7 +195,10 @@ class _Book:
                 if one == key:
                     lacking = side.take_first(now_ns, level, size, is_trade=True)
                 else:
+                    has_removed = True
                     side.cancel_last(now_ns, level, level.size)
+        if lacking < size or has_removed:  # The data's quote is out of date until its next update.
+            self._state_quote(UNKNOWN_QUOTE)
         self._trades += 1
         self._displayed_trades += not lacking
         self._volume += size

@@ -36,7 +36,7 @@ def has_columns(columns: Sequence[str]) -> bool:
     """Whether the columns are those of level updates, or of a user's own trades."""
     names = set(columns)
     is_own = {"time", "side", "price", "size"} <= names and not names & {"order_id", "type"}
-    return is_own or {"timestamp", "is_snapshot", "side", "price", "amount"} <= names
+    return is_own or "is_snapshot" in names
 
 
 def read_levels(
@@ -77,7 +77,7 @@ def _columns(table: Table) -> list[str]:
     """The names of the time, side, price and size."""
     names = [
         table.first_of("time", "timestamp") or "time", "side", "price",
-        table.first_of("size", "amount") or "size",
+        table.first_of("size", "amount") or "size (or amount)",
     ]  # fmt: skip
     table.require(names, _COLUMNS)
     return names
@@ -99,6 +99,8 @@ def _levels(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int]:
         arrivals.append(block.times("local_timestamp") if "local_timestamp" in optional else times)
         if "is_snapshot" in optional:
             snapshots.append(block.words("is_snapshot", _TRUTHS, "true or false").astype(bool))
+    if not arrivals:
+        raise refusal(table.name, "the data has no updates", "use data with rows below its header")
     levels, arrived = blocks.joined(), np.concatenate(arrivals)
     del blocks, arrivals
     if (back := np.flatnonzero(np.diff(arrived) < -NS)).size:
@@ -141,7 +143,7 @@ def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int]:
 
 def _exchanges(block: Block) -> set[str]:
     names = np.unique(block.columns.get("exchange", np.zeros(0)).astype(str)).tolist()
-    return {name.strip() for name in names}
+    return {name.strip().lower() for name in names}
 
 
 def _check_pair(levels: Changes, trades: Changes, do_overlap: np.bool_, name: str) -> None:

@@ -44,6 +44,7 @@ Row = tuple[int, int, int, int, int, int]  # one of them
 QUOTE: Final = np.dtype(  # the best prices and sizes from a time on; 0 for an empty side
     [(name, "<i8") for name in ("time_ns", "bid", "bid_size", "ask", "ask_size")]
 )
+UNKNOWN_QUOTE: Final = (-1, 0, -1, 0)  # between a trade and the next update of price levels
 Quotes = npt.NDArray[np.void]  # of QUOTE
 COLUMNS: Final = ("time", "type", "order id", "size", "price", "direction")  # of a file
 CELLS: Final = np.dtype(  # the columns of a file as numbers

@@ -26,6 +26,7 @@ from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
 from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
 from oms.replay.progress import Bar, no_bar
 from oms.replay.refusal import refusal
+from oms.replay.scaling import rescaled
 from oms.replay.units import Units
 
 _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so
@@ -85,6 +86,11 @@ class Recording(msgspec.Struct, frozen=True):
             count = f"{len(set(again)):,} duplicate IDs in total"
             meant = "later messages apply to the second order"
             notes.append(f"order {again[0]} was entered twice ({count}); {meant}")
+        if self.units != Units():
+            notes.append(
+                f"the engine counts prices in units of {self.units.price_text(1)} and quantities in "
+                f"units of {self.units.quantity_text(1)}"
+            )
         back = int((np.diff(self.messages["time_ns"]) < 0).sum())
         if back:
             notes.append(f"timestamps that go backward: {back:,}; check that the file is sorted")
@@ -211,6 +217,30 @@ def _without_leftovers(recording: Recording, bar: Bar) -> Recording:
     with bar("finding stale orders", len(recording.messages), "messages") as progress:
         messages, taken_out = take_out_leftovers(recording.messages, recording.levels, progress)
     return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
+
+
+def in_common_units(recordings: Sequence[Recording]) -> list[Recording] | None:
+    """Scale the recordings to the same units, as one account needs. None: there are none."""
+    if len({one.units for one in recordings}) == 1:
+        return list(recordings)
+    common = Units(
+        max(one.units.price_decimals for one in recordings),
+        max(one.units.quantity_decimals for one in recordings),
+    )
+    scaled = []
+    for one in recordings:
+        result = rescaled(one.messages, one.best, one.units, common)
+        if result is None:
+            return None
+        messages, best = result
+        tick = one.tick and one.tick * 10 ** (common.price_decimals - one.units.price_decimals)
+        scaled.append(
+            msgspec.structs.replace(
+                one, messages=messages, best=best, tick=tick, units=common,
+                quantity_scale=common.quantity_scale,
+            )
+        )  # fmt: skip
+    return scaled
 
 
 def known_zone(time_zone: str | None) -> str:

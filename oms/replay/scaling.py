@@ -10,10 +10,11 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.replay.lobster import Kind, Messages, Quotes
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
 from oms.replay.table import Floats, Mask
-from oms.replay.units import USUAL_DECIMALS, Units, decimal_text
+from oms.replay.units import USUAL_DECIMALS, Units
 
 _DECIMALS: Final = range(-18, 23)  # Floats hold these powers of ten exactly.
 _FLOAT_ERROR: Final = 2.0**-50  # relative; a few units in the last binary place
@@ -59,11 +60,6 @@ def scale(
     is_held = prices * 10.0**price_decimals <= PRICE_MAX + 0.5
     whole_prices = _whole(np.where(is_held, prices, 0), price_decimals)
     remarks = []
-    if units != Units():
-        remarks.append(
-            f"the engine counts prices in units of {decimal_text(1, price_decimals)} and "
-            f"quantities in units of {decimal_text(1, size_decimals)}"
-        )
     if inexact := inexact_prices + inexact_sizes:
         remarks.append(
             f"distinct numbers with a floating-point error in the 16th digit: {inexact:,}; they "
@@ -71,6 +67,26 @@ def scale(
         )
     tick = int(np.gcd.reduce(whole_prices)) or 1
     return Scaled(whole_prices, _whole(sizes, size_decimals), is_held, units, tick, tuple(remarks))
+
+
+def rescaled(
+    messages: Messages, best: Quotes | None, old: Units, finer: Units
+) -> tuple[Messages, Quotes | None] | None:
+    """Copies in finer units. None: a price or a size would be too large for the engine."""
+    price_factor = 10 ** (finer.price_decimals - old.price_decimals)
+    size_factor = 10 ** (finer.quantity_decimals - old.quantity_decimals)
+    highest, largest = int(messages["price"].max()), int(messages["size"].max())
+    if highest * price_factor > PRICE_MAX or max(largest, 1) * size_factor > ORDER_QTY_MAX:
+        return None
+    messages = messages.copy()
+    messages["price"][messages["kind"] != Kind.HALT] *= price_factor
+    messages["size"] *= size_factor
+    if best is not None:
+        best = best.copy()
+        for side in ("bid", "ask"):
+            best[side][best[side] > 0] *= price_factor
+            best[f"{side}_size"] *= size_factor
+    return messages, best
 
 
 def _decimals(values: Floats, name: str) -> tuple[int, float, int]:
