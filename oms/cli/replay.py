@@ -23,7 +23,7 @@ from oms.local.gateway_kinds import new_venues_others
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.replay import flow, preview, recording, report, runner, synthetic
-from oms.replay.own_venue import venue_config, with_guest
+from oms.replay.own_venue import venue_config, with_guest, with_means_for
 from oms.replay.progress import Progress
 from oms.replay.recording import Recording
 from oms.replay.report import ReplayResult
@@ -220,7 +220,7 @@ def replay(
             read=READ,
         ) from error
     texts = {code: reject_text(code) for code in result.reject_reasons}
-    notes = recorded.notes()
+    notes = _notes(recorded)
     is_inexact = result.report.executions_exact < result.report.executions_known
     is_explained = result.reject_reasons or pace.sessions > 1
     if recorded.levels is None and is_inexact and not is_explained:
@@ -285,8 +285,15 @@ def _preview(
         firms = [account.firm for account in _config_for(source, recorded, pace, symbol).accounts]
     one = preview.preview(recorded, _build_flows(recorded, firms, pace, symbol))
     json = msgspec.json.encode(one).decode()
-    _print(json, preview.to_text(one, recorded.units), recorded.notes(), as_json=as_json)
+    _print(json, preview.to_text(one, recorded.units), _notes(recorded), as_json=as_json)
     return 0
+
+
+def _notes(recorded: Recording) -> list[str]:
+    if not recorded.queue_model:
+        return recorded.notes()
+    skipped = [f"skipped {reason}: {count:,}" for reason, count in recorded.skipped.items()]
+    return [recorded.queue_model, *skipped, *recorded.notes()]
 
 
 def _print(json: str, lines: list[str], notes: list[str], *, as_json: bool) -> None:
@@ -301,9 +308,10 @@ def _print(json: str, lines: list[str], notes: list[str], *, as_json: bool) -> N
 
 def _config_for(source: Source, recorded: Recording, pace: Pace, symbol: str) -> VenueConfig:
     name = str(source.file or "the generated flow")
-    return venue_config(
+    config = venue_config(
         recorded.messages, name, symbol=symbol, session_count=pace.sessions, tick=recorded.tick
     )
+    return with_means_for(config, recorded.units)
 
 
 def _build_flows(recorded: Recording, firms: list[str], pace: Pace, symbol: str) -> list[flow.Flow]:

@@ -34,6 +34,7 @@ from oms.replay.conversions import Options
 from oms.replay.frames import Frame, is_frame
 from oms.replay.halts import hold_during_halts
 from oms.replay.lobster import DAY_S, NS, Row
+from oms.replay.own_venue import with_means_for
 from oms.replay.recording import Recording
 from oms.replay.units import USUAL_DECIMALS, Units
 
@@ -68,6 +69,7 @@ def read_day(
     ]
     fees = {"maker": maker_bps, "taker": taker_bps}
     config = day_config(listings, listings[0].recorded.time_zone, fees)
+    config = with_means_for(config, listings[0].recorded.units)
     is_named = symbol is not None or _is_by_symbol(source) or SYMBOL in recordings
     day = _open_day(listings, config, latency_ms, at, "" if is_named else SYMBOL)
     warn_if_poor(day.agreements, stacklevel=3)

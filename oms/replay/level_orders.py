@@ -83,7 +83,7 @@ def infer_orders(changes: Changes, feed: Feed, name: str, queue: str | None, bar
     return Converted(
         blocks.joined(), units=scaled.units, tick=scaled.tick, best=np.concatenate(quotes),
         queue_model=f"the queue model is {model}: {QUEUE_MODELS[model]}",
-        skipped={"price level above the engine's highest price": too_high} if too_high else {},
+        skipped={"price levels above the engine's highest price": too_high} if too_high else {},
         remarks=(*scaled.remarks, *book.remarks()),
     )  # fmt: skip
 

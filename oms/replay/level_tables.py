@@ -64,9 +64,9 @@ def read_levels(
     del levels, times
     converted = infer_orders(changes, FEED, table.name, queue, bar)
     skipped = {
-        "update before the first snapshot": early,
-        "trade before or after the book's data": int((~is_within).sum()),
-        "trade without a size": empty,
+        "updates before the first snapshot": early,
+        "trades before or after the book's data": int((~is_within).sum()),
+        "trades without a size": empty,
     }
     return msgspec.structs.replace(
         converted, symbol=rows.symbol, skipped=converted.skipped | counted(skipped)

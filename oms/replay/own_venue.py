@@ -12,9 +12,12 @@ from oms.admin.samples import GUEST, GUEST_FIRM, new_login, replay_config
 from oms.config import AccountConfig, InstrumentConfig, TickTableConfig, VenueConfig
 from oms.replay.lobster import DOLLAR, Kind, Messages
 from oms.replay.refusal import refusal
+from oms.replay.units import Units
 
 ACCOUNT_COUNT: Final = 4
 CENT: Final = 100  # 10^-4
+_MOST_CASH: Final = 440 * 10**12  # of all accounts; a book of bitcoin with 8 decimals needs that
+_MOST_SHARES: Final = 1 << 52
 US_EQUITY_TICKS: Final = TickTableConfig(name="DOLLAR", rows=["0:0.0001", "1.00:0.01"])
 
 
@@ -36,6 +39,22 @@ def venue_config(
         )
         raise refusal(name, why, "write the prices in units of $0.0001 (585.33 is 5853300)")
     return with_us_equity_ticks(config)
+
+
+def with_means_for(config: VenueConfig, units: Units) -> VenueConfig:
+    """Give the accounts nearly the most that the engine holds, if they count in scaled units."""
+    if units == Units():
+        return config
+    cash = str(_MOST_CASH // len(config.accounts))
+    accounts = [
+        msgspec.structs.replace(
+            one, cash=cash, max_order_value=cash, long_limit=_MOST_SHARES << 2,
+            all_shares=one.all_shares and _MOST_SHARES // 10**units.quantity_scale,
+            short_limit=one.short_limit and _MOST_SHARES,
+        )
+        for one in config.accounts
+    ]  # fmt: skip
+    return msgspec.structs.replace(config, accounts=accounts)
 
 
 def with_us_equity_ticks(config: VenueConfig) -> VenueConfig:

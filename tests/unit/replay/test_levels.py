@@ -98,7 +98,7 @@ def test_a_repeated_snapshot_changes_only_what_differs(tmp_path):
         "delete #2 7 at 99.5", "delete #4 6 at 101", "delete #5 1 at 99", "new #6 2 at 102",
         "reduce #3 3 at 100.5",
     ]  # fmt: skip
-    assert day.skipped == {"update before the first snapshot": 1}
+    assert day.skipped == {"updates before the first snapshot": 1}
 
 
 def test_an_update_applies_its_falls_first_and_removes_a_stale_level(tmp_path):
