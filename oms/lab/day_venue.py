@@ -126,5 +126,6 @@ def _instrument_config(listing: Listing) -> InstrumentConfig:
         tick_size=f"{Decimal(tick).scaleb(scale - SCALE):f}",
         tick_table=US_EQUITY_TICKS.name if listing.has_us_equity_ticks else "",
         quantity_scale=scale,
+        lot_size=f"{Decimal(1).scaleb(-scale):f}",
         market_collar_bps=10_000,
     )

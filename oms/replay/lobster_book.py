@@ -210,10 +210,11 @@ def _header(head: list[str], name: str) -> Header:
             cells = cells_of(line, separator)
             while cells and not cells[-1].strip():
                 cells.pop()
+            numbers = sum(_NUMBER.fullmatch(cell) is not None for cell in cells)
             is_counted = [cell.strip() for cell in cells if cell] == [
                 str(place) for place in range(sum(map(bool, cells)))
             ]
-            if len(cells) < len(_CELLS) or is_counted or not all(map(_NUMBER.fullmatch, cells)):
+            if len(cells) < len(_CELLS) or is_counted or 2 * numbers < len(cells):
                 continue
             depth, extra = divmod(len(cells), len(_CELLS))
             if extra > 1:

@@ -154,7 +154,8 @@ class OneSymbol:
             chosen = block
             if column:
                 symbols = np.char.strip(block.columns[column].astype(str))
-                block.require(symbols != "", column, "the name of an instrument")
+                if (symbols != "").any():
+                    block.require(symbols != "", column, "the name of an instrument")
                 seen |= dict.fromkeys(np.unique(symbols).tolist())
                 if len(seen) > 1 or (self._wanted and column == "symbol"):
                     chosen = block.only(symbols == self._wanted)

@@ -57,6 +57,15 @@ def test_a_backtest_reports_scaled_data_in_its_own_units(tmp_path):
     assert "position +0.50000000, profit -0.005 at" in str(played(day))
 
 
+def test_fractional_sizes_within_four_decimals_become_the_instruments_scale(tmp_path):
+    rows = ["0 true bid 61800.2 2.507", "0 true ask 61800.3 0.001", "9 false bid 61800.2 2.5"]
+    book, trades = tardis_files(tmp_path, rows, ["9 a sell 61800.2 0.007"])
+    day = Market.day(book, trades=trades)
+    assert (day.instruments[0].quantity_scale, day.agreements[0].reproduced) == (3, 1)
+    played(day)
+    assert [level.qty for level in day.book("BTCUSD").bids] == [2_500]
+
+
 def test_seconds_between_a_trade_and_its_update_are_not_compared(tmp_path):
     rows = [*SNAPSHOT, "1050 false bid 100 2", "3000 false bid 100 4"]
     book, trades = tardis_files(tmp_path, rows, ["950 a sell 100 3"])

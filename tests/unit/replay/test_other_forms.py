@@ -77,6 +77,10 @@ CASES = {
         MESSAGES, {"orderbook": "".join(reversed(LEVELS.splitlines(keepends=True)))}, "do not fit",
         "one download",
     ),
+    "a wrong first level": (
+        MESSAGES, {"orderbook": "n/a" + LEVELS[7:]}, "line 1, column ask_px_1", "correct",
+    ),
+    "a row of totals": (BOOK + "Total,,,,,,,9\n", {"trades": TRADES}, "line 8, column", "remove"),
     "ITCH with a book": (itch_day({"A": 1}), {"orderbook": LEVELS}, "LOBSTER message", "remove"),
     "a queue for orders": (LINES, {"queue": "hopeful"}, "only to price-level data", "remove"),
     "a queue for a pair": (
