@@ -20,6 +20,8 @@ import numpy as np
 
 from oms.lab import Market, RecordedDay, Strategy
 from oms.lab.gym import ExecutionEnv, MarketMakingEnv
+from oms.lab.why import explain
+from oms.lab.why_log import SavedLog
 from oms.replay.lobster import MESSAGE, Kind, Messages
 from oms.replay.synthetic import OPEN_NS, generate
 from perf.figures import progress, show
@@ -79,12 +81,18 @@ def why_figures(count: int) -> dict[str, float]:
     progress(f"why in a day of {count:,} messages")
     run = long_day(count).backtest(maker)
     orders = run.orders
-    figures = {}
+    figures, ids = {}, np.zeros(0, np.int64)
     for state in ("canceled", "filled"):
         ids = np.asarray(orders["id"])[np.asarray(orders["state"]) == state]
         for when, place in (("late", len(ids) * 99 // 100), ("early", len(ids) // 100)):
             name = f"why, {count:,} messages, {when} {state} order, s"
             figures[name] = took_s(partial(run.why, int(ids[place])))
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "day.log"
+        run.day.save(path)
+        for time_of in ("first time", "again"):
+            name = f"why in the saved log, {count:,} messages, late order, {time_of}, s"
+            figures[name] = took_s(lambda: explain(SavedLog(path), str(ids[-2]), "GUEST"))
     kept = run.day._venue.moments.found  # noqa: SLF001 - their memory is measured
     figures[f"snapshots, {count:,} messages, MB"] = sum(len(one.state) for one in kept) >> 20
     return figures

@@ -10,6 +10,7 @@ from oms.errors import InvalidArgument
 from oms.history.safe_text import plain
 from oms.lab import Market
 from oms.lab.why import explain
+from oms.lab.why_log import SavedLog
 
 app = typer.Typer()
 
@@ -58,7 +59,8 @@ def why(
     if data is None and file is None:
         raise _usage("no log was specified", "add --data DIR or --file FILE")
     with log_of(ReportPaths(data, None, file)) as log:
-        told = explain(log.entries, order[-1], "".join(order[:-1]))
+        source = SavedLog(file) if file and file.is_file() and data is None else log.entries
+        told = explain(source, order[-1], "".join(order[:-1]))
     print("\n".join(map(plain, str(told).splitlines())))
 
 

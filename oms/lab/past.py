@@ -8,7 +8,10 @@ reached soon. If that file is missing, or belongs to another log, it is made aga
 import mmap
 import re
 from collections import deque
+from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import Final
 
@@ -86,6 +89,32 @@ class Past:
         venue.moments.found += [one for one in self._moments if one.end <= tape.at]
         venue.go_on(memoryview(self.data)[: tape.at])
         return venue, Tape(self.data, at=tape.at)
+
+    def endings(self, size_max: int) -> Iterator[tuple[Venue, int]]:
+        """The venue at the end of the log, with the events of ever longer endings of the log.
+
+        Each comes with the number of earlier events. No ending has more than `size_max` bytes.
+        """
+        venue, events = Venue(0), bytearray()
+        venue.engine.restore(self._moments[-1].state)
+        venue.moments.found += self._moments
+        venue.go_on(memoryview(self.data))
+        for start, end in reversed(list(pairwise([Moment(0, 0, b""), *self._moments]))):
+            if len(self.data) - start.end > size_max:
+                return
+            engine, tape, earlier = Engine(), Tape(self.data, at=start.end), bytearray()
+            if start.state:
+                engine.restore(start.state)
+            skipped, tape.end = engine.event_seq, end.end
+            engine.play(tape, FOREVER_NS, 0, None, earlier)
+            earlier += events
+            events = earlier
+            venue.events = Events(partial(_itself, events), venue.engine.event_seq)
+            yield venue, skipped
+
+
+def _itself(events: bytearray) -> bytearray:
+    return events
 
 
 def moment_of(at: str, midnight_ns: int, between: tuple[int, int]) -> int:

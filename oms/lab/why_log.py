@@ -1,11 +1,13 @@
-"""The two ways in which `why.py` reads a log.
+"""The ways in which `why.py` reads a log.
 
 `StreamedLog` applies every entry from the first, and needs no memory for the log. `KeptLog` is for
 a market in memory: it searches the events with NumPy, starts at a snapshot, and lets the compiled
-loop apply the entries that do not concern the order. Both must give the same explanation.
+loop apply the entries that do not concern the order. `SavedLog` combines both for a file.
+All must give the same explanation.
 """
 
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Final, NamedTuple, Protocol
 
 import numpy as np
@@ -14,7 +16,8 @@ import numpy.typing as npt
 from oms._core.engine import Engine, Tape
 from oms.admin.decimals import SCALE
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
-from oms.history.log_files import numbered
+from oms.history.log_files import LogFile, numbered
+from oms.lab.past import Past
 from oms.lab.venue import Venue
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
@@ -29,6 +32,7 @@ Mask = npt.NDArray[np.bool_]
 Selector = Callable[[npt.NDArray[np.void]], Mask]  # selects among event records
 
 LIFE_BYTES_MAX: Final = 1 << 26  # so much of the log is played with other prices
+ENDING_BYTES_MAX: Final = 1 << 29  # of a file whose events are kept in memory
 _ENTRY_BYTES_MAX: Final = BATCH_HEADER_BYTES + BATCH_COMMANDS_MAX * COMMAND_BYTES
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _ENTERED: Final = ENTERS | {_REJECTED}
@@ -154,9 +158,11 @@ class _StreamedReplay:
 class KeptLog:
     """The log of a market in memory, with its events and snapshots."""
 
-    def __init__(self, venue: Venue) -> None:
+    def __init__(self, venue: Venue, skipped: int = 0) -> None:
+        """`skipped`: so many events precede those of the venue, and are not searched."""
         venue.check_log()
         self._venue = venue
+        self._skipped = skipped
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
         directory, events = self._venue.engine.directory(), self._venue.events
@@ -169,11 +175,33 @@ class KeptLog:
                 first = max(row - _LEADING_MAX, 0)
                 data = events.read(first + 1, row + 1 - first)
                 if order := _order_called(data, len(data) - EVENT_BYTES, name, user):
-                    return Found(order, int(records["timestamp_ns"][row]), row + 1), directory
+                    time_ns = int(records["timestamp_ns"][row])
+                    return Found(order, time_ns, self._skipped + row + 1), directory
         return None, directory
 
     def replay_from(self, time_ns: int) -> Replay:
-        return _KeptReplay(self._venue, time_ns)
+        return _KeptReplay(self._venue, self._skipped, time_ns)
+
+
+class SavedLog:
+    """A log file. Its end is searched from the snapshots beside it, and the rest is streamed."""
+
+    def __init__(self, path: Path) -> None:
+        """Raises: SettingsError if it is not a complete log."""
+        self._past = Past(path)
+        self._log: Log = StreamedLog(LogFile(path).entries)
+
+    def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
+        for venue, skipped in self._past.endings(ENDING_BYTES_MAX):
+            ending = KeptLog(venue, skipped)
+            found, directory = ending.find(name, user)
+            if found is not None or not skipped:
+                self._log = ending
+                return found, directory
+        return self._log.find(name, user)
+
+    def replay_from(self, time_ns: int) -> Replay:
+        return self._log.replay_from(time_ns)
 
 
 def _may_be_called(records: npt.NDArray[np.void], name: str, user: str) -> Mask:
@@ -205,8 +233,9 @@ def _begins_with(records: npt.NDArray[np.void], field: str, text: str) -> Mask:
 class _KeptReplay:
     """Its positions count the bytes of `Venue.before` and `Venue.log` together."""
 
-    def __init__(self, venue: Venue, time_ns: int) -> None:
+    def __init__(self, venue: Venue, skipped: int, time_ns: int) -> None:
         self.engine = Engine()
+        self._skipped = skipped
         self._venue = venue
         self._at = 0
         self._end = len(venue.before) + len(venue.log)
@@ -230,7 +259,8 @@ class _KeptReplay:
         return self._read(self._first, end)
 
     def _next_selected_ns(self, select: Selector) -> int | None:
-        records, start, count = self._venue.events.records(), self.engine.event_seq, _ROWS_MIN
+        records = self._venue.events.records()
+        start, count = self.engine.event_seq - self._skipped, _ROWS_MIN
         while self._at < self._end and start < len(records):
             rows = np.flatnonzero(select(records[start : start + count]))
             if len(rows):

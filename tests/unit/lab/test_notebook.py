@@ -1,5 +1,6 @@
 """The example notebook runs in a real kernel, and shows what its text promises."""
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -36,7 +37,8 @@ def test_the_notebook_goes_from_a_file_to_a_curve_a_sweep_and_an_explanation(tmp
     run, equity, _, grid, why = (one.data for one in outputs if "data" in one)
     assert "Profit after fees" in run["text/html"]
     assert "maker on DEMO" in run["text/plain"]
-    assert "2026-01-05 09:31:00-05:00" in equity["text/plain"]
+    assert int(re.search(r"\n  fills +(\d+)", run["text/plain"])[1]) > 20
+    assert re.search(r"2026-01-05 09:31:00[.0]*-05:00", equity["text/plain"])
     assert "skew" in grid["text/plain"]
     assert "not filled, canceled on request" in why["text/plain"]
     printed = "".join(one.text for one in outputs if "text" in one)

@@ -72,6 +72,26 @@ def test_each_row_is_the_summary_of_a_single_run(day, count, capfd):
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.before_merge
+def test_workers_continue_the_log_of_a_venue(tmp_path):
+    market = Market(robots=500)
+    market.sleep(10)
+    market.save(tmp_path / "day.log")
+    day = Market.day(tmp_path / "day.log", symbol="OAK", at="09:30:02")
+    day.sleep(1)
+
+    def buys(s, qty):
+        s.step(1)
+        s.buy(s.ask, qty)
+
+    table = day.sweep(buys, qty=[1, 2], workers=2)
+    runs = [day.backtest(buys, qty=qty) for qty in (1, 2)]
+    assert table["profit"].tolist() == [run.summary.profit for run in runs]
+    assert table["position"].tolist() == [1, 2]
+    assert runs[1].summary.profit == pytest.approx(runs[1].report.profit / 10_000)
+    assert runs[1].book()["ask_1"][-1] == runs[1].day.book("OAK").asks[0].price / 10_000
+
+
 def test_the_columns_of_parameters(day):
     table = day.sweep(lambda _s, **_: None, fees=[1, 2], side="BUY", workers=1)
     assert table["parameter_fees"].tolist() == [1, 2]

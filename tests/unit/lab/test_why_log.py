@@ -3,7 +3,7 @@
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import Market, moments, why_log
+from oms.lab import Market, moments, past, why_log
 from oms.lab.why import explain
 
 
@@ -70,6 +70,19 @@ def test_an_order_that_lives_across_the_opening_of_a_saved_log(tmp_path):
     explained = market.why(order.order_id)
     assert "canceled" in explained.became
     assert str(explained) == str(explain(market._venue.entries, str(order.order_id)))
+
+
+def test_a_file_is_searched_from_its_end_and_streamed_beyond_the_limit(tmp_path, monkeypatch):
+    day, orders = traded_day()
+    day.save(tmp_path / "day.log")
+    monkeypatch.setattr(past, "MOMENT_EVERY_BYTES", 20_000)
+    monkeypatch.setattr(why_log, "ENDING_BYTES_MAX", len(day._venue.log) // 2)
+    ways = []
+    for order in orders[::3]:
+        log = why_log.SavedLog(tmp_path / "day.log")
+        assert str(explain(log, str(order.order_id))) == str(day.why(order))
+        ways.append(type(log._log))
+    assert (ways[0], ways[-1]) == (why_log.StreamedLog, why_log.KeptLog)
 
 
 def test_the_market_goes_on_while_the_error_of_an_unknown_order_is_kept():
