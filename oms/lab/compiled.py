@@ -6,7 +6,7 @@ same errors as in Python. Only the types of arguments are checked here, during t
 """
 
 # The functions receive numba's types and return implementations, so annotations would mislead.
-# ruff: noqa: ANN001, ANN003, ANN202, ARG001, ARG005, SLF001
+# ruff: noqa: ANN001, ANN003, ANN202, ARG001, ARG005, FBT002, SLF001
 # mypy: ignore-errors
 
 import operator
