@@ -105,7 +105,7 @@ def _or_zero(value):
 def _compile_or_zero(value):
     if isinstance(value, types.NoneType | types.Omitted):
         return lambda value: 0
-    return lambda value: 0 if value is None else np.int64(value)
+    return lambda value: 0 if value is None else value + 0  # The sum is not optional.
 
 
 def _code(s, place, word):

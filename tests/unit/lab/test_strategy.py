@@ -215,9 +215,10 @@ def test_timed_calls_of_others_do_not_change_a_run(tmp_path):
     """With a timed call in the venue, steps run in Python instead of in the compiled loop."""
     day = Market.day(lobster_file(tmp_path, random_flow(6)), latency_ms=(3, 4))
     alone, beside = day.fork(), day.fork()
-    beside._venue.at(1 << 62, lambda: None)
     for one in (alone, beside):
         s = one.strategy()
+        if one is beside:
+            one._venue.at(1 << 62, lambda: None)
         for until in ("best", "book", "book"):
             s.step(until=until)
         s.buy(s.bid, 10)
@@ -227,13 +228,13 @@ def test_timed_calls_of_others_do_not_change_a_run(tmp_path):
     assert alone.digest() == beside.digest()
 
 
-def test_a_strategy_trades_with_a_client_in_a_saved_log(tmp_path):
+def test_a_strategy_trades_beside_a_client_in_a_saved_log(tmp_path):
     market = Market(robots=50)
     market.sleep(5)
     market.save(tmp_path / "day.log")
     day = Market.day(tmp_path / "day.log", symbol="OAK", latency_ms=1, at="09:30:02")
     s, client = day.strategy(), day.client("MAKE1")
-    order = s.buy(s.bid, 1_000_000)
+    s.buy(s.bid, 1_000_000)
     day.sleep(0.01)
     assert s.rejected == 1, "the order also arrives while the day sleeps"
     client.cancel_all()
@@ -267,7 +268,7 @@ def test_an_error_of_the_strategy_has_the_time_and_the_position(tmp_path):
 
     with pytest.raises(KeyError) as caught:
         small_day(tmp_path).backtest(strategy)
-    assert "stopped at 09:30:02.000 with a position of +3" in caught.value.__notes__[0]
+    assert "stopped at 09:30:02 with a position of +3" in caught.value.__notes__[0]
 
 
 def test_strategies_that_would_never_run_or_never_end_are_refused(tmp_path, monkeypatch):

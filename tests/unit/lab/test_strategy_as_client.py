@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from oms.client import PriceUnits
+from oms.client import PriceUnits, Terms
 from oms.client.orders import Executed
 from oms.lab import Market
 from oms.lab.backtest import play_backtest
@@ -61,8 +61,8 @@ class ThroughClient:
 
     def enter(self, side, price, qty, tif="DAY", post_only=False):
         limit = None if price is None else PriceUnits(price * TICK)
-        order = self.client.enter(self.symbol, side, qty, limit, tif=tif, post_only=post_only)
-        self.orders.append(order)
+        terms = Terms(is_post_only=post_only)
+        self.orders.append(self.client.enter(self.symbol, side, qty, limit, tif=tif, terms=terms))
         return len(self.orders) - 1
 
     def buy(self, *terms, **named):
@@ -91,7 +91,7 @@ class ThroughClient:
 
 @pytest.mark.parametrize(("seed", "latency_ms"), [(1, 0), (2, 0.2), (3, (20, 30)), (4, (0, 45))])
 @pytest.mark.parametrize(
-    ("strategy", "parameters"), [(maker, {"half": 1}), (imbalance, {"edge": 0.15}), (at_random, {})]
+    ("strategy", "parameters"), [(maker, {"half": 1}), (imbalance, {"edge": 0.02}), (at_random, {})]
 )
 def test_a_strategy_gets_the_same_fills_through_the_client(
     tmp_path, strategy, parameters, seed, latency_ms

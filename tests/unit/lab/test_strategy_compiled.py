@@ -42,7 +42,7 @@ def looks_at_everything(s):
 @pytest.mark.parametrize("strategy", [maker, imbalance, at_random, from_the_design])
 def test_a_compiled_strategy_has_the_same_orders_and_fills(tmp_path, strategy):
     day = Market.day(lobster_file(tmp_path, random_flow(7)), latency_ms=(2, 3))
-    parameters = {maker: {"half": 1.0}, imbalance: {"edge": 0.15}}.get(strategy, {})
+    parameters = {maker: {"half": 1.0}, imbalance: {"edge": 0.02}}.get(strategy, {})
     plain, compiled = (
         play_backtest(day, one, parameters, log=False) for one in (strategy, numba.njit(strategy))
     )
