@@ -57,7 +57,7 @@ class ThroughClient:
 
     def left(self, number):
         order = self.orders[number]
-        return order.qty - order.cum_qty if number and order.is_open else 0
+        return order.order_qty - order.cum_qty if number and order.is_open else 0
 
     def enter(self, side, price, qty, tif="DAY", post_only=False):
         limit = None if price is None else PriceUnits(price * TICK)
