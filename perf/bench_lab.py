@@ -1,10 +1,10 @@
 """What a market in memory costs: to make, to use in a test, to search a program with.
 
-    python perf/bench_lab.py [--recording FILE] [--json]
+    python perf/bench_lab.py [--recording FILE] [--strategies] [--json]
 
-Figures are processor time of one core, the middle one of several runs. Of a recorded day they say
-how many of its messages go by in a second; hftbacktest stands beside them where it is installed
-(hftbacktest_speed.py).
+Figures are processor time of one core, the middle one of several runs. The strategies of
+lab_strategies.py run in a recorded day. Where hftbacktest is installed, it runs them too
+(hftbacktest_speed.py), and `relative` is the time as a multiple of its time.
 """
 
 import argparse
@@ -15,26 +15,29 @@ from functools import partial
 from pathlib import Path
 from statistics import median
 
+from numba import njit
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.client import Client, PriceUnits
 from oms.lab import Market
+from oms.lab.backtest import play_backtest
 from oms.lab.read_day import MADE_UP
 from oms.lab.recorded import RecordedDay
 from oms.lab.search.day import Round, draw_day
 from oms.lab.search.play import Play
 from oms.lab.search.program import Program
-from oms.lab.venue import PLAYED_BEST
-from oms.messages.enums import Side, TimeInForce
 from oms.replay.recording import read
 from oms.replay.synthetic import generate
 from perf.figures import progress, show
-from perf.hftbacktest_speed import messages_per_s
+from perf.lab_strategies import imbalance, maker
 
 BOT = Path(__file__).resolve().parents[1] / "tests/unit/lab/bots/right.py"
 DAYS = 40
 ORDERS = 2_000
-RECORDED_RUNS = 5
+ROUNDS = 15
+LATENCY_MS = 0.2
+PEER = "hftbacktest"
 
 
 def middle_ms(work: Callable[[], object], runs: int = 20) -> float:
@@ -84,49 +87,52 @@ def quote(day: RecordedDay, client: Client) -> None:
         client.sleep(0.1)
 
 
-def quote_directly(day: RecordedDay) -> None:
-    """The same, with commands straight into the log."""
-    trader = day.trader()
-    number = price = 0
-    while not day.is_over:
-        day.sleep(0.1)
-        wanted = day.best[0] - 100
-        if wanted > 0 and wanted != price:
-            if number:
-                trader.cancel(number)
-            number, price = number + 1, wanted
-            trader.enter(number, Side.BUY, 100, price, TimeInForce.DAY)
+def client_messages_per_s(path: Path | None) -> int:
+    """Recorded messages in a second with `quote`; the day is read before."""
+    day = Market.day(path)
+    count = len(read(path).messages) if path else MADE_UP
+
+    def play() -> None:
+        fork = day.fork()
+        fork.play(partial(quote, fork))
+
+    return round(count / middle_ms(play, runs=3) * 1e3)
 
 
-def loop_alone(day: RecordedDay) -> None:
-    """The compiled loop, stopped at each new best price."""
-    engine = day._venue.engine  # noqa: SLF001 - nothing else is to be measured
-    while not day.is_over:
-        engine.play(day._tape, 1 << 62, PLAYED_BEST)  # noqa: SLF001
+def backtest_seconds(day: RecordedDay, strategy: Callable[..., object], *, log: bool) -> float:
+    """The CPU time of a whole run: the fork, the strategy, and the arrays of orders and fills."""
+    began = time.process_time()
+    record = play_backtest(day, strategy, {}, log=log)
+    took = time.process_time() - began
+    assert len(record.fills), "the strategy has traded"
+    return took
 
 
-def recorded_day(path: Path | None) -> dict[str, float]:
-    """Messages in a second, in three ways; the day is read before."""
-    ways: dict[str, Callable[[RecordedDay], object]] = {
-        "quoting each 100 ms as a client": lambda day: day.play(partial(quote, day)),
-        "quoting each 100 ms directly": quote_directly,
-        "the loop alone, each new best price": loop_alone,
-    }
-    messages = read(path).messages if path else generate(1, MADE_UP)
-    figures: dict[str, float] = {}
-    for name, way in ways.items():
-        took = []
-        for _ in range(RECORDED_RUNS):
-            day = Market.day(path)
-            began = time.process_time()
-            way(day)
-            took.append(time.process_time() - began)
-        figures[f"recorded messages/s, {name}"] = round(len(messages) / median(took))
+def strategies(path: Path | None) -> dict[str, float]:
+    """Each strategy in each way. The ways take turns, so that all meet the same load."""
+    day = Market.day(path, latency_ms=LATENCY_MS)
+    peer = None
     try:
-        beside, _ = messages_per_s(messages)
-        figures["the same quotes, hftbacktest"] = round(beside)
+        from perf.hftbacktest_speed import Peer  # noqa: PLC0415 - it may be missing
+
+        messages = read(path).messages if path else generate(1, MADE_UP)
+        peer = Peer(messages, round(2 * LATENCY_MS * 1e6))
     except ImportError as error:
         progress(f"hftbacktest is left out ({error}): pip install hftbacktest")
+    figures: dict[str, float] = {}
+    for strategy in (maker, imbalance):
+        name = strategy.__name__
+        ways: dict[str, Callable[[], float]] = {PEER: partial(peer.seconds, name)} if peer else {}
+        for form, function in (("Python", strategy), ("numba", njit(strategy))):
+            ways[form] = partial(backtest_seconds, day, function, log=False)
+            ways[f"{form} with a log"] = partial(backtest_seconds, day, function, log=True)
+        rounds = [{way: run() for way, run in ways.items()} for _ in range(1 + ROUNDS)]
+        del rounds[0]  # It includes the compilation.
+        for way in ways:
+            figures[f"{name}, {way}, ms"] = round(median(one[way] for one in rounds) * 1e3, 1)
+            if peer and way != PEER:
+                ratio = median(one[way] / one[PEER] for one in rounds)
+                figures[f"{name}, {way}, relative"] = round(ratio, 2)
     return figures
 
 
@@ -135,7 +141,11 @@ def main() -> None:
     arguments = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     arguments.add_argument("--json", action="store_true", help="one line of JSON")
     arguments.add_argument("--recording", type=Path, help="a day to play (else a made-up one)")
+    arguments.add_argument("--strategies", action="store_true", help="only the two strategies")
     wanted = arguments.parse_args()
+    if wanted.strategies:
+        show(strategies(wanted.recording), as_json=wanted.json)
+        return
     progress("a market, a test, robots")
     market = Market()
     moving = Market(robots=1_000)
@@ -149,7 +159,8 @@ def main() -> None:
         "a second of it, ms": middle_ms(partial(moving.sleep, 1), runs=5),
         "a request and its answer, us": round(middle_ms(requests_each, runs=5) * 1e3 / ORDERS, 1),
         "fork(), ms": middle_ms(market.fork),
-        **recorded_day(wanted.recording),
+        "recorded messages/s, with a client": client_messages_per_s(wanted.recording),
+        **strategies(wanted.recording),
         "search: a day of 20 s, ms": round(middle_ms(partial(days, program), runs=3) / DAYS, 1),
     }
     show(figures, as_json=wanted.json)

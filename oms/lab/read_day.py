@@ -263,7 +263,8 @@ def _read_log(
     name = view.symbol.strip("\0 ")
     instrument = DayInstrument(number, name, view.tick_size, view.quantity_scale)
     undisturbed = Undisturbed(alone, number, venue.now_ns, alone.end_ns)
-    venue.now_ns += read_latency(latency_ms).back_ns  # The day sets its clock back by that delay.
+    start_ns = max(moment_ns, venue.now_ns + read_latency(latency_ms).back_ns)
+    venue.lag(venue.now_ns - start_ns)  # The day sets its clock back again by that delay.
     units = Units(USUAL_DECIMALS - view.quantity_scale, view.quantity_scale)
     return RecordedDay(venue, tape, config, latency_ms, (instrument,), undisturbed, units)
 

@@ -183,7 +183,7 @@ class Venue(Clock):
         """Set the clock back, so that a participant sees the present state that much later.
 
         Nothing of the recording may have been played after the new time. `monotonic_ns`, which is
-        the participants' clock, does not change.
+        the participants' clock, does not change. A negative lag sets the clock forward.
         """
         self.now_ns -= back_ns
         self._began_ns -= back_ns

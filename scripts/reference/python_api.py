@@ -7,7 +7,7 @@ import inspect
 import re
 from collections.abc import Iterator
 from types import FunctionType
-from typing import Final
+from typing import Final, cast
 
 from oms.client.orders import AnyEvent
 from pytest_quorate import lab as lab_plugin
@@ -22,7 +22,8 @@ _INTRODUCTION: Final = """\
 
 This page is generated from the source by `make reference`. The public API consists of the names \
 below. Import each name from the module under which it is listed. For introductions, see \
-[Python client](../client.md), [Backtesting](../lab.md) and [Testing](../testing.md).
+[Python client](../client.md), [In-process market](../lab.md),
+[Backtesting](../backtesting.md) and [Testing](../testing.md).
 
 `Client.enter` returns a `BlockingOrder`, and `AsyncClient.enter` an `AsyncOrder`. Both are \
 subclasses of `Order` that add the methods `outcome` and `wait`."""
@@ -83,6 +84,8 @@ def _function(member: object) -> FunctionType | None:
         return _function(member.func)
     if isinstance(member, classmethod | staticmethod):
         return _function(member.__func__)
+    if type(member).__name__ == "cython_function_or_method":  # It has the same attributes.
+        return cast("FunctionType", member)
     return member if inspect.isfunction(member) else None
 
 
@@ -122,7 +125,7 @@ def _has_arguments(function: FunctionType) -> bool:
 
 
 def _decorator(member: object) -> str:
-    return "" if inspect.isfunction(member) else f"@{type(member).__name__}\n"
+    return "" if _function(member) is member else f"@{type(member).__name__}\n"
 
 
 def _signature(name: str, function: FunctionType) -> str:
@@ -136,7 +139,8 @@ def _signature(name: str, function: FunctionType) -> str:
         if parameter.name not in ("self", "cls"):
             parameters.append(_parameter(parameter))
     start = f"{'async ' * inspect.iscoroutinefunction(function)}def {name}("
-    end = f") -> {_annotation(signature.return_annotation)}"
+    has_result = signature.return_annotation is not signature.empty
+    end = f") -> {_annotation(signature.return_annotation)}" if has_result else ")"
     line = start + ", ".join(parameters) + end
     if len(line) <= _LINE_WIDTH:
         return line
@@ -145,7 +149,9 @@ def _signature(name: str, function: FunctionType) -> str:
 
 def _parameter(parameter: inspect.Parameter) -> str:
     stars = str(parameter).partition(parameter.name)[0]
-    text = f"{stars}{parameter.name}: {_annotation(parameter.annotation)}"
+    text = f"{stars}{parameter.name}"
+    if parameter.annotation is not parameter.empty:
+        text += f": {_annotation(parameter.annotation)}"
     if parameter.default is parameter.empty:
         return text
     is_literal = isinstance(parameter.default, str | bytes | int | float | tuple | None)

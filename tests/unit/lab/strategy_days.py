@@ -18,7 +18,9 @@ def lobster_file(folder, lines, symbol="TEST"):
 
 def small_day(folder, lines="", **options):
     """A day of 100 seconds from 09:30, with BOOK and these lines."""
-    return Market.day(lobster_file(folder, BOOK + "34200,1,90,1,900100,1\n" + lines + END), **options)
+    return Market.day(
+        lobster_file(folder, BOOK + "34200,1,90,1,900100,1\n" + lines + END), **options
+    )
 
 
 def random_flow(seed, count=1_500, *, changed_after_ms=None):

@@ -75,7 +75,9 @@ def test_what_is_recorded_after_a_time_is_not_seen_before_that_time_plus_the_lat
     changed_ms, back_ms = draw.randint(300, 900), draw.choice((0, 25, 300))
     latency_ms = (draw.choice((0, 7, 60)), back_ms)
     one, other = (
-        observe(Market.day(lobster_file(tmp_path, flow), latency_ms=latency_ms), random.Random(seed))
+        observe(
+            Market.day(lobster_file(tmp_path, flow), latency_ms=latency_ms), random.Random(seed)
+        )
         for flow in (random_flow(seed, 300), random_flow(seed, 300, changed_after_ms=changed_ms))
     )
     first_difference_ns = next(min(a[0], b[0]) for a, b in zip(one, other, strict=False) if a != b)

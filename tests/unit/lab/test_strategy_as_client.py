@@ -59,7 +59,7 @@ class ThroughClient:
         order = self.orders[number]
         return order.order_qty - order.cum_qty if number and order.is_open else 0
 
-    def enter(self, side, price, qty, tif="DAY", post_only=False):
+    def enter(self, side, price, qty, tif="DAY", *, post_only=False):
         limit = None if price is None else PriceUnits(price * TICK)
         terms = Terms(is_post_only=post_only)
         self.orders.append(self.client.enter(self.symbol, side, qty, limit, tif=tif, terms=terms))

@@ -52,7 +52,9 @@ def test_a_compiled_strategy_has_the_same_orders_and_fills(tmp_path, strategy):
 
 
 def test_compiled_code_sees_the_same_in_every_instrument(tmp_path):
-    files = {name: lobster_file(tmp_path, random_flow(8 + len(name)), name) for name in ("A", "TWO")}
+    files = {
+        name: lobster_file(tmp_path, random_flow(8 + len(name)), name) for name in ("A", "TWO")
+    }
     day = Market.day(files, latency_ms=1)
     compiled = numba.njit(looks_at_everything, nogil=True)
     assert compiled(day.fork().strategy()) == looks_at_everything(day.fork().strategy())
