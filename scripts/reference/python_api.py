@@ -22,7 +22,7 @@ _INTRODUCTION: Final = """\
 
 This page is generated from the source by `make reference`. The public API consists of the names \
 below. Import each name from the module under which it is listed. For introductions, see \
-[Python client](../client.md), [In-process market](../lab.md),
+[Python client](../client.md), [In-process market](../lab.md), \
 [Backtesting](../backtesting.md) and [Testing](../testing.md).
 
 `Client.enter` returns a `BlockingOrder`, and `AsyncClient.enter` an `AsyncOrder`. Both are \
