@@ -65,7 +65,8 @@ def _quotes(listing: Listing) -> Iterator[tuple[int, ...]]:
     if best is None or not len(best):
         return
     times_ns = np.maximum.accumulate(best["time_ns"])
-    seconds_ns = np.arange(-(-times_ns[0] // NS) * NS, times_ns[-1] + 1, NS)
+    first_ns = max(times_ns[0], listing.recorded.messages["time_ns"][0])
+    seconds_ns = np.arange(-(-first_ns // NS) * NS, times_ns[-1] + 1, NS)
     rows = best[np.searchsorted(times_ns, seconds_ns, "right") - 1].tolist()
     for time_ns, (_, *quote) in zip(seconds_ns.tolist(), rows, strict=True):
         if tuple(quote) != UNKNOWN_QUOTE and not 0 < quote[2] <= quote[0]:

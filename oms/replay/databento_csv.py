@@ -16,13 +16,13 @@ import numpy as np
 from oms.replay import databento
 from oms.replay.databento_book import Event
 from oms.replay.layout import SEPARATORS, cells_of
-from oms.replay.lobster import DOLLAR
+from oms.replay.lobster import DOLLAR, NS
 from oms.replay.refusal import MEND, choose_symbol, printed, refusal
 
 COLUMNS: Final = ("ts_event", "action", "side", "price", "size", "order_id")
 _DOLLARS_MAX: Final = 1_000_000_000  # larger ones are 10^-9 with a wrong point
 _MOMENT: Final = re.compile(
-    r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,9})?)(?:Z|\+00:?00| UTC)?", re.ASCII
+    r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,9})?)(?:Z| UTC|([+-])(\d\d):?(\d\d))?", re.ASCII
 )
 _ACTIONS: Final = {one: one for one in databento.ACTIONS}
 _SIDES: Final = {one: one for one in databento.SIDES}
@@ -35,7 +35,9 @@ def _time_ns(text: str) -> int:
     if not text:
         return 0
     if moment := _MOMENT.fullmatch(text):
-        return int(np.datetime64(moment[1], "ns").astype(np.int64))
+        ahead_s = int(moment[3] or 0) * 3_600 + int(moment[4] or 0) * 60
+        ahead_ns = ahead_s * NS * (-1 if moment[2] == "-" else 1)
+        return int(np.datetime64(moment[1], "ns").astype(np.int64)) - ahead_ns
     return 0 if text == str(databento.NO_TIME) else _whole(text, databento.TIME_END)
 
 
@@ -68,7 +70,7 @@ def _size(text: str) -> int:
 
 
 _READERS: Final[dict[str, tuple[Callable[[str], object], str]]] = {
-    "ts_event": (_time_ns, "a date and time in UTC, or nanoseconds since 1970"),
+    "ts_event": (_time_ns, "a date and time in UTC or with an offset, or nanoseconds since 1970"),
     "action": (_ACTIONS.__getitem__, "one of A, C, F, M, N, R and T"),
     "side": (_SIDES.__getitem__, "one of A, B and N"),
     "size": (_size, "a whole number"),
@@ -111,7 +113,7 @@ def read_csv(
     while block := list(itertools.islice(rows, databento.BLOCK)):
         by_symbol: dict[str, list[tuple[int, list[str]]]] = {}
         for line, row in block:
-            by_symbol.setdefault("" if symbol_at is None else row[symbol_at], []).append(
+            by_symbol.setdefault("" if symbol_at is None else row[symbol_at].strip(), []).append(
                 (line, row)
             )
         seen.update(by_symbol)

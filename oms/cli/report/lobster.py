@@ -47,7 +47,8 @@ def lobster(
     with tempfile.TemporaryFile() as day:
         write_day(day, ReportPaths(data, None, file), date)
         day.seek(0)
-        _, messages = itch.read(day, str(file or data), symbol, lambda: None)
+        (messages,) = itch.read(day, str(file or data), [symbol], lambda: None).values()
+    messages = messages[messages["kind"] != Kind.HALT]
     # The names have no number of levels, which would tell a replay that orders are missing.
     files = (out.with_name(f"{out.name}_message.csv"), out.with_name(f"{out.name}_orderbook.csv"))
     with output(files[0]) as orders, output(files[1]) as book:

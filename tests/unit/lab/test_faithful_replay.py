@@ -157,7 +157,7 @@ def test_the_symbol_comes_from_the_name_and_aapl_still_works(tmp_path):
         pass
     assert data["AAPL"].volume == 20
     day.admin("phase", "AAPL", "HALTED")
-    assert day.strategy()["AAPL"].symbol == "TEST"
+    assert client.enter("AAPL", "BUY", 1, "100.10").wait(timeout=1).name == "REJECTED"
 
 
 def test_a_given_symbol_is_the_only_one(tmp_path):

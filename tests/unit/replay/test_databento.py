@@ -117,6 +117,12 @@ def test_what_has_no_price_or_an_old_time_holds_nothing_up(
     assert recording.notes() == []
 
 
+def test_a_time_may_have_an_offset(tmp_path: Path) -> None:
+    text = HEADER + as_csv(day()[1:], is_pretty=True).replace("Z,", "-05:00,")
+    recording = read(written(tmp_path, "day.csv", text))
+    assert recording.messages["time_ns"][0] == (34_200 + 5 * 3_600) * 10**9 + 10**8
+
+
 def test_the_symbol_is_chosen_as_in_other_files(tmp_path: Path) -> None:
     """The orders of the other symbol are left out."""
     other = as_csv(day()[:5], is_pretty=True, symbol="OTHER")
