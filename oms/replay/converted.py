@@ -7,7 +7,7 @@ from oms.replay.units import Units
 
 
 class Converted(msgspec.Struct, frozen=True):
-    """Messages, and what the report says about their source. The fields are those of `Recording`."""
+    """Messages and facts about their source. The fields are those of `Recording`."""
 
     messages: Messages
     symbol: str | None = None

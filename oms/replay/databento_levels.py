@@ -1,8 +1,8 @@
 """Reads Databento's schema `mbp-10`, as DBN, as text or as the DataFrame of its library.
 
-Called by `conversions.py`. Every record has the ten best levels of both sides. The record of a trade
-has the book before that trade, and a later record has the result. The side of a trade is that of
-the aggressor. Nasdaq's hidden executions have no side.
+Called by `conversions.py`. Every record has the ten best levels of both sides. The record of a
+trade has the book before that trade, and a later record has the result. The side of a trade is that
+of the aggressor. Nasdaq's hidden executions have no side.
 """
 
 import functools

@@ -9,6 +9,7 @@ from typing import Final, Protocol, TypeGuard
 
 import numpy as np
 
+from oms.replay.lobster import NS
 from oms.replay.refusal import refusal
 from oms.replay.table import Block, Column, Table, column_name
 
@@ -85,5 +86,5 @@ def _array(values: object, column: str, name: str) -> Column:
     if array.ndim != 1:
         raise refusal(name, why, do)
     if array.dtype.kind == "m":  # the time since midnight
-        return np.asarray(array / np.timedelta64(1, "s"))
+        return np.asarray(array.astype("timedelta64[ns]").astype(np.int64) / NS)
     return array.astype(str) if array.dtype.kind == "S" else array

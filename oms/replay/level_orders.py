@@ -43,7 +43,7 @@ class Feed(NamedTuple):
 
     # After this time, a level that traded but was not updated gets its stated size again.
     update_within_ns: int
-    # Whether a level that a newer one crosses is stale. Otherwise it returns when the book uncrosses.
+    # Whether a level that a newer one crosses is stale. Otherwise the newer one is held back.
     has_stale_levels: bool
 
 
@@ -211,11 +211,10 @@ class _Book:
     def remarks(self) -> list[str]:
         remarks = ["the data has no trades, so a resting order fills only if the book crosses it"]
         if self._trades:
-            remarks = [
-                f"{self._displayed_trades:,} of the data's {self._trades:,} trades "
-                f"({self._displayed_volume / self._volume:.1%} of the volume) met displayed "
-                "quantity; the rest is treated as hidden executions"
-            ]
+            share = self._displayed_volume / self._volume
+            met = f"{self._displayed_trades:,} of the data's {self._trades:,} trades"
+            rest = "the rest is treated as hidden executions"
+            remarks = [f"{met} ({share:.1%} of the volume) met displayed quantity; {rest}"]
         if self._crossed and self._feed.has_stale_levels:
             remarks.append(f"levels removed because a newer level crossed them: {self._crossed:,}")
         elif self._crossed:

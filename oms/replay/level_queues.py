@@ -98,7 +98,7 @@ class BookSide:
             size -= part
 
     def take(self, time_ns: int, level: Level, order: Order, size: int, *, is_trade: bool) -> int:
-        """Execute or cancel up to `size` of an order; returns the quantity that is still to take."""
+        """Execute or cancel up to `size` of an order; returns the rest of `size`."""
         part = min(size, order.left)
         order.left -= part
         level.size -= part

@@ -69,10 +69,8 @@ def complete(
         raise refusal(name, why, _PAIR)
     best = np.concatenate(quotes)
     best = best[np.append(best["time_ns"][1:] != best["time_ns"][:-1], True)]
-    remarks = [
-        f"the order book file supplied {book.added:,} missing orders and {book.removed:,} missing "
-        "cancellations"
-    ]
+    supplied = f"{book.added:,} missing orders and {book.removed:,} missing cancellations"
+    remarks = [f"the order book file supplied {supplied}"]
     if book.split:
         remarks.append(f"executions that are replayed in several parts: {book.split:,}")
     if unexplained:
@@ -177,7 +175,7 @@ class _Book:
             side.add(time_ns, level, level.stated - level.size)
 
     def _remove_from(self, time_ns: int, direction: int, key: int) -> None:
-        """Cancel the levels from `key` on. There are some only if the files contradict themselves."""
+        """Cancel the levels from `key` on. Consistent files leave none to cancel."""
         side = self._sides[direction]
         if side.keys and side.keys[-1] >= key:
             for level in [side.levels[one] for one in side.keys_from(key)]:

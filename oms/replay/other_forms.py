@@ -1,4 +1,4 @@
-"""Recognizes market data that cannot be replayed, and says what to use instead.
+"""Recognizes market data that cannot be replayed, and names the data to use instead.
 
 Called by `conversions.py` before it tries to read a text as a message file. Pure.
 """

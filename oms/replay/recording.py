@@ -88,8 +88,8 @@ class Recording(msgspec.Struct, frozen=True):
             notes.append(f"order {again[0]} was entered twice ({count}); {meant}")
         if self.units != Units():
             notes.append(
-                f"the engine counts prices in units of {self.units.price_text(1)} and quantities in "
-                f"units of {self.units.quantity_text(1)}"
+                f"the engine counts prices in units of {self.units.price_text(1)} and quantities "
+                f"in units of {self.units.quantity_text(1)}"
             )
         back = int((np.diff(self.messages["time_ns"]) < 0).sum())
         if back:
@@ -120,6 +120,7 @@ def read_several(
     Raises: SettingsError.
     """
     known_zone(time_zone)
+    recordings: list[Recording] = []
     source = name = str(path) if isinstance(path, Path) else conversions.FRAME
     if isinstance(path, Path):
         with refusing_unreadable(source), open_packed(path) as file:

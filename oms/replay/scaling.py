@@ -1,7 +1,7 @@
 """Chooses the units in which the engine holds decimal prices and sizes exactly.
 
 Called by the readers of price levels and of tables of orders. Pure. A venue's usual units are kept
-where the data fits them. Otherwise both are scaled by powers of ten, and the report says so. Data
+where the data fits them. Otherwise both are scaled by powers of ten, which the report states. Data
 that fits no scale is refused. Only the error of binary floats is removed, and it is reported.
 """
 

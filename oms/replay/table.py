@@ -20,7 +20,7 @@ from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
 from oms.replay.refusal import choose_symbol, printed, refusal
 
-Column = npt.NDArray[np.generic]
+Column = npt.NDArray[np.generic]  # type: ignore[explicit-any]  # of any element type
 Floats = npt.NDArray[np.float64]
 Mask = npt.NDArray[np.bool_]
 

@@ -1,7 +1,7 @@
 """Reads delimited text as a table of named columns.
 
-Called by `conversions.py` and `lobster_book.py`. numpy parses a block of lines at once. If it cannot,
-the block is split line by line, and `table.py` then accepts more forms or names the invalid cell.
+Called by `conversions.py` and `lobster_book.py`. numpy parses a block of lines at once. If that
+fails, the lines are split one by one, and `table.py` accepts more forms or names the invalid cell.
 """
 
 import csv

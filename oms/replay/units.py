@@ -35,7 +35,7 @@ class Units(msgspec.Struct, frozen=True):
 
     @property
     def quantity_scale(self) -> int:
-        """The `quantity_scale` of an instrument with these units, or 0 if no instrument has them."""
+        """The `quantity_scale` of an instrument with these units, or 0 if there is none."""
         is_usual = self.money_decimals == USUAL_DECIMALS and self.price_decimals >= 0
         return max(self.quantity_decimals, 0) if is_usual else 0
 

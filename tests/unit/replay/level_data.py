@@ -1,5 +1,6 @@
 """Small files of price levels, and a book that checks the messages that are inferred from them."""
 
+import itertools
 import random
 import struct
 from collections import defaultdict
@@ -164,7 +165,7 @@ def mbp_csv(records, *, is_pretty=True):
 def lobster_pair(market, depth):
     """The texts of both files, which begin late, and the rows of the market that they show."""
     messages, books, shown = [], [], []
-    for (_, before), row in zip(market[59:], market[60:], strict=False):
+    for (_, before), row in itertools.pairwise(market[59:]):
         (number, *cells), book = row
         if _pairs(book, depth) != _pairs(before, depth):
             messages.append(",".join(map(str, [34_200 + number, *cells])) + "\n")

@@ -160,7 +160,8 @@ def test_data_that_fits_no_scale_is_refused(tmp_path, row, why):
 
 @pytest.mark.parametrize("queue", MODELS)
 @pytest.mark.parametrize("seed", range(3))
-def test_tardis_updates_reproduce_the_book_and_every_trade(tmp_path, small_blocks, seed, queue):
+@pytest.mark.usefixtures("small_blocks")
+def test_tardis_updates_reproduce_the_book_and_every_trade(tmp_path, seed, queue):
     market, book_rows, trades = random_market(seed), [], []
     for (number, kind, _, size, price, direction), book in market:
         side, aggressor = ("bid", "sell") if direction > 0 else ("ask", "buy")
@@ -174,7 +175,8 @@ def test_tardis_updates_reproduce_the_book_and_every_trade(tmp_path, small_block
 
 @pytest.mark.parametrize("queue", MODELS)
 @pytest.mark.parametrize("seed", range(3))
-def test_mbp_10_reproduces_its_ten_levels_and_every_trade(tmp_path, small_blocks, seed, queue):
+@pytest.mark.usefixtures("small_blocks")
+def test_mbp_10_reproduces_its_ten_levels_and_every_trade(tmp_path, seed, queue):
     market = random_market(seed)
     day = read(written(tmp_path, "day.dbn", mbp_dbn(mbp_records(market))), queue=queue)
     books, ours = books_of(day.messages), {}
@@ -218,7 +220,8 @@ def test_a_crossed_book_of_mbp_10_does_not_trade(tmp_path):
 
 @pytest.mark.parametrize("depth", [1, 3, 50])
 @pytest.mark.parametrize("seed", range(3))
-def test_the_order_book_file_supplies_what_the_messages_lack(tmp_path, small_blocks, seed, depth):
+@pytest.mark.usefixtures("small_blocks")
+def test_the_order_book_file_supplies_what_the_messages_lack(tmp_path, seed, depth):
     messages, levels, shown = lobster_pair(random_market(seed), depth)
     day = read(written(tmp_path, "m.csv", messages), orderbook=written(tmp_path, "o.csv", levels))
     books = books_of(day.messages)

@@ -78,7 +78,8 @@ CASES = {
         "one download",
     ),
     "a wrong first level": (
-        MESSAGES, {"orderbook": "n/a" + LEVELS[7:]}, "line 1, column ask_px_1", "correct",
+        MESSAGES, {"orderbook": "n/a," + LEVELS.partition(",")[2]}, "line 1, column ask_px_1",
+        "correct",
     ),
     "a row of totals": (BOOK + "Total,,,,,,,9\n", {"trades": TRADES}, "line 8, column", "remove"),
     "ITCH with a book": (itch_day({"A": 1}), {"orderbook": LEVELS}, "LOBSTER message", "remove"),
