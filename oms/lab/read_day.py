@@ -129,7 +129,9 @@ def _read_source(
         zone = recording.known_zone(time_zone)
         return [Recording(synthetic.generate(seed, MADE_UP), time_zone=zone)]
     data = source if is_frame(source) else Path(source)
-    return recording.read_several(data, symbols, Options(**own), time_zone=time_zone)
+    return recording.read_several(
+        data, symbols, Options(**own), time_zone=time_zone, keeps_passed=True
+    )
 
 
 def _is_same(one: object, other: object) -> bool:

@@ -402,7 +402,7 @@ class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):
 # pandas and Polars make a column of each field if the items of a list look like data classes.
 LevelView.__dataclass_fields__ = make_dataclass(  # type: ignore[attr-defined]
     "LevelView", [(name, int) for name in LevelView.__struct_fields__]
-).__dataclass_fields__  # type: ignore[attr-defined]
+).__dataclass_fields__
 
 
 class BookView(msgspec.Struct, frozen=True, array_like=True):

@@ -4,8 +4,8 @@ Called by `recording.py` for LOBSTER files, which cover some price levels: the d
 beyond them is not recorded. Pure. Orders that a message proves gone are deleted right before it:
 
 * Where an order is in the book, no order of the other side that would trade with it is.
-* An executed order was first: there was none at a better price, nor before it at its own. An order
-  before it stays if a later message is about it, since a file's queue can be out of order.
+* An executed order was first: there was none at a better price, nor before it at its own. A
+  backtest can execute a queue out of order, so it keeps a passed order that is mentioned later.
 * In a file of one level every message is about the best price: there was no better one.
 
 Other orders stay, though some of them may be gone, too.
@@ -66,8 +66,9 @@ class _Mentions:
 
 
 def take_out_leftovers(
-    messages: Messages, levels: int, on_block: Callable[[int], None] | None = None
-) -> tuple[Messages, int]:
+    messages: Messages, levels: int, on_block: Callable[[int], None] | None = None, *,
+    keeps_passed: bool = False,
+) -> tuple[Messages, int]:  # fmt: skip
     """The messages with the missing deletions, and how many. `levels`: the file's price levels."""
     buys, sells = _Side(_BUY), _Side(-_BUY)
     mentions = _Mentions(messages)
@@ -93,7 +94,7 @@ def take_out_leftovers(
             elif level is not None and order_id in level:
                 if kind == _EXECUTE and next(iter(level)) != order_id:
                     for before in list(takewhile(order_id.__ne__, level)):
-                        if not mentions.has_later(before, place):
+                        if not (keeps_passed and mentions.has_later(before, place)):
                             rows.append(own.deletion(time_ns, before, level.pop(before), key))
                 level[order_id] -= size
                 if kind == _DELETE or level[order_id] <= 0:

@@ -113,11 +113,11 @@ def read(
 
 def read_several(
     path: Path | Frame, symbols: Sequence[str | None], options: conversions.Options, *,
-    time_zone: str | None = None, bar: Bar = no_bar,
+    time_zone: str | None = None, bar: Bar = no_bar, keeps_passed: bool = False,
 ) -> list[Recording]:  # fmt: skip
     """Read the instruments with these symbols; a file of orders in one pass.
 
-    Raises: SettingsError.
+    `keeps_passed`: see leftovers.py. Raises: SettingsError.
     """
     known_zone(time_zone)
     recordings: list[Recording] = []
@@ -134,12 +134,17 @@ def read_several(
         recordings = [_of_converted(converted)]
     if not all((one.messages["kind"] == Kind.NEW).any() for one in recordings):
         raise refusal(source, "the file has no new orders, only messages about earlier orders")
-    recordings = [_without_leftovers(_dated(one, name, time_zone), bar) for one in recordings]
+    recordings = [
+        _without_leftovers(_dated(one, name, time_zone), bar, keeps_passed=keeps_passed)
+        for one in recordings
+    ]
     if len(recordings) == len(symbols):
         return recordings
     if converted is None or converted.symbol is None:
         raise refusal(source, "the file has only one instrument", "give a file for each symbol")
-    return recordings + read_several(path, symbols[1:], options, time_zone=time_zone, bar=bar)
+    return recordings + read_several(
+        path, symbols[1:], options, time_zone=time_zone, bar=bar, keeps_passed=keeps_passed
+    )
 
 
 def _read_orders(
@@ -212,11 +217,13 @@ def _of_databento(converted: databento.Instrument, symbol: str | None = None) ->
     )  # fmt: skip
 
 
-def _without_leftovers(recording: Recording, bar: Bar) -> Recording:
+def _without_leftovers(recording: Recording, bar: Bar, *, keeps_passed: bool) -> Recording:
     if not recording.levels:
         return recording
     with bar("finding stale orders", len(recording.messages), "messages") as progress:
-        messages, taken_out = take_out_leftovers(recording.messages, recording.levels, progress)
+        messages, taken_out = take_out_leftovers(
+            recording.messages, recording.levels, progress, keeps_passed=keeps_passed
+        )
     return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
 
 
