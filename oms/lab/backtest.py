@@ -21,6 +21,8 @@ from oms.lab.seat import FILL, ORDER, SeatHost
 if TYPE_CHECKING:
     from oms.lab.recorded import RecordedDay
 
+StrategyFunction = Callable[..., object]  # type: ignore[explicit-any]  # It has any parameters.
+
 ORDER_STATES: Final = ("under way", "open", "filled", "canceled", "rejected")  # by `state`
 REST_STEP_S: Final = 10  # The rest of a day is played in such steps after the strategy returns.
 
@@ -56,7 +58,7 @@ class Record:
 
 
 def play_backtest(
-    day: "RecordedDay", strategy: Callable[..., object], parameters: Mapping[str, object], *,
+    day: "RecordedDay", strategy: StrategyFunction, parameters: Mapping[str, object], *,
     log: bool,
 ) -> Record:  # fmt: skip
     """Play a fork of the day to its end. If the strategy returns early, its orders stay open."""

@@ -6,8 +6,6 @@ of the recording. Where an episode starts does not depend on which forks exist a
 
 from typing import Final
 
-import numpy as np
-
 from oms._core.engine import Strategy
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
@@ -62,7 +60,7 @@ class Episodes:
     def value(self, qty: int, nth: int = 0) -> float:
         """What a quantity of the `nth` instrument is worth now, at the undisturbed midpoint."""
         instrument = self._instruments[nth]
-        row = instrument.times_ns.searchsorted(np.int64(self._venue.now_ns), "right")
+        row = int(instrument.times_ns.searchsorted(self._venue.now_ns, "right"))
         return instrument.units.money(qty * float(instrument.midpoints[max(row - 1, 0)]))
 
     def wait_for_responses(self) -> None:

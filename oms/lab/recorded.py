@@ -20,7 +20,7 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.agreement import warn_if_poor
 from oms.lab.awake import awake
-from oms.lab.backtest import RUNNING, play_backtest
+from oms.lab.backtest import RUNNING, StrategyFunction, play_backtest
 from oms.lab.day_report import Report, attach_run, report_of
 from oms.lab.day_venue import DayInstrument
 from oms.lab.market import Market, read_latency
@@ -123,7 +123,7 @@ class RecordedDay(Market):
         return day._venue  # noqa: SLF001 - it is of this class
 
     def backtest(
-        self, strategy: Callable[..., object], /, *, log: bool = True, **parameters: object
+        self, strategy: StrategyFunction, /, *, log: bool = True, **parameters: object
     ) -> Run:
         """Run a strategy in a fork of the day until the recording ends.
 
@@ -148,7 +148,7 @@ class RecordedDay(Market):
         return run_of_record(record, strategy, parameters)
 
     def sweep(
-        self, strategy: Callable[..., object], /, *, workers: int | None = None,
+        self, strategy: StrategyFunction, /, *, workers: int | None = None,
         progress: bool | None = None, **grid: object,
     ) -> "Table":  # fmt: skip
         """Backtest a strategy with every combination of parameters, in several processes.

@@ -3,6 +3,7 @@
 Made by `run_of.py`. The figures are computed in `performance.py` and shown by `run_page.py`.
 """
 
+import operator
 import re
 from collections.abc import Callable, Mapping
 from datetime import timedelta
@@ -154,8 +155,8 @@ class Run:
             ValueError: `every` or `levels` is invalid.
             CommandRejected: The run has no log.
         """
-        if not isinstance(levels, int | np.integer) or levels < 1:
-            raise ValueError(f"levels must be a whole number of at least 1, not {levels!r}")
+        if operator.index(levels) < 1:
+            raise ValueError(f"levels must be at least 1, not {levels!r}")
         venue = self.day._venue  # noqa: SLF001 - it is of this package
         venue.check_log()
         return book_table(venue, self._performance, self._times_ns(every), int(levels), symbol)

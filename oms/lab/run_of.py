@@ -2,14 +2,14 @@
 
 import warnings
 import weakref
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
 from oms.admin.samples import GUEST
 from oms.lab.agreement import poor_agreement, warn_if_poor
-from oms.lab.backtest import Record
+from oms.lab.backtest import Record, StrategyFunction
 from oms.lab.day_report import Report, different_in, report_of, strategy_warnings
 from oms.lab.own_events import fills_in, orders_in, own_events
 from oms.lab.performance import Performance, Priced
@@ -29,7 +29,7 @@ class BacktestWarning(UserWarning):
 
 
 def run_of_record(
-    record: Record, strategy: Callable[..., object], parameters: Mapping[str, object]
+    record: Record, strategy: StrategyFunction, parameters: Mapping[str, object]
 ) -> Run:
     name = getattr(strategy, "__name__", type(strategy).__name__)
     report = None

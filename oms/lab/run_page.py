@@ -89,7 +89,7 @@ def chart(performance: Performance) -> str:
     if len(instruments) > 1:
         label = "Change of the midpoint in percent"
         midpoints = [100 * (one / one[0] - 1) if one[0] else one for one in midpoints]
-    panels = (
+    panels: tuple[tuple[str, int, list[Floats], list[str]], ...] = (
         ("Profit after fees", 180, [performance.profits(times_ns)], []),
         ("Position", 90, [performance.positions(one, times_ns) for one in instruments], symbols),
         (label, 90, midpoints, symbols),

@@ -4,11 +4,12 @@ The runs keep no log. Their results do not depend on the number of processes, or
 plays which run, because each run plays its own fork of the day.
 """
 
+import operator
 import os
 import sys
 import time
 import warnings
-from collections.abc import Callable, Generator, Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping
 from contextlib import closing
 from dataclasses import dataclass, fields
 from itertools import product
@@ -16,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from oms.lab.backtest import play_backtest
+from oms.lab.backtest import StrategyFunction, play_backtest
 from oms.lab.performance import Summary
 from oms.lab.portable_day import PortableDay
 from oms.lab.run import parameters_text
@@ -39,7 +40,7 @@ class _Runs:
     """The work of a sweep. It can be pickled."""
 
     day: "RecordedDay"
-    strategy: Callable[..., object]
+    strategy: StrategyFunction
     grid: list[dict[str, object]]
 
     def __call__(self, number: int) -> Outcome:
@@ -51,17 +52,17 @@ class _Runs:
 
 
 def _runs_in_worker(
-    day: PortableDay, strategy: Callable[..., object], grid: list[dict[str, object]]
+    day: PortableDay, strategy: StrategyFunction, grid: list[dict[str, object]]
 ) -> _Runs:
     return _Runs(day.open(), strategy, grid)
 
 
 def sweep(
-    day: "RecordedDay", strategy: Callable[..., object], grid: Mapping[str, object], *,
+    day: "RecordedDay", strategy: StrategyFunction, grid: Mapping[str, object], *,
     workers: int | None, progress: bool | None,
 ) -> Table:  # fmt: skip
-    if workers is not None and (not isinstance(workers, int) or workers < 1):
-        raise ValueError(f"workers must be a whole number of at least 1, not {workers!r}")
+    if workers is not None and operator.index(workers) < 1:
+        raise ValueError(f"workers must be at least 1, not {workers!r}")
     values = [_values_of(name, one) for name, one in grid.items()]
     runs = _Runs(day, strategy, [dict(zip(grid, one, strict=True)) for one in product(*values)])
     found: dict[int, Outcome] = {}

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     import pandas as pd
     import polars as pl
 
-Column = npt.NDArray[np.generic] | Sequence[object]
+Column = npt.NDArray[np.generic] | Sequence[object]  # type: ignore[explicit-any]  # any dtype
 
 ROWS_SHOWN: Final = 20
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)

@@ -186,10 +186,9 @@ def _pickled(work: Work[T]) -> bytes:
 class _PicklerOfImports(pickle.Pickler):
     """Refuses what a worker would look up in its own main module."""
 
-    def reducer_override(self, obj: object) -> object:
+    def persistent_id(self, obj: object) -> None:
         if getattr(obj, "__module__", "") == "__main__":
             raise pickle.PicklingError(f"{obj!r} is defined in the main program")
-        return NotImplemented
 
 
 def _restored(failure: _Failure) -> BaseException:
@@ -200,7 +199,7 @@ def _restored(failure: _Failure) -> BaseException:
     return error
 
 
-def _serve_and_exit(pipe: Connection, work: Work[T]) -> NoReturn:
+def _serve_and_exit(pipe: "Connection[object, int]", work: Work[T]) -> NoReturn:
     """Answer tasks until the parent has closed the pipe or died. The parent handles Ctrl-C."""
     try:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
