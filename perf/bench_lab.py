@@ -30,7 +30,7 @@ from oms.lab.search.program import Program
 from oms.replay.recording import read
 from oms.replay.synthetic import generate
 from perf.figures import progress, show
-from perf.lab_strategies import imbalance, maker
+from perf.lab_strategies import imbalance, imbalance_with_lists, maker
 
 BOT = Path(__file__).resolve().parents[1] / "tests/unit/lab/bots/right.py"
 DAYS = 40
@@ -123,7 +123,10 @@ def strategies(path: Path | None) -> dict[str, float]:
     for strategy in (maker, imbalance):
         name = strategy.__name__
         ways: dict[str, Callable[[], float]] = {PEER: partial(peer.seconds, name)} if peer else {}
-        for form, function in (("Python", strategy), ("numba", njit(strategy))):
+        forms = {"Python": strategy, "numba": njit(strategy)}
+        if strategy is imbalance:
+            forms["Python and lists"] = imbalance_with_lists
+        for form, function in forms.items():
             ways[form] = partial(backtest_seconds, day, function, log=False)
             ways[f"{form} with a log"] = partial(backtest_seconds, day, function, log=True)
         rounds = [{way: run() for way, run in ways.items()} for _ in range(1 + ROUNDS)]

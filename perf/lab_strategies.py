@@ -1,6 +1,6 @@
 """The two strategies that bench_lab.py measures, and that a test compares with the client's.
 
-Each function runs unchanged in plain Python and after `numba.njit`. Both look every 100 ms.
+`maker` and `imbalance` run unchanged in plain Python and with `numba.njit`. Both look every 100 ms.
 """
 
 from math import ceil, floor
@@ -37,6 +37,21 @@ def imbalance(s: Strategy, edge: float = 0.6) -> None:
         for level in range(LEVELS):
             buying += depth[1, level]
             selling += depth[3, level]
+        lean = (buying - selling) / (buying + selling)
+        if lean > edge and s.position < SIZE:
+            order = s.buy(s.ask, SIZE, "IOC")
+        elif lean < -edge and s.position > -SIZE:
+            order = s.sell(s.bid, SIZE, "IOC")
+
+
+def imbalance_with_lists(s: Strategy, edge: float = 0.6) -> None:
+    """`imbalance` as it is best written in plain Python. numba cannot compile `tolist`."""
+    order = 0
+    while s.step(ms=STEP_MS):
+        if not s.bid or not s.ask or s.left(order):
+            continue
+        _, bid_sizes, _, ask_sizes = s.depth(LEVELS).tolist()
+        buying, selling = sum(bid_sizes), sum(ask_sizes)
         lean = (buying - selling) / (buying + selling)
         if lean > edge and s.position < SIZE:
             order = s.buy(s.ask, SIZE, "IOC")

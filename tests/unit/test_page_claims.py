@@ -63,6 +63,7 @@ CLAIMS = {
         "Recover from the surviving disk",
         "Restore onto three hosts",
     ),
+    "docs/backtesting.md": whole_page("unit/lab/test_page.py"),
     "docs/bots.md": [
         *single("integration/test_sdks.py", "console", "Run a bot"),
         Claim("integration/test_sdks.py", OUTPUT_OF_PYTHON),

@@ -1,4 +1,4 @@
-"""The examples of docs/lab.md and docs/position-errors.md print what the pages show."""
+"""The examples of the pages about the lab print what the pages show."""
 
 import re
 import subprocess
@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.page_examples import ROOT, check_examples, sections
 
-SECTIONS = sections("lab.md") | sections("position-errors.md")
+SECTIONS = sections("lab.md") | sections("backtesting.md") | sections("position-errors.md")
 CHART = "Draw a chart"
 
 

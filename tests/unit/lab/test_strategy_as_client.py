@@ -7,7 +7,7 @@ from oms.client import PriceUnits, Terms
 from oms.client.orders import Executed
 from oms.lab import Market
 from oms.lab.backtest import play_backtest
-from perf.lab_strategies import imbalance, maker
+from perf.lab_strategies import imbalance, imbalance_with_lists, maker
 from tests.unit.lab.strategy_days import MS, at_random, lobster_file, random_flow
 
 TICK = 100
@@ -91,7 +91,13 @@ class ThroughClient:
 
 @pytest.mark.parametrize(("seed", "latency_ms"), [(1, 0), (2, 0.2), (3, (20, 30)), (4, (0, 45))])
 @pytest.mark.parametrize(
-    ("strategy", "parameters"), [(maker, {"half": 1}), (imbalance, {"edge": 0.02}), (at_random, {})]
+    ("strategy", "parameters"),
+    [
+        (maker, {"half": 1}),
+        (imbalance, {"edge": 0.02}),
+        (imbalance_with_lists, {"edge": 0.02}),
+        (at_random, {}),
+    ],
 )
 def test_a_strategy_gets_the_same_fills_through_the_client(
     tmp_path, strategy, parameters, seed, latency_ms
