@@ -38,7 +38,7 @@ def _states_at(venue: Venue, times_ns: Nanoseconds) -> Iterator[Engine]:
     """One engine, after all entries up to each time."""
     engine, at = Engine(), 0
     if near := venue.moments.last_before(int(times_ns[0])):
-        engine.restore(near.state)
+        near.restore(engine)
         at = near.end
     before = Tape(venue.before, at=min(at, len(venue.before)))
     later = Tape(venue.log, at=max(at - len(venue.before), 0))

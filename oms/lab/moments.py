@@ -4,7 +4,10 @@ Called by `venue.py`, which takes them, and by `why_log.py`, which starts from t
 bounded: at the limit, every second snapshot is dropped and the distance between two is doubled.
 """
 
+import sys
 from bisect import bisect_left, insort
+from importlib import import_module
+from types import ModuleType
 from typing import Final
 
 import msgspec
@@ -12,7 +15,8 @@ import msgspec
 from oms._core.engine import Engine
 
 EVERY_BYTES: Final = 1 << 24  # of the log, between two snapshots: about 100,000 orders
-KEPT_BYTES_MAX: Final = 1 << 27  # of all snapshots of a market
+KEPT_BYTES_MAX: Final = 1 << 28  # of all snapshots of a market, which are compressed
+_ZSTANDARD: Final = bytes.fromhex("28b52ffd")  # A compressed snapshot begins with these bytes.
 
 
 class Moment(msgspec.Struct, frozen=True, array_like=True):
@@ -21,6 +25,15 @@ class Moment(msgspec.Struct, frozen=True, array_like=True):
     end: int
     time_ns: int
     state: bytes
+
+    def restore(self, engine: Engine) -> None:
+        is_compressed = self.state.startswith(_ZSTANDARD)
+        engine.restore(_zstd().decompress(self.state) if is_compressed else self.state)
+
+
+def _zstd() -> ModuleType:
+    """Most markets never take a snapshot, and do not pay for the import."""
+    return import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
 
 
 class KeptMoments:
@@ -40,7 +53,7 @@ class KeptMoments:
 
     def keep(self, engine: Engine, end: int) -> None:
         """Take a snapshot of an engine that has applied the first `end` bytes of the log."""
-        moment = Moment(end, engine.last_timestamp_ns, engine.snapshot())
+        moment = Moment(end, engine.last_timestamp_ns, _zstd().compress(engine.snapshot(), 1))
         insort(self.found, moment, key=lambda one: one.end)
         while len(self.found) > 1 and sum(len(one.state) for one in self.found) > KEPT_BYTES_MAX:
             del self.found[-2::-2]

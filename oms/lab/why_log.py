@@ -273,7 +273,7 @@ class _KeptReplay:
         moments = self._venue.moments
         near = moments.last_before(time_ns)
         if near is not None and near.end > self._at:
-            self.engine.restore(near.state)
+            near.restore(self.engine)
             self._at = near.end
         # The engine moves an entry to 1 ns after the one before if it is not later. The time in a
         # header can therefore be too early, by at most 1 ns for each entry of the log.

@@ -49,7 +49,7 @@ def test_a_late_order_needs_nothing_of_the_early_log():
 
 
 def test_the_snapshots_stay_within_their_memory(monkeypatch):
-    limit = 4 * len(traded_day()[0]._venue.engine.snapshot())
+    limit = 4 * len(traded_day()[0]._venue.moments.found[-1].state)
     monkeypatch.setattr(moments, "KEPT_BYTES_MAX", limit)
     day, orders = traded_day()
     kept = day._venue.moments
