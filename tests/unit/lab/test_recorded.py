@@ -171,7 +171,7 @@ def test_the_line_is_the_strategys_wherever_the_product_is():
     market = Market.day()
 
     def strategy(_client):
-        call = lambda: market._refuse_to_stand_still(sys._getframe(1))  # noqa: E731
+        call = lambda: market._refuse_to_stand_still("", sys._getframe(1))  # noqa: E731
         for module in ("enum", "oms.gateways.binary.session", "oms.client.blocking"):
             names = {"__name__": module, "inner": call}
             exec("def call(): inner()", names)
