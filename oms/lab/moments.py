@@ -6,6 +6,7 @@ bounded: at the limit, every second snapshot is dropped and the distance between
 
 import sys
 from bisect import bisect_left, insort
+from contextlib import suppress
 from importlib import import_module
 from types import ModuleType
 from typing import Final
@@ -53,7 +54,10 @@ class KeptMoments:
 
     def keep(self, engine: Engine, end: int) -> None:
         """Take a snapshot of an engine that has applied the first `end` bytes of the log."""
-        moment = Moment(end, engine.last_timestamp_ns, _zstd().compress(engine.snapshot(), 1))
+        state = engine.snapshot()
+        with suppress(ImportError):  # Python can be built without Zstandard.
+            state = _zstd().compress(state, 1)
+        moment = Moment(end, engine.last_timestamp_ns, state)
         insort(self.found, moment, key=lambda one: one.end)
         while len(self.found) > 1 and sum(len(one.state) for one in self.found) > KEPT_BYTES_MAX:
             del self.found[-2::-2]
