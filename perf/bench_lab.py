@@ -21,7 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.client import Client, PriceUnits
 from oms.lab import Market
-from oms.lab.backtest import play_backtest
+from oms.lab.backtest import record_of
 from oms.lab.read_day import MADE_UP
 from oms.lab.recorded import RecordedDay
 from oms.lab.search.day import Round, draw_day
@@ -99,13 +99,18 @@ def client_messages_per_s(path: Path | None) -> int:
     return round(count / middle_ms(play, runs=3) * 1e3)
 
 
-def backtest_seconds(day: RecordedDay, strategy: Callable[..., object], *, log: bool) -> float:
-    """The CPU time of a whole run: the fork, the strategy, and the arrays of orders and fills."""
+def backtest_seconds(
+    day: RecordedDay, strategy: Callable[..., object], *, log: bool
+) -> tuple[float, float]:
+    """The CPU time of the strategy: alone, and with the fork and the arrays of orders and fills."""
+    prepared = time.process_time()
+    fork = day.fork()
+    s = fork.strategy(log=log)
     began = time.process_time()
-    record = play_backtest(day, strategy, {}, log=log)
+    strategy(s)
     took = time.process_time() - began
-    assert len(record.fills), "the strategy has traded"
-    return took
+    assert len(record_of(fork, s).fills), "the strategy has traded"
+    return took, time.process_time() - prepared
 
 
 def strategies(path: Path | None) -> dict[str, float]:
@@ -122,7 +127,9 @@ def strategies(path: Path | None) -> dict[str, float]:
     figures: dict[str, float] = {}
     for strategy in (maker, imbalance):
         name = strategy.__name__
-        ways: dict[str, Callable[[], float]] = {PEER: partial(peer.seconds, name)} if peer else {}
+        ways: dict[str, Callable[[], tuple[float, float]]] = (
+            {PEER: partial(peer.seconds, name)} if peer else {}
+        )
         forms = {"Python": strategy, "numba": njit(strategy)}
         if strategy is imbalance:
             forms["Python and lists"] = imbalance_with_lists
@@ -132,10 +139,11 @@ def strategies(path: Path | None) -> dict[str, float]:
         rounds = [{way: run() for way, run in ways.items()} for _ in range(1 + ROUNDS)]
         del rounds[0]  # It includes the compilation.
         for way in ways:
-            figures[f"{name}, {way}, ms"] = round(median(one[way] for one in rounds) * 1e3, 1)
+            figures[f"{name}, {way}, ms"] = round(median(one[way][0] for one in rounds) * 1e3, 1)
             if peer and way != PEER:
-                ratio = median(one[way] / one[PEER] for one in rounds)
-                figures[f"{name}, {way}, relative"] = round(ratio, 2)
+                for part, words in enumerate(("relative", "relative with the setup")):
+                    ratio = median(one[way][part] / one[PEER][part] for one in rounds)
+                    figures[f"{name}, {way}, {words}"] = round(ratio, 2)
     return figures
 
 

@@ -33,23 +33,25 @@ class Peer:
 
     def __init__(self, messages: Messages, round_trip_ns: int) -> None:
         self._events, self._round_trip_ns = _events(messages), round_trip_ns
-
-    def seconds(self, strategy: str) -> float:
-        """The CPU time of one run of "maker" or "imbalance", without building the market."""
         prices = self._events["px"]
+        self._lowest, self._highest = floor(prices.min() * 0.9), ceil(prices.max() * 1.1)
+
+    def seconds(self, strategy: str) -> tuple[float, float]:
+        """The CPU time of "maker" or "imbalance": alone, and with building its market."""
+        prepared = time.process_time()
         asset = (
             hbt.BacktestAsset().data([self._events]).linear_asset(1.0)
             .constant_order_latency(self._round_trip_ns, 0).l3_fifo_queue_model()
             .no_partial_fill_exchange().trading_value_fee_model(0, 0).tick_size(TICK).lot_size(1.0)
-            .roi_lb(floor(prices.min() * 0.9)).roi_ub(ceil(prices.max() * 1.1))
+            .roi_lb(self._lowest).roi_ub(self._highest)
         )  # fmt: skip
         market = hbt.ROIVectorMarketDepthBacktest([asset])
         began = time.process_time()
         {"maker": _maker, "imbalance": _imbalance}[strategy](market)
-        took = time.process_time() - began
+        ended = time.process_time()
         assert market.state_values(0).num_trades, "the strategy has traded"
         market.close()
-        return took
+        return ended - began, ended - prepared
 
 
 @njit
