@@ -23,6 +23,9 @@ def members(cls):
 
 def attributes(cls):
     """The public fields, and the attributes that the constructor sets."""
+    if cls is oms.lab.Strategy:  # A compiled class has descriptors instead of source code.
+        found = inspect.getmembers(cls, inspect.isdatadescriptor)
+        return {name for name, _ in found if name[0] != "_"}
     source = ast.parse(textwrap.dedent(inspect.getsource(cls)))
     assigned = {
         node.attr
@@ -64,6 +67,14 @@ def test_every_member_documents_its_arguments_and_result(name):
             assert entries(docstring, "Args") == parameters(member), member_name
             has_result = inspect.signature(member).return_annotation is not None
             assert ("\nReturns:\n" in docstring) == has_result, member_name
+
+
+def test_every_method_of_the_compiled_strategy_documents_its_arguments():
+    methods = inspect.getmembers(oms.lab.Strategy, callable)
+    public = {name: method for name, method in methods if name[0] != "_"}
+    assert "step" in public
+    for name, method in public.items():
+        assert entries(inspect.getdoc(method), "Args") == parameters(method), name
 
 
 def test_the_types_that_a_market_returns_are_public():
