@@ -165,15 +165,16 @@ class KeptLog:
         self._skipped = skipped
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
-        directory, events = self._venue.engine.directory(), self._venue.events
+        directory = self._venue.engine.directory()
         sessions = [one for one, owner in owners_of(directory).items() if user in ("", owner)]
-        records = events.records()
+        # While this view exists, any other access to the events would copy all of them.
+        records = self._venue.events.records()
         for end in range(len(records), 0, -_ROWS_MAX):
             start = max(end - _ROWS_MAX - _LEADING_MAX, 0)
             rows = start + np.flatnonzero(_may_be_called(records[start:end], name, user))
             for row in rows[np.isin(records["session_id"][rows], sessions)][::-1].tolist():
                 first = max(row - _LEADING_MAX, 0)
-                data = events.read(first + 1, row + 1 - first)
+                data = records[first : row + 1].view(np.uint8).tobytes()
                 if order := _order_called(data, len(data) - EVENT_BYTES, name, user):
                     time_ns = int(records["timestamp_ns"][row])
                     return Found(order, time_ns, self._skipped + row + 1), directory

@@ -48,6 +48,13 @@ def test_a_late_order_needs_nothing_of_the_early_log():
     assert str(day.fork().why(orders[-4])) == expected
 
 
+def test_the_events_of_the_day_are_not_copied():
+    day, orders = traded_day(5)
+    events = day._venue.events.open()
+    day.why(orders[0])
+    assert day._venue.events.open() is events
+
+
 def test_the_snapshots_stay_within_their_memory(monkeypatch):
     limit = 4 * len(traded_day()[0]._venue.moments.found[-1].state)
     monkeypatch.setattr(moments, "KEPT_BYTES_MAX", limit)
