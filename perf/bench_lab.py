@@ -20,7 +20,7 @@ from numba import njit
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.client import Client, PriceUnits
-from oms.lab import Market
+from oms.lab import Market, Strategy
 from oms.lab.backtest import record_of
 from oms.lab.read_day import MADE_UP
 from oms.lab.recorded import RecordedDay
@@ -100,7 +100,7 @@ def client_messages_per_s(path: Path | None) -> int:
 
 
 def backtest_seconds(
-    day: RecordedDay, strategy: Callable[..., object], *, log: bool
+    day: RecordedDay, strategy: Callable[[Strategy], object], *, log: bool
 ) -> tuple[float, float]:
     """The CPU time of the strategy: alone, and with the fork and the arrays of orders and fills."""
     prepared = time.process_time()
