@@ -38,6 +38,7 @@ ORDERS = 2_000
 ROUNDS = 15
 LATENCY_MS = 0.2
 PEER = "hftbacktest"
+STRATEGIES: dict[str, Callable[[Strategy], object]] = {"maker": maker, "imbalance": imbalance}
 
 
 def middle_ms(work: Callable[[], object], runs: int = 20) -> float:
@@ -125,12 +126,14 @@ def strategies(path: Path | None) -> dict[str, float]:
     except ImportError as error:
         progress(f"hftbacktest is left out ({error}): pip install hftbacktest")
     figures: dict[str, float] = {}
-    for strategy in (maker, imbalance):
-        name = strategy.__name__
+    for name, strategy in STRATEGIES.items():
         ways: dict[str, Callable[[], tuple[float, float]]] = (
             {PEER: partial(peer.seconds, name)} if peer else {}
         )
-        forms = {"Python": strategy, "numba": njit(strategy)}
+        forms: dict[str, Callable[[Strategy], object]] = {
+            "Python": strategy,
+            "numba": njit(strategy),
+        }
         if strategy is imbalance:
             forms["Python and lists"] = imbalance_with_lists
         for form, function in forms.items():
