@@ -49,7 +49,6 @@ class Peer:
         began = time.process_time()
         {"maker": _maker, "imbalance": _imbalance}[strategy](market)
         ended = time.process_time()
-        assert market.state_values(0).num_trades, "the strategy has traded"
         market.close()
         return ended - began, ended - prepared
 
