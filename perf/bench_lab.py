@@ -132,10 +132,7 @@ def strategies(path: Path | None) -> dict[str, float]:
             {PEER: partial(peer.seconds, name)} if peer else {}
         )
         compiled = cast("Callable[[Strategy], object]", njit(strategy))
-        forms: dict[str, Callable[[Strategy], object]] = {
-            "Python": strategy,
-            "numba": njit(strategy),
-        }
+        forms: dict[str, Callable[[Strategy], object]] = {"Python": strategy, "numba": compiled}
         if strategy is imbalance:
             forms["Python and lists"] = imbalance_with_lists
         for form, function in forms.items():
