@@ -5,7 +5,7 @@ import os
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import repeat
 from pathlib import Path
-from typing import Any, Final, TypeGuard
+from typing import Final, TypeGuard
 
 import msgspec
 import numpy as np
@@ -51,7 +51,7 @@ def read_day(
     source: Source | Mapping[str, Source], *, symbol: str | Sequence[str] | None = None,
     latency_ms: Latency = 0.0, at: str | None = None,
     tick: Tick | Mapping[str, Tick] | None = None, time_zone: str | None = None,
-    maker_bps: float = 0.0, taker_bps: float = 0.0, **options: Any,
+    maker_bps: float = 0.0, taker_bps: float = 0.0, **options: object,
 ) -> RecordedDay:  # fmt: skip
     """See `Market.day`. `options` are those of `recording.read`."""
     _check_options(options)
@@ -81,19 +81,19 @@ def _check_options(options: Mapping[str, object]) -> None:
         raise TypeError(f"Market.day() got an unexpected keyword argument {unknown[0]!r}")
 
 
-def _is_by_symbol(value: object) -> TypeGuard[Mapping[str, Any]]:
+def _is_by_symbol(value: object) -> TypeGuard[Mapping[str, object]]:
     return isinstance(value, Mapping) and not is_frame(value)
 
 
 def _read(
     source: Source | Mapping[str, Source], symbol: str | Sequence[str] | None,
-    time_zone: str | None, options: Mapping[str, Any],
+    time_zone: str | None, options: Mapping[str, object],
 ) -> dict[str, Recording]:  # fmt: skip
     """The recordings by symbol. A file that is named for several symbols is read once."""
     if _is_by_symbol(source):
         if symbol is not None:
             raise _invalid("the keys of the dictionary are the symbols", "omit symbol=")
-        sources = dict(source)
+        sources: dict[str, object] = dict(source)
     elif symbol is None or isinstance(symbol, str):
         (one,) = _read_source(source, [symbol], time_zone, options, 1)
         return {_name_of(one, symbol): one}
@@ -115,8 +115,8 @@ def _read(
 
 
 def _read_source(
-    source: Source, symbols: Sequence[str | None], time_zone: str | None,
-    options: Mapping[str, Any], seed: int,
+    source: object, symbols: Sequence[str | None], time_zone: str | None,
+    options: Mapping[str, object], seed: int,
 ) -> list[Recording]:  # fmt: skip
     """An option can be a dictionary with a value for each symbol."""
     own = {
@@ -128,10 +128,19 @@ def _read_source(
             raise _invalid(f"{given[0]}= applies only to a file", "give a file, or omit it")
         zone = recording.known_zone(time_zone)
         return [Recording(synthetic.generate(seed, MADE_UP), time_zone=zone)]
-    data = source if is_frame(source) else Path(source)
+    chosen = Options._make(own.get(name) for name in Options._fields)
     return recording.read_several(
-        data, symbols, Options(**own), time_zone=time_zone, keeps_passed=True
+        _data_of(source), symbols, chosen, time_zone=time_zone, keeps_passed=True
     )
+
+
+def _data_of(source: object) -> Path | Frame:
+    if is_frame(source):
+        return source
+    if isinstance(source, str | os.PathLike):
+        return Path(source)
+    why = f"the recording has the type {type(source).__name__}"
+    raise _invalid(why, "give the path of a file, a DataFrame or a dictionary of arrays")
 
 
 def _is_same(one: object, other: object) -> bool:
