@@ -48,6 +48,7 @@ def test_what_a_trader_writes_down_is_read_as_by_http(tmp_path: Path) -> None:
     stories.add([history], history.owner.clock)
     evidence = stories.users["U2"]
     assert verdict.is_clean
-    assert len(evidence.accepted) == trader.acknowledged >= ORDERS
+    requests = [name for name in evidence.accepted if not name.endswith(("-profit", "-loss"))]
+    assert len(requests) == trader.acknowledged >= ORDERS  # The legs of a link are one request.
     assert evidence.sent.keys() == evidence.accepted.keys() | evidence.refused
     assert stories.accounts["A2"]

@@ -185,7 +185,7 @@ def test_the_line_is_the_strategys_wherever_the_product_is():
 # Stopped in a callback of the garbage collector, it goes on until it is stopped again.
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_a_strategy_that_never_waits_is_told_where(monkeypatch):
-    monkeypatch.setattr(recorded, "STILL_S", 0.05)
+    monkeypatch.setattr(recorded, "STILL_S", 0.5)  # longer than a full garbage collection
     market = Market.day()
 
     def strategy(client):

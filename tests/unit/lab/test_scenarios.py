@@ -128,7 +128,12 @@ class AtTheDoor(Player):
         price = None if ord_type in AT_MARKET else PriceUnits(command.price)
         if not is_new:
             original = self._known(command.session_id, command.orig_user_ref_num)
-            return client.replace(original, command.order_qty, price, terms=terms)
+            try:
+                return client.replace(original, command.order_qty, price, terms=terms)
+            except ValueError as error:
+                if "to change its type" not in str(error):
+                    raise
+                raise CannotSayError("a replace with another order type") from error
         if not 0 < command.instrument_id <= len(world.SYMBOLS):
             raise CannotSayError("an unknown instrument")
         if command.side not in set(Side):
