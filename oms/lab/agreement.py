@@ -23,7 +23,7 @@ class Agreement:
         reproduced: How many of them the replay has with the same price and quantity.
         hidden: The number of hidden executions whose aggressor is replayed, so that it can trade
             with your orders.
-        orders: The number of orders that the replay sends.
+        orders: The number of orders that the replay sends, including the aggressors of executions.
         rejected: The number of those orders that the venue rejects, by reason.
         skipped: The number of the file's messages that are not replayed, by reason.
         seconds: The number of seconds at which the book was compared with the file's own best
@@ -32,6 +32,7 @@ class Agreement:
         queue_model: How orders were inferred from price levels, or an empty string if the file has
             individual orders.
         notes: Other remarks about the file.
+        faults: The remarks that make results unreliable, such as one about unsorted times.
     """
 
     symbol: str
@@ -45,11 +46,12 @@ class Agreement:
     seconds_equal: int = 0
     queue_model: str = ""
     notes: tuple[str, ...] = ()
+    faults: tuple[str, ...] = ()
 
     @property
     def problems(self) -> list[str]:
         """The reasons why the agreement is poor. The list is empty if it is good."""
-        found, rejected = [], sum(self.rejected.values())
+        found, rejected = list(self.faults), sum(self.rejected.values())
         if rejected > REJECTED_MAX * self.orders:
             reason = max(self.rejected, key=self.rejected.__getitem__)
             found.append(

@@ -12,7 +12,7 @@ from oms._core.engine import Engine, Tape
 from oms.lab.agreement import Agreement
 from oms.lab.day_venue import Listing
 from oms.lab.recorded_book import Counts
-from oms.lab.steps import CONTINUED, EXECUTION, FORM_COUNT, ORDER, STEP, Steps
+from oms.lab.steps import AGGRESSOR, CONTINUED, EXECUTION, FORM_COUNT, ORDER, STEP, Steps
 from oms.lab.tape import MARK, Alone, Rows, best_of, fills_of, records_of, trades_of
 from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
@@ -54,6 +54,7 @@ def compare(
                 skipped=dict(Counter(recorded.skipped) + count.skipped),
                 seconds=compared[number], seconds_equal=equal[number],
                 queue_model=recorded.queue_model, notes=(*recorded.notes(), *count.notes()),
+                faults=(recorded.disorder.text(),) if recorded.disorder.is_serious else (),
             )
         )  # fmt: skip
     return player.alone(), tuple(agreements)
@@ -113,7 +114,7 @@ class _Player:
         trades, times_ns = trades_of(fills)
         self._trades.append((trades, times_ns.copy()))
         instruments, forms = np.divmod(steps["form"], FORM_COUNT)
-        is_order = (forms == ORDER) | (forms == ORDER + 1)
+        is_order = np.isin(forms, (ORDER, ORDER + 1, AGGRESSOR, AGGRESSOR + 1))
         self.orders.update(dict(enumerate(np.bincount(instruments[is_order]).tolist(), 1)))
         rejected = records[records["kind"] == EventKind.ORDER_REJECTED]
         self.rejected.update(rejected[["instrument_id", "reason"]].tolist())

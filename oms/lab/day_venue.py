@@ -86,7 +86,7 @@ def _tick_units(tick: Tick, recorded: Recording) -> int:
     return int(units)
 
 
-def day_config(listings: list[Listing], time_zone: str, fees: Mapping[str, float]) -> VenueConfig:
+def day_config(listings: list[Listing], time_zone: str, fees: Mapping[str, Decimal]) -> VenueConfig:
     """A venue with the sender of the recorded orders, a guest who begins flat, and the exchange.
 
     `fees` has the guest's rates `maker` and `taker` in basis points.
@@ -100,7 +100,7 @@ def day_config(listings: list[Listing], time_zone: str, fees: Mapping[str, float
     )  # fmt: skip
     guest = replace(config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM])
     exchange = UserConfig(EXCHANGE, sender.participant, guest.password, role="admin")
-    rates = {name: f"{Decimal(str(rate)):f}" for name, rate in fees.items()}
+    rates = {name: f"{rate:f}" for name, rate in fees.items()}
     return replace(
         config,
         instruments=[_instrument_config(one) for one in listings],

@@ -117,17 +117,26 @@ def _itself(events: bytearray) -> bytearray:
     return events
 
 
-def moment_of(at: str, midnight_ns: int, between: tuple[int, int]) -> int:
-    """A time of day in nanoseconds, which must lie `between` two moments. Raises: SettingsError."""
-    found = _TIME.fullmatch(at)
+def moment_of(at: object, midnight_ns: int, between: tuple[int, int], recorded_in: str = "") -> int:
+    """A time of day in nanoseconds, which must lie `between` two moments.
+
+    `recorded_in` is the time zone of a recording, and empty for a log. Raises: SettingsError.
+    """
+    found = _TIME.fullmatch(at) if isinstance(at, str) else None
     if found is None:
-        raise _no_such_moment(at, "the time must have the form 10:15, 10:15:03 or 10:15:03.250")
+        why = "the time must have the form 10:15, 10:15:03 or 10:15:03.250"
+        if not isinstance(at, str):
+            why = f'at= must be a string such as "10:15:03.250", not a {type(at).__name__}'
+        raise _no_such_moment(at, why, is_recording=bool(recorded_in))
     hours, minutes, seconds, fraction = (found[number] or "0" for number in range(1, 5))
     whole_s = int(hours) * 3_600 + int(minutes) * 60 + int(seconds)
     moment_ns = midnight_ns + whole_s * _NS + int(fraction.ljust(9, "0"))
     if not between[0] <= moment_ns <= between[1]:
         began, ended = (clock(max(0, ns - midnight_ns)) for ns in between)
-        raise _no_such_moment(at, f"the last day of this log has entries from {began} to {ended}")
+        why = f"the last day of this log has entries from {began} to {ended}"
+        if recorded_in:
+            why = f"the recording has entries from {began} to {ended} ({recorded_in})"
+        raise _no_such_moment(at, why, is_recording=bool(recorded_in))
     return moment_ns
 
 
@@ -233,7 +242,14 @@ def clock(since_midnight_ns: int) -> str:
     return f"{seconds // 3_600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}"
 
 
-def _no_such_moment(at: str, why: str) -> SettingsError:
+def _no_such_moment(at: object, why: str, *, is_recording: bool) -> SettingsError:
+    if is_recording:
+        return InvalidArgument(
+            what=f"cannot start the recorded day at {at!r}",
+            why=why,
+            do="give at= a time of day that is within the recording",
+            read="docs/replay.md, The instrument",
+        )
     return InvalidArgument(
         what=f"cannot open the log at the time {at!r}",
         why=why,

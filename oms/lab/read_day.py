@@ -4,8 +4,9 @@ import heapq
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import repeat
+from operator import is_
 from pathlib import Path
-from typing import Final, TypeGuard
+from typing import Final
 
 import msgspec
 import numpy as np
@@ -14,11 +15,18 @@ from oms._core.engine import Tape
 from oms.admin.samples import GUEST_FIRM
 from oms.admin.trading_day import date_of, midnight_ns, trading_day
 from oms.bounds import SYMBOL_BYTES_MAX
-from oms.config import SettingsError, VenueConfig
-from oms.errors import InvalidArgument
+from oms.config import VenueConfig
 from oms.lab.agreement import warn_if_poor
 from oms.lab.broker import Broker
 from oms.lab.comparison import compare
+from oms.lab.day_arguments import (
+    check_names,
+    check_symbols,
+    fee_bps,
+    invalid,
+    is_by_symbol,
+    options_for,
+)
 from oms.lab.day_venue import DayInstrument, Listing, Tick, day_config, list_instrument
 from oms.lab.market import number_of, read_latency
 from oms.lab.past import Past, is_log, moment_of
@@ -54,83 +62,93 @@ def read_day(
     maker_bps: float = 0.0, taker_bps: float = 0.0, **options: object,
 ) -> RecordedDay:  # fmt: skip
     """See `Market.day`. `options` are those of `recording.read`."""
-    _check_options(options)
+    check_names(options)
+    read_latency(latency_ms)
+    fees = {"maker": fee_bps("maker_bps", maker_bps), "taker": fee_bps("taker_bps", taker_bps)}
     if isinstance(source, str | os.PathLike) and is_log(Path(source)):
-        terms = {"tick": tick, "time_zone": time_zone, "maker_bps": maker_bps or None}
-        _refuse_for_a_log({**terms, "taker_bps": taker_bps or None, **options})
+        terms = {"tick": tick, "time_zone": time_zone, "maker_bps": fees["maker"] or None}
+        _refuse_for_a_log({**terms, "taker_bps": fees["taker"] or None, **options})
         return _read_log(Path(source), symbol, latency_ms, at)
-    recordings = _on_one_day(_read(source, symbol, time_zone, options))
-    ticks = tick if isinstance(tick, Mapping) else dict.fromkeys(recordings, tick)
-    if unknown := sorted(ticks.keys() - recordings.keys()):
-        raise _invalid(f"tick= names {unknown[0]}", f"use the symbols {', '.join(recordings)}")
+    given = _read(source, symbol, time_zone, {"tick": tick, **options})
+    recordings = _on_one_day(_by_venue_symbol(given))
     listings = [
-        list_instrument(recorded, number, name, ticks.get(name))
-        for number, (name, recorded) in enumerate(recordings.items(), 1)
+        list_instrument(recorded, number, name, _tick_of(tick, key))
+        for number, (key, (name, recorded)) in enumerate(
+            zip(given, recordings.items(), strict=True), 1
+        )
     ]
-    fees = {"maker": maker_bps, "taker": taker_bps}
     config = day_config(listings, listings[0].recorded.time_zone, fees)
     config = with_means_for(config, listings[0].recorded.units)
-    is_named = symbol is not None or _is_by_symbol(source) or SYMBOL in recordings
+    is_named = symbol is not None or is_by_symbol(source) or SYMBOL in recordings
     day = _open_day(listings, config, latency_ms, at, "" if is_named else SYMBOL)
     warn_if_poor(day.agreements, stacklevel=3)
     return day
 
 
-def _check_options(options: Mapping[str, object]) -> None:
-    if unknown := sorted(options.keys() - Options._fields):
-        raise TypeError(f"Market.day() got an unexpected keyword argument {unknown[0]!r}")
-
-
-def _is_by_symbol(value: object) -> TypeGuard[Mapping[str, object]]:
-    return isinstance(value, Mapping) and not is_frame(value)
+def _tick_of(tick: Tick | Mapping[str, Tick] | None, symbol: str | None) -> Tick | None:
+    if not isinstance(tick, Mapping):
+        return tick
+    return next(iter(tick.values()), None) if symbol is None else tick.get(symbol)
 
 
 def _read(
     source: Source | Mapping[str, Source], symbol: str | Sequence[str] | None,
     time_zone: str | None, options: Mapping[str, object],
-) -> dict[str, Recording]:  # fmt: skip
-    """The recordings by symbol. A file that is named for several symbols is read once."""
-    if _is_by_symbol(source):
+) -> dict[str | None, Recording]:  # fmt: skip
+    """The recordings by the symbol that was given for each, if any.
+
+    A file that is named for several symbols with the same options is read once.
+    """
+    if is_by_symbol(source):
         if symbol is not None:
-            raise _invalid("the keys of the dictionary are the symbols", "omit symbol=")
+            raise invalid("the keys of the dictionary are the symbols", "omit symbol=")
         sources: dict[str, object] = dict(source)
-    elif symbol is None or isinstance(symbol, str):
-        (one,) = _read_source(source, [symbol], time_zone, options, 1)
-        return {_name_of(one, symbol): one}
+    elif symbol is None:
+        (one,) = _read_source(source, [None], time_zone, options_for(None, options), 1)
+        names = [_name_of(one, None), one.named or SYMBOL, SYMBOL]
+        check_symbols(options, dict.fromkeys(names))
+        for name, value in options.items():
+            if is_by_symbol(value) and len(value) > 1:
+                raise invalid(f"{name}= has several values for one instrument", "give one value")
+        return {None: one}
     else:
-        sources = dict.fromkeys(symbol, source)
+        sources = dict.fromkeys([symbol] if isinstance(symbol, str) else symbol, source)
     if not sources:
-        raise _invalid("no instrument was given", "name at least one symbol")
+        raise invalid("no instrument was given", "name at least one symbol")
+    check_symbols(options, sources)
+    chosen = {name: options_for(name, options) for name in sources}
     found: dict[str, Recording] = {}
     for name, own in sources.items():
         if name not in found:
-            names = [other for other in sources if other == name or _is_same(sources[other], own)]
-            several = _read_source(own, names, time_zone, options, len(found) + 1)
+            names = [
+                other for other in sources
+                if other == name
+                or (_is_same(sources[other], own) and all(map(is_, chosen[other], chosen[name])))
+            ]  # fmt: skip
+            several = _read_source(own, names, time_zone, chosen[name], len(found) + 1)
             found.update(zip(names, several, strict=True))
-    named = {_name_of(found[name], name): found[name] for name in sources}
-    if len(named) < len(sources):
+    return {name: found[name] for name in sources}
+
+
+def _by_venue_symbol(given: Mapping[str | None, Recording]) -> dict[str, Recording]:
+    named = {_name_of(recorded, symbol): recorded for symbol, recorded in given.items()}
+    if len(named) < len(given):
         why = f"two symbols are the same when shortened to {SYMBOL_BYTES_MAX} characters"
-        raise _invalid(why, "rename one of the instruments in its data")
+        raise invalid(why, "rename one of the instruments in its data")
     return named
 
 
 def _read_source(
-    source: object, symbols: Sequence[str | None], time_zone: str | None,
-    options: Mapping[str, object], seed: int,
+    source: object, symbols: Sequence[str | None], time_zone: str | None, options: Options,
+    seed: int,
 ) -> list[Recording]:  # fmt: skip
-    """An option can be a dictionary with a value for each symbol."""
-    own = {
-        name: value.get(symbols[0] or "") if _is_by_symbol(value) else value
-        for name, value in options.items()
-    }
     if source is None:
-        if given := [name for name, value in own.items() if value is not None]:
-            raise _invalid(f"{given[0]}= applies only to a file", "give a file, or omit it")
+        if given := [name for name, value in options._asdict().items() if value is not None]:
+            raise invalid(f"{given[0]}= applies only to a file", "give a file, or omit it")
         zone = recording.known_zone(time_zone)
         return [Recording(synthetic.generate(seed, MADE_UP), time_zone=zone)]
-    chosen = Options._make(own.get(name) for name in Options._fields)
     return recording.read_several(
-        _data_of(source), symbols, chosen, time_zone=time_zone, keeps_passed=True
+        _data_of(source), symbols, options, time_zone=time_zone, keeps_passed=True
     )
 
 
@@ -140,7 +158,7 @@ def _data_of(source: object) -> Path | Frame:
     if isinstance(source, str | os.PathLike):
         return Path(source)
     why = f"the recording has the type {type(source).__name__}"
-    raise _invalid(why, "give the path of a file, a DataFrame or a dictionary of arrays")
+    raise invalid(why, "give the path of a file, a DataFrame or a dictionary of arrays")
 
 
 def _is_same(one: object, other: object) -> bool:
@@ -163,7 +181,7 @@ def _usable(symbol: object) -> str | None:
 def _checked(symbol: str) -> str:
     if _usable(symbol) is None:
         why = f"the symbol {symbol!r} does not have 1 to {SYMBOL_BYTES_MAX} ASCII characters"
-        raise _invalid(why, "give the instrument a shorter symbol")
+        raise invalid(why, "give the instrument a shorter symbol")
     return symbol
 
 
@@ -187,11 +205,11 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
     for name, one in others:
         if abs(one.midnight_ns - first.midnight_ns) >= DAY_S * NS:
             why = f"{first_name} and {name} were recorded on different days"
-            raise _invalid(why, "use recordings of the same day")
+            raise invalid(why, "use recordings of the same day")
     scaled = recording.in_common_units(list(found.values()))
     if scaled is None:
         why = f"the prices and quantities of {', '.join(found)} need different scales"
-        raise _invalid(why, "backtest them separately")
+        raise invalid(why, "backtest them separately")
     return dict(zip(found, scaled, strict=True))
 
 
@@ -211,7 +229,9 @@ def _open_day(
     if at is not None:
         venue.tape = tape
         first_ns = min(midnight + int(times[0]) for midnight, times in spans)
-        moment_ns = moment_of(at, venue.directory.midnight_ns, (first_ns, closes_ns))
+        moment_ns = moment_of(
+            at, venue.directory.midnight_ns, (first_ns, closes_ns), recorded_in=config.time_zone
+        )
         if (seen_ns := moment_ns - read_latency(latency_ms).back_ns) > venue.now_ns:
             venue.wait(seen_ns - venue.now_ns)
         venue.now_ns = moment_ns  # The day sets its clock back by that delay.
@@ -252,7 +272,7 @@ def _refuse_for_a_log(options: Mapping[str, object]) -> None:
     for name, value in options.items():
         if value is not None:
             why = f"{name}= does not apply to the log of a venue, which has its own terms"
-            raise _invalid(why, f"omit {name}=; `day.admin` changes fees and ticks")
+            raise invalid(why, f"omit {name}=; `day.admin` changes fees and ticks")
 
 
 def _read_log(
@@ -261,7 +281,7 @@ def _read_log(
     """A venue's own day. A first run without the strategy finds what its orders had left."""
     if not (symbol is None or isinstance(symbol, str)):
         why = "the report for the log of a venue covers one instrument"
-        raise _invalid(why, "give one symbol; a client can still trade all instruments of the log")
+        raise invalid(why, "give one symbol; a client can still trade all instruments of the log")
     past = Past(path)
     moment_ns = past.first_ns if at is None else past.moment_ns(at)
     venue, tape = past.open(max(moment_ns - read_latency(latency_ms).back_ns, past.first_ns))
@@ -278,9 +298,3 @@ def _read_log(
     venue.lag(venue.now_ns - start_ns)  # The day sets its clock back again by that delay.
     units = Units(USUAL_DECIMALS - view.quantity_scale, view.quantity_scale)
     return RecordedDay(venue, tape, config, latency_ms, (instrument,), undisturbed, units)
-
-
-def _invalid(why: str, do: str) -> SettingsError:
-    return InvalidArgument(
-        what="cannot load the recorded day", why=why, do=do, read="docs/replay.md"
-    )

@@ -15,16 +15,18 @@ import msgspec
 
 from oms.replay import databento, databento_levels, level_tables, lobster_book, other_forms
 from oms.replay.converted import Converted
-from oms.replay.frames import Frame, frame_table, is_frame, zone_of
+from oms.replay.frames import TIME_COLUMNS, Frame, frame_table, is_frame, zone_of
+from oms.replay.layout import cells_of
 from oms.replay.level_orders import QUEUE_MODELS
 from oms.replay.lobster import Messages
-from oms.replay.order_table import read_orders
+from oms.replay.order_table import is_order, read_orders
 from oms.replay.packed_file import HEAD_BYTES, OpenedFile, open_packed, refusing_unreadable
 from oms.replay.progress import Bar
 from oms.replay.refusal import printed, refusal
 from oms.replay.table import Block, Table
 from oms.replay.text_file import encoding_of
-from oms.replay.text_table import HEAD_LINES, find_header, text_table
+from oms.replay.text_table import HEAD_LINES, Header, find_header, text_table
+from oms.replay.zones import zone_of_time
 
 FRAME: Final = "the table"  # in messages
 _USES: Final = {
@@ -57,20 +59,16 @@ class Options(NamedTuple):
 def convert_frame(frame: Frame, symbol: str | None, options: Options, bar: Bar) -> Converted:
     """Convert a table of orders or of price levels. Raises: SettingsError."""
     table = frame_table(frame, FRAME)
-    if _has_levels(table.names):
-        converted = _convert_levels(table, symbol, options, bar)
-    else:
-        if "order_id" not in table.names:
-            other_forms.refuse_columns(table.names, FRAME)
-        converted = read_orders(table, symbol)
-        options.allow_only(FRAME)
-    return msgspec.structs.replace(converted, time_zone=zone_of(frame) or "UTC")
+    if not _has_levels(table.names) and "order_id" not in table.names:
+        other_forms.refuse_columns(table.names, FRAME)
+    converted = _convert_table(table, symbol, options, bar)
+    return msgspec.structs.replace(converted, time_zone=zone_of(frame))
 
 
 def convert_file(
     file: OpenedFile, name: str, symbol: str | None, options: Options, bar: Bar
 ) -> Converted | None:
-    """Convert a file of price levels. None: it may have orders, and nothing has been read."""
+    """Convert a file that is a table. None: it has another format, and nothing has been read."""
     head = file.stream.peek(HEAD_BYTES)
     if head.startswith(databento.SIGN):
         schema = databento.schema_of(head)
@@ -83,9 +81,12 @@ def convert_file(
         lines = head.decode(encoding, "replace").splitlines(keepends=True)
         other_forms.refuse_text(lines, name)
         if header := find_header(lines):
-            if _has_levels(header.names):
-                table = _text_table(file, name)
-                return _convert_levels(_with_bar(table, file, bar), symbol, options, bar)
+            first = _first_row(lines, header)
+            if _has_levels(header.names) or is_order(first):
+                table = _with_bar(_text_table(file, name), file, bar)
+                time = next((first[one] for one in TIME_COLUMNS if one in first), None)
+                converted = _convert_table(table, symbol, options, bar)
+                return msgspec.structs.replace(converted, time_zone=zone_of_time(time))
             if "order_id" not in header.names:
                 other_forms.refuse_columns(header.names, name)
     return None
@@ -105,6 +106,20 @@ def _has_levels(names: Sequence[str]) -> bool:
     return databento_levels.has_columns(names) or level_tables.has_columns(names)
 
 
+def _first_row(lines: Sequence[str], header: Header) -> dict[str, str]:
+    """The cells of the first line below the header, by column."""
+    rows = (cells_of(line, header.separator) for line in lines[header.lines :])
+    return dict(zip(header.names, next(filter(None, rows), []), strict=False))
+
+
+def _convert_table(table: Table, symbol: str | None, options: Options, bar: Bar) -> Converted:
+    if _has_levels(table.names):
+        return _convert_levels(table, symbol, options, bar)
+    converted = read_orders(table, symbol)
+    options.allow_only(table.name)
+    return converted
+
+
 def _convert_levels(table: Table, symbol: str | None, options: Options, bar: Bar) -> Converted:
     if databento_levels.has_columns(table.names):
         options.allow_only(table.name, "queue")
@@ -113,6 +128,9 @@ def _convert_levels(table: Table, symbol: str | None, options: Options, bar: Bar
     if options.trades is None:
         why = "level updates need their trades, because otherwise no resting order would be filled"
         do = "give the `trades` file or table of the same day with trades= or --trades"
+        if "is_snapshot" not in table.names:
+            why = f"a table without the columns type and order_id is read as levels, and {why}"
+            do = f"if the rows are orders, name those two columns; otherwise, {do}"
         raise refusal(table.name, why, do)
     trades = _trades_table(options.trades)
     return level_tables.read_levels(table, trades, symbol, options.queue, bar)

@@ -2,6 +2,7 @@
 
 import msgspec
 
+from oms.replay.disorder import Disorder
 from oms.replay.lobster import Messages, Quotes
 from oms.replay.units import Units
 
@@ -18,3 +19,4 @@ class Converted(msgspec.Struct, frozen=True):
     queue_model: str = ""
     skipped: dict[str, int] = {}
     remarks: tuple[str, ...] = ()
+    disorder: Disorder = Disorder()

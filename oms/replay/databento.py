@@ -10,7 +10,8 @@ next record, like records without a time.
 import contextlib
 import io
 import struct
-from collections.abc import Callable, Iterable, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -20,7 +21,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.databento_book import Event, Orders
 from oms.replay.halts import hold_during_halts
 from oms.replay.lobster import Messages, Quotes
-from oms.replay.refusal import choose_symbol, refusal
+from oms.replay.refusal import choose_symbol, of_other_symbols, refusal
 
 BLOCK: Final = 1 << 16  # records
 SIGN: Final = b"DBN"
@@ -68,11 +69,12 @@ class Converter:
     def add(self, events: Iterable[Event]) -> None:
         self._blocks.add(self._orders.messages(events))
 
-    def finish(self, symbol: str | None) -> Instrument:
+    def finish(self, symbol: str | None, others: Mapping[str, int]) -> Instrument:
+        """`others` counts the records of other symbols, by reason."""
         last, best = self._orders.finish()
         self._blocks.add(last)
         messages = hold_during_halts(fill_times(self._blocks.joined()))
-        return Instrument(symbol, messages, best, dict(self._orders.skipped))
+        return Instrument(symbol, messages, best, {**self._orders.skipped, **others})
 
 
 def fill_times(messages: Messages) -> Messages:
@@ -103,16 +105,18 @@ def read_dbn(
     names = read_metadata(stream, name)
     is_any = len(symbols) == 1 and symbols[0] not in names.values()
     converters: dict[str, Converter] = {}
-    seen: set[str] = set()
+    seen = Counter[str]()
     while data := stream.read(BLOCK * _RECORD.itemsize):
         records = _records(data, name)
         numbers = records["instrument_id"]
         found: dict[str, list[int]] = {}
-        for number in np.unique(numbers).tolist():
-            found.setdefault(names.get(number, str(number)), []).append(number)
-        seen.update(found)
+        distinct, counts = np.unique(numbers, return_counts=True)
+        for number, count in zip(distinct.tolist(), counts.tolist(), strict=True):
+            symbol = names.get(number, str(number))
+            found.setdefault(symbol, []).append(number)
+            seen[symbol] += count
         if is_any and len(seen) > 1:
-            choose_symbol(seen | set(names.values()), symbols[0], name)
+            choose_symbol({*seen, *names.values()}, symbols[0], name)
         for symbol, own in found.items():
             if symbol in symbols or (is_any and len(seen) == 1):
                 converter = converters.setdefault(symbol, Converter(name, on_block))
@@ -120,8 +124,9 @@ def read_dbn(
     if not seen:
         raise refusal(name, "the file has no messages")
     chosen = list(seen) if is_any and len(seen) == 1 else symbols
+    others = of_other_symbols(seen, chosen, "records")
     return [
-        converters[symbol].finish(None if symbol.isdigit() and is_any else symbol)
+        converters[symbol].finish(None if symbol.isdigit() and is_any else symbol, others)
         for symbol in [choose_symbol(seen, one, name) for one in chosen]
     ]
 

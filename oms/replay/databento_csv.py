@@ -7,6 +7,7 @@ of 10^-9; times are UTC text or nanoseconds since 1970. Invalid cells are refuse
 import csv
 import itertools
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import Decimal
 from typing import Final, TextIO
@@ -17,7 +18,7 @@ from oms.replay import databento
 from oms.replay.databento_book import Event
 from oms.replay.layout import SEPARATORS, cells_of
 from oms.replay.lobster import DOLLAR, NS
-from oms.replay.refusal import MEND, choose_symbol, printed, refusal
+from oms.replay.refusal import MEND, choose_symbol, of_other_symbols, printed, refusal
 
 COLUMNS: Final = ("ts_event", "action", "side", "price", "size", "order_id")
 _DOLLARS_MAX: Final = 1_000_000_000  # larger ones are 10^-9 with a wrong point
@@ -109,14 +110,14 @@ def read_csv(
         raise refusal(name, "the file has no symbol column", "give one file for each symbol")
     is_any = symbol_at is None or symbols[0] is None
     converters: dict[str, databento.Converter] = {}
-    seen: set[str] = set()
+    seen = Counter[str]()
     while block := list(itertools.islice(rows, databento.BLOCK)):
         by_symbol: dict[str, list[tuple[int, list[str]]]] = {}
         for line, row in block:
             by_symbol.setdefault("" if symbol_at is None else row[symbol_at].strip(), []).append(
                 (line, row)
             )
-        seen.update(by_symbol)
+        seen.update({symbol: len(own) for symbol, own in by_symbol.items()})
         if is_any:
             choose_symbol(seen, None, name)
         for symbol, own in by_symbol.items():
@@ -126,7 +127,8 @@ def read_csv(
     if not seen:
         raise refusal(name, "the file has no messages")
     chosen = [choose_symbol(seen, None if is_any else symbol, name) for symbol in symbols]
-    return [converters[symbol].finish(symbol or None) for symbol in chosen]
+    others = of_other_symbols(seen, chosen, "records")
+    return [converters[symbol].finish(symbol or None, others) for symbol in chosen]
 
 
 def _rows(

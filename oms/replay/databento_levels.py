@@ -16,6 +16,7 @@ import numpy as np
 from oms.replay import databento
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
+from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.level_changes import Change, Changes, Differences, changes_of, in_order, is_sorted
 from oms.replay.level_orders import Feed, infer_orders
 from oms.replay.lobster import NS
@@ -81,13 +82,18 @@ def read_mbp(table: Table, symbol: str | None, queue: str | None, bar: Bar) -> C
         raise refusal(table.name, why, "keep the records of one publisher_id")
     changes = blocks.joined()
     del blocks
-    latest = np.maximum.accumulate(changes["time_ns"])
-    if (latest - changes["time_ns"] > 60 * NS).any():
+    delays_ns = delays_of(changes["time_ns"])
+    if (delays_ns > 60 * NS).any():
         why = "the records are not in order: ts_event goes back by more than a minute"
         raise refusal(table.name, why, "keep the records in the order of the download")
-    changes["time_ns"] = latest
+    changes["time_ns"] += delays_ns
+    disorder = disorder_of(delays_ns)
+    del delays_ns
     converted = infer_orders(changes, FEED, table.name, queue, bar)
-    return msgspec.structs.replace(converted, symbol=rows.symbol)
+    skipped = converted.skipped | rows.skipped("records")
+    return msgspec.structs.replace(
+        converted, symbol=rows.symbol, skipped=skipped, disorder=disorder
+    )
 
 
 def _has_raw_prices(block: Block) -> bool | None:

@@ -4,7 +4,7 @@ Called by `conversions.py`. It imports neither library, and never changes the ca
 """
 
 import functools
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, Protocol, TypeGuard
 
 import numpy as np
@@ -12,8 +12,10 @@ import numpy as np
 from oms.replay.lobster import NS
 from oms.replay.refusal import refusal
 from oms.replay.table import Block, Column, Table, column_name
+from oms.replay.zones import zone_of_time
 
 BLOCK: Final = 1 << 16  # rows
+TIME_COLUMNS: Final = ("time", "timestamp", "ts_event")
 
 
 class DataFrame(Protocol):
@@ -39,23 +41,26 @@ def frame_table(frame: Frame, name: str) -> Table:
     """The table of a frame. A named index of pandas is a column. Raises: SettingsError."""
     if hasattr(type(frame), "collect"):
         raise refusal(name, "the frame is lazy, so it has no data yet", "pass `frame.collect()`")
+    named = _named_columns(frame)
+    names = [column for column, _ in named]
+    return Table(name, names, functools.partial(_blocks, dict(named), name))
+
+
+def zone_of(frame: Frame) -> str:
+    """The name of the time zone of the first time in a frame that has been read."""
+    columns = dict(_named_columns(frame))
+    times = next(columns[name] for name in TIME_COLUMNS if name in columns)
+    return zone_of_time(next(iter(times), None) if isinstance(times, Iterable) else None)
+
+
+def _named_columns(frame: Frame) -> list[tuple[str, object]]:
     keys = list(frame if isinstance(frame, Mapping) else getattr(frame, "columns", ()))
-    columns = {column_name(str(key)): frame[key] for key in keys}
-    names = [column_name(str(key)) for key in keys]
+    named = [(column_name(str(key)), frame[key]) for key in keys]
     index = getattr(frame, "index", None)
-    if (index_name := column_name(str(getattr(index, "name", "") or ""))) not in ("", *names):
-        columns[index_name] = index
-        names.append(index_name)
-    return Table(name, names, functools.partial(_blocks, columns, name))
-
-
-def zone_of(frame: Frame) -> str | None:
-    """The name of the time zone of the frame's column `time`, if it has one."""
-    index = getattr(frame, "index", None)
-    keys = frame if isinstance(frame, Mapping) else getattr(frame, "columns", ())
-    dtype = getattr(frame["time"] if "time" in keys else index, "dtype", None)
-    zone = getattr(dtype, "time_zone", None) or getattr(dtype, "tz", None)
-    return zone if isinstance(zone, str) else getattr(zone, "key", getattr(zone, "zone", None))
+    index_name = column_name(str(getattr(index, "name", "") or ""))
+    if index_name and index_name not in dict(named):
+        named.append((index_name, index))
+    return named
 
 
 def _is_column(value: object) -> bool:

@@ -26,13 +26,15 @@ from oms.replay.scaling import scale
 
 QUEUE_MODELS: Final = {
     "cautious": "cancellations come from the back of each queue",
-    "proportional": "every share in a queue is equally likely to be canceled",
+    "proportional": "cancellations are divided pro rata over each queue",
     "hopeful": "cancellations come from the front of each queue",
 }
 DEFAULT_MODEL: Final = "cautious"
 BLOCK: Final = 1 << 15  # changes
 LEVEL_SIZE_MAX: Final = 256 * ORDER_QTY_MAX  # A large level becomes several orders.
 _FAR: Final = 2  # A level may be left out if its price is this many times the market's.
+EXACT_ORDERS_MAX: Final = 8  # In a longer queue, `proportional` cancels in steps.
+STEPS_PER_LEVEL: Final = 100  # A step is at most this part of the level's size.
 _GOLDEN: Final = 0x9E3779B97F4A7C15  # Its multiples are spread evenly over 64 bits.
 _SNAPSHOT, _EDGE, _LEVEL, _TRADE = (int(kind) for kind in Change)  # faster than members
 _HIDDEN: Final = int(Kind.EXECUTE_HIDDEN)
@@ -162,11 +164,14 @@ class _Book:
         elif self._model == "hopeful":
             side.take_first(self._now_ns, level, size, is_trade=False)
         else:
-            # To shrink every order would take a message for each. One run of shares is canceled
-            # instead, and its start moves evenly over the queue from one fall to the next.
+            # To shrink every order of a long queue would take a message for each. The phase moves
+            # evenly from one fall to the next, so that the errors of the steps do not add up.
+            steps = -(-size * STEPS_PER_LEVEL // level.size)
+            if len(level.queue) <= max(steps, EXACT_ORDERS_MAX):
+                steps = size
             self._draws += 1
-            start = (self._draws * _GOLDEN % (1 << 64)) * level.size >> 64
-            side.cancel_from(self._now_ns, level, size, start)
+            phase = (self._draws * _GOLDEN % (1 << 64)) * level.size >> 64
+            side.cancel_evenly(self._now_ns, level, size, min(steps, size), phase)
 
     def _uncross(self, other: BookSide, key: int) -> bool:
         """Prepare for a rise at `key`, which meets the other side; returns whether it may enter."""

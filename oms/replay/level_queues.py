@@ -121,18 +121,24 @@ class BookSide:
         while size and level.queue:
             size = self.take(time_ns, level, level.queue[-1], size, is_trade=False)
 
-    def cancel_from(self, time_ns: int, level: Level, size: int, start: int) -> None:
-        """Cancel from the share with the index `start` on, and then from the front."""
-        parts, end = [], 0
+    def cancel_evenly(self, time_ns: int, level: Level, size: int, steps: int, phase: int) -> None:
+        """Cancel `size` in equal steps that are spread evenly over the queue.
+
+        With one step for each share, every order shrinks pro rata. `phase` is less than the level's
+        size, and shifts the steps toward the front.
+        """
+        parts, total, end, done = [], level.size, 0, 0
         for order in level.queue:
-            begin, end = end, end + order.left
-            if end > start:
-                parts.append((order, min(end, start + size) - max(begin, start)))
-                if end >= start + size:
+            end += order.left
+            due = size * ((steps * end + phase) // total) // steps
+            part = min(max(due, size - (total - end)) - done, order.left)
+            if part > 0:
+                parts.append((order, part))
+                done += part
+                if done == size:
                     break
         for order, part in parts:
             self.take(time_ns, level, order, part, is_trade=False)
-        self.take_first(time_ns, level, size - sum(part for _, part in parts), is_trade=False)
 
 
 def both_sides(rows: list[Row], first_id: int) -> dict[int, BookSide]:

@@ -7,7 +7,6 @@ trade after the update that it caused. With equal times, the trade comes first.
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
-from datetime import UTC, datetime
 from typing import Final
 
 import msgspec
@@ -15,6 +14,7 @@ import numpy as np
 
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
+from oms.replay.disorder import Disorder, delays_of, disorder_of, moment_text, refuse_unsorted
 from oms.replay.level_changes import CHANGE, Change, Changes, changes_of, in_order
 from oms.replay.level_orders import Feed, counted, infer_orders
 from oms.replay.lobster import NS
@@ -48,7 +48,7 @@ def read_levels(
         trade_rows = OneSymbol(trades, symbol)
         traded, trade_exchanges, empty = _trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
-    levels, exchanges, early = _levels(table, rows)
+    levels, exchanges, early, disorder = _levels(table, rows)
     for kind, ours, theirs in (
         ("symbol", {rows.symbol} - {None}, {trade_rows.symbol} - {None}),
         ("exchange", exchanges, trade_exchanges),
@@ -67,9 +67,14 @@ def read_levels(
         "updates before the first snapshot": early,
         "trades before or after the book's data": int((~is_within).sum()),
         "trades without a size": empty,
+        **rows.skipped("updates"),
+        **trade_rows.skipped("trades"),
     }
     return msgspec.structs.replace(
-        converted, symbol=rows.symbol, skipped=converted.skipped | counted(skipped)
+        converted,
+        symbol=rows.symbol,
+        skipped=converted.skipped | counted(skipped),
+        disorder=disorder,
     )
 
 
@@ -83,8 +88,8 @@ def _columns(table: Table) -> list[str]:
     return names
 
 
-def _levels(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int]:
-    """The changes, the exchanges, and the number of updates before the first snapshot."""
+def _levels(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int, Disorder]:
+    """The changes, exchanges, number of updates before the first snapshot, and disorder."""
     time, side, price, size = names = _columns(table)
     optional = [one for one in ("is_snapshot", "local_timestamp", "exchange") if one in table.names]
     blocks, exchanges = Blocks(table.name), set[str]()
@@ -103,24 +108,23 @@ def _levels(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int]:
         raise refusal(table.name, "the data has no updates", "use data with rows below its header")
     levels, arrived = blocks.joined(), np.concatenate(arrivals)
     del blocks, arrivals
-    if (back := np.flatnonzero(np.diff(arrived) < -NS)).size:
-        before, after = (_moment(int(one)) for one in arrived[back[0] : back[0] + 2])
-        why = f"the updates are not in order: {after} follows {before}"
-        raise refusal(table.name, why, "sort the rows by time, with a stable sort")
+    refuse_unsorted(arrived, table.name, "updates")
+    is_snapshot = np.concatenate(snapshots) if snapshots else np.zeros(len(levels), bool)
+    # A snapshot can have the time of the book's last change, however long ago that was.
+    disorder = disorder_of(delays_of(levels["time_ns"])[~is_snapshot])
     # All rows of one message get the time of its last row, and no time goes backward.
     is_last = np.append(arrived[1:] != arrived[:-1], True)
     ends = np.flatnonzero(is_last)
     latest = np.maximum.accumulate(levels["time_ns"])
     levels["time_ns"] = np.repeat(latest[ends], np.diff(ends, prepend=-1))
-    is_snapshot = np.concatenate(snapshots) if snapshots else np.zeros(0, bool)
     if not is_snapshot.any():
-        return levels, exchanges, 0
+        return levels, exchanges, 0, disorder
     begins = is_snapshot & np.append(True, ~is_snapshot[:-1])
     if "local_timestamp" not in optional:  # Tardis may spread one snapshot over several messages.
         begins |= is_snapshot & np.append(True, is_last[:-1])
     starts = np.flatnonzero(begins)
     marks = changes_of(levels["time_ns"][starts], Change.SNAPSHOT, 0, 0, 0)
-    return np.insert(levels, starts, marks)[starts[0] :], exchanges, int(starts[0])
+    return np.insert(levels, starts, marks)[starts[0] :], exchanges, int(starts[0]), disorder
 
 
 def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, set[str], int]:
@@ -151,7 +155,7 @@ def _check_pair(levels: Changes, trades: Changes, do_overlap: np.bool_, name: st
         return
     if not do_overlap:
         spans = [
-            f"{_moment(int(one['time_ns'].min()))} to {_moment(int(one['time_ns'].max()))}"
+            " to ".join(moment_text(int(ns)) for ns in (one["time_ns"].min(), one["time_ns"].max()))
             for one in (levels, trades)
         ]
         raise refusal(name, f"the levels cover {spans[0]}, but the trades cover {spans[1]}", _PAIR)
@@ -160,8 +164,3 @@ def _check_pair(levels: Changes, trades: Changes, do_overlap: np.bool_, name: st
     if not prices.min() / _PRICE_RATIO_MAX <= traded <= prices.max() * _PRICE_RATIO_MAX:
         why = f"the levels have prices around {book:g}, but the trades around {traded:g}"
         raise refusal(name, why, _PAIR)
-
-
-def _moment(time_ns: int) -> str:
-    moment = datetime.fromtimestamp(time_ns // NS, UTC)
-    return f"{moment:%Y-%m-%d %H:%M:%S}" if moment.year > 1970 else f"{moment:%H:%M:%S}"

@@ -1,15 +1,18 @@
-"""Reads a DataFrame of orders, whose columns docs/replay.md describes.
+"""Reads a DataFrame or a CSV file of orders, whose columns docs/replay.md describes.
 
 Called by `conversions.py`. Pure. Its rows are the messages of a LOBSTER file, but with words for
 types and sides, decimal prices and sizes, and order IDs of any type.
 """
 
+import contextlib
+from collections.abc import Mapping
 from typing import Final
 
 import numpy as np
 
 from oms.bounds import ORDER_QTY_MAX
 from oms.replay.converted import Converted
+from oms.replay.disorder import delays_of, disorder_of, refuse_unsorted
 from oms.replay.lobster import MESSAGE, Kind
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
@@ -29,6 +32,11 @@ _DO: Final = (
 )
 
 
+def is_order(row: Mapping[str, str]) -> bool:
+    """Whether a line of a text belongs to such a table. LOBSTER's types are numbers."""
+    return {"type", "order_id"} <= row.keys() and row["type"].strip().lower() in _WORDS
+
+
 def read_orders(table: Table, symbol: str | None) -> Converted:
     """The messages of one instrument. Raises: SettingsError."""
     table.require(COLUMNS, _DO)
@@ -45,16 +53,31 @@ def read_orders(table: Table, symbol: str | None) -> Converted:
     times, kinds, sides, ids, prices, sizes = (
         np.concatenate(one) for one in zip(*parts, strict=True)
     )
+    refuse_unsorted(times, table.name, "orders")
     scaled = scale(
         prices, sizes, table.name, needed_price=float(prices.max()), size_max=ORDER_QTY_MAX
     )
     if ids.dtype.kind == "U":
-        ids = np.unique(ids, return_inverse=True)[1] + 1
+        ids = _numbered(ids)
     messages = np.empty(len(times), MESSAGE)
     messages["time_ns"], messages["kind"], messages["direction"] = times, kinds, sides
     messages["order_id"], messages["price"], messages["size"] = ids, scaled.prices, scaled.sizes
     tick = int(np.gcd.reduce(scaled.prices[kinds == Kind.NEW])) or None
-    return Converted(messages, rows.symbol, scaled.units, tick, remarks=scaled.remarks)
+    return Converted(
+        messages, rows.symbol, scaled.units, tick, skipped=rows.skipped("rows"),
+        remarks=scaled.remarks, disorder=disorder_of(delays_of(times)),
+    )  # fmt: skip
+
+
+def _numbered(texts: Column) -> Integers:
+    """A number for each ID. The IDs keep their values if all are written as integers."""
+    distinct, places = np.unique(texts, return_inverse=True)
+    numbers = np.arange(1, len(distinct) + 1)
+    with contextlib.suppress(ValueError, OverflowError):
+        own = np.array([int(text.removesuffix(".0") or 0) for text in distinct.tolist()], np.int64)
+        if len(np.unique(own)) == len(own):
+            numbers = own
+    return numbers[places]
 
 
 def _order_ids(block: Block, kinds: Integers) -> Column:
@@ -67,6 +90,6 @@ def _order_ids(block: Block, kinds: Integers) -> Column:
         is_exact = (numbers == np.rint(numbers)) & (np.abs(numbers) < _EXACT_FLOAT_END)
         block.require(is_exact, "order_id", "an integer or a text (a float may have lost digits)")
         return numbers.astype(np.int64)
-    texts = ids.astype(str)
+    texts = np.char.strip(ids.astype(str))
     block.require(is_hidden | ~np.isin(texts, ["", "None", "nan", "<NA>"]), "order_id", "an ID")
     return texts

@@ -20,6 +20,7 @@ from oms.bounds import SYMBOL_BYTES_MAX
 from oms.errors import InvalidArgument
 from oms.replay import conversions, databento, databento_csv, itch, text_file
 from oms.replay.converted import Converted
+from oms.replay.disorder import Disorder, delays_of, disorder_of
 from oms.replay.frames import Frame
 from oms.replay.leftovers import take_out_leftovers
 from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages, Quotes
@@ -65,6 +66,7 @@ class Recording(msgspec.Struct, frozen=True):
     units: Units = Units()  # what the integer prices and sizes mean in the data
     named: str | None = None  # the symbol according to the file's name or metadata
     is_nasdaq: bool = False  # its newer files mark every hidden execution as a buy
+    disorder: Disorder = Disorder()  # of the times in the file
 
     @property
     def has_hidden_sides(self) -> bool:
@@ -91,9 +93,8 @@ class Recording(msgspec.Struct, frozen=True):
                 f"the engine counts prices in units of {self.units.price_text(1)} and quantities "
                 f"in units of {self.units.quantity_text(1)}"
             )
-        back = int((np.diff(self.messages["time_ns"]) < 0).sum())
-        if back:
-            notes.append(f"timestamps that go backward: {back:,}; check that the file is sorted")
+        if self.disorder.delayed:
+            notes.append(self.disorder.text())
         return notes
 
 
@@ -161,9 +162,12 @@ def _read_orders(
             options.allow_only(name, "levels")
             found = itch.read(file.stream, name, symbols, on_block)
             return [
-                Recording(found[symbol], symbol, time_zone=NEW_YORK, is_nasdaq=True)
-                for symbol in found
-            ]
+                Recording(
+                    messages, symbol, time_zone=NEW_YORK, is_nasdaq=True,
+                    disorder=_disorder(messages),
+                )
+                for symbol, messages in found.items()
+            ]  # fmt: skip
         if head.startswith(databento.SIGN):
             options.allow_only(name, "levels")
             instruments = databento.read_dbn(file.stream, name, symbols, on_block)
@@ -177,6 +181,7 @@ def _read_orders(
             instruments = databento_csv.read_csv(text, name, symbols, on_block)
             return [_of_databento(one, symbol=one.symbol) for one in instruments]
         messages = text_file.parse(text, name, on_block)
+    disorder = _disorder(messages)
     if options.orderbook is not None:
         options.allow_only(name, "orderbook")
         recording = _of_converted(conversions.add_orderbook(messages, options.orderbook, bar))
@@ -190,9 +195,14 @@ def _read_orders(
     time_zone = "UTC" if messages["time_ns"][0] >= EPOCH_S * NS else NEW_YORK
     return [
         msgspec.structs.replace(
-            recording, time_zone=time_zone, named=named and named[1], is_nasdaq=True
+            recording, time_zone=time_zone, named=named and named[1], is_nasdaq=True,
+            disorder=disorder,
         )
-    ]
+    ]  # fmt: skip
+
+
+def _disorder(messages: Messages) -> Disorder:
+    return disorder_of(delays_of(messages["time_ns"]))
 
 
 def _of_converted(converted: Converted) -> Recording:
@@ -203,7 +213,9 @@ def _of_converted(converted: Converted) -> Recording:
         return recording
     short = re.sub(r"[^A-Za-z0-9]", "", symbol)[:SYMBOL_BYTES_MAX] or None
     remarks = (f"the venue's symbol for {symbol} is {short}",) if short else ()
-    return msgspec.structs.replace(recording, symbol=short, remarks=recording.remarks + remarks)
+    return msgspec.structs.replace(
+        recording, symbol=short, named=symbol, remarks=recording.remarks + remarks
+    )
 
 
 def _of_databento(converted: databento.Instrument, symbol: str | None = None) -> Recording:
@@ -213,7 +225,7 @@ def _of_databento(converted: databento.Instrument, symbol: str | None = None) ->
     step = int(np.gcd.reduce(prices)) if len(prices) >= _PRICES_FOR_A_TICK else 0
     return Recording(
         messages, symbol, tick=step if step > DOLLAR // 100 else None, skipped=converted.skipped,
-        best=converted.best, named=converted.symbol,
+        best=converted.best, named=converted.symbol, disorder=_disorder(messages),
     )  # fmt: skip
 
 
@@ -254,7 +266,7 @@ def in_common_units(recordings: Sequence[Recording]) -> list[Recording] | None:
 def known_zone(time_zone: str | None) -> str:
     """The name of a time zone, by default UTC. Raises: SettingsError if it is unknown."""
     try:
-        trading_day.zone(time_zone or "UTC")
+        trading_day.zone(str(time_zone or "UTC"))
     except ValueError as error:
         raise InvalidArgument(
             what="cannot use the time zone",
@@ -262,7 +274,7 @@ def known_zone(time_zone: str | None) -> str:
             do="give the name of a time zone that this machine knows",
             read="docs/replay.md, The instrument",
         ) from error
-    return time_zone or "UTC"
+    return str(time_zone or "UTC")
 
 
 def _dated(recording: Recording, name: str, time_zone: str | None) -> Recording:

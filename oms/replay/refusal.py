@@ -3,7 +3,7 @@
 Called by every reader of this folder, before a venue is started.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from typing import Final
 
 from oms.config import SettingsError
@@ -11,6 +11,7 @@ from oms.errors import InvalidArgument
 
 PRINTED_MAX: Final = 60
 LISTED_MAX: Final = 40
+OTHERS_LISTED_MAX: Final = 5
 MEND: Final = "correct or remove the line; no orders were sent"
 DO: Final = (
     "use a LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo` or `mbp-10` file, or a "
@@ -25,6 +26,21 @@ def refusal(name: str, why: str, do: str = DO) -> SettingsError:
 def printed(text: str) -> str:
     """A user's text for an error message: quoted, and shortened if it is long."""
     return repr(text if len(text) <= PRINTED_MAX else text[:PRINTED_MAX] + "...")
+
+
+def of_other_symbols(
+    counts: Mapping[str, int], chosen: Collection[str | None], rows: str
+) -> dict[str, int]:
+    """The number of rows whose symbol was not chosen, under a reason that lists those symbols.
+
+    The rarest come first, because a misspelled symbol is rare.
+    """
+    others = sorted((count, symbol) for symbol, count in counts.items() if symbol not in chosen)
+    if not others:
+        return {}
+    names = [printed(symbol) for _, symbol in others[:OTHERS_LISTED_MAX]]
+    rest = f" and {len(others) - len(names):,} more" if len(others) > len(names) else ""
+    return {f"{rows} of other symbols ({', '.join(names)}{rest})": sum(one for one, _ in others)}
 
 
 def choose_symbol(symbols: Collection[str], wanted: str | None, name: str) -> str:

@@ -6,6 +6,7 @@ that its text is never in memory at once. An invalid cell is refused with its pl
 
 import re
 import warnings
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -18,7 +19,7 @@ import numpy.typing as npt
 from oms.config import SettingsError
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
-from oms.replay.refusal import choose_symbol, printed, refusal
+from oms.replay.refusal import choose_symbol, of_other_symbols, printed, refusal
 
 Column = npt.NDArray[np.generic]  # type: ignore[explicit-any]  # of any element type
 Floats = npt.NDArray[np.float64]
@@ -142,21 +143,27 @@ class OneSymbol:
     def __init__(self, table: Table, wanted: str | None) -> None:
         self._table = table
         self._wanted = wanted
+        self._seen = Counter[str]()
         self.symbol: str | None = None
+
+    def skipped(self, rows: str) -> dict[str, int]:
+        """The count of the other instruments' rows, which have the name `rows` in the report."""
+        return of_other_symbols(self._seen, [self.symbol], rows) if self.symbol else {}
 
     def blocks(self, names: Sequence[str]) -> Iterator[Block]:
         """The blocks that are not empty. Raises: SettingsError, which lists the symbols."""
         table = self._table
         column = table.first_of("symbol", "instrument_id")
         table.require(names, "add the columns")
-        seen: dict[str, None] = {}
+        seen = self._seen
         for block in table.blocks([*names, column] if column else names):
             chosen = block
             if column:
                 symbols = np.char.strip(block.columns[column].astype(str))
                 if (symbols != "").any():
                     block.require(symbols != "", column, "the name of an instrument")
-                seen |= dict.fromkeys(np.unique(symbols).tolist())
+                distinct, counts = np.unique(symbols, return_counts=True)
+                seen.update(dict(zip(distinct.tolist(), counts.tolist(), strict=True)))
                 if len(seen) > 1 or (self._wanted and column == "symbol"):
                     chosen = block.only(symbols == self._wanted)
             if len(chosen):
