@@ -8,6 +8,7 @@ from oms.admin.invalid import READ, usable, wrong
 from oms.admin.suggestions import there_are
 from oms.errors import CommandRejected
 from oms.messages import views
+from oms.messages.second_symbol import second_id
 
 BLANKS: Final = "\0 "
 _T = TypeVar("_T")
@@ -27,6 +28,9 @@ class Names:
 
     def instrument(self, symbol: str, field: str = "symbol") -> views.InstrumentView:
         found = {item.symbol.strip(BLANKS): item for item in self.directory.instruments}
+        users = (user.name for user in self.directory.users)
+        if symbol not in found and (number := second_id(symbol, users)):
+            return self.directory.instruments[number - 1]
         return _known(found, symbol, "instrument", field)
 
     def currency(self, code: str | None, field: str = "currency") -> views.CurrencyView:

@@ -14,14 +14,15 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from oms.admin.samples import GUEST_FIRM
 from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Command, MassCancel, NewLink, NewOrder, ReplaceOrder
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import PLACES, pick
+from oms.messages.second_symbol import FIRST_ID, second_symbols
 from oms.messages.views import AccountView, OrderView
 
-FIRST_ID: Final = 1
 ALIAS_ID: Final = 0xFFFF_FFFF
 _SELL: Final = int(Side.SELL)
 _SELL_SHORT: Final = int(Side.SELL_SHORT)
@@ -31,11 +32,11 @@ _INSTRUMENT: Final = struct.Struct("<I")
 
 
 class Broker:
-    """Serves the account `account_id`. `alias` is the second symbol, or empty."""
+    """Serves the account `account_id`. `aliases` has the instrument IDs by second symbol."""
 
-    def __init__(self, account_id: int, alias: str) -> None:
+    def __init__(self, account_id: int, aliases: dict[str, int]) -> None:
         self.account_id = account_id
-        self.aliases = {alias: FIRST_ID} if alias else {}
+        self.aliases = aliases
         self.marks_sales = True
         # The side and instrument of each changed order as it was sent, by session and number.
         self._sent: dict[tuple[int, int], tuple[int, int]] = {}
@@ -101,3 +102,10 @@ class Broker:
     def order_as_sent(self, order: OrderView) -> OrderView:
         sent = self._sent.get((order.session_id, order.user_ref_num))
         return order if sent is None else replace(order, side=sent[0], instrument_id=sent[1])
+
+
+def broker_for(directory: DirectoryIndex) -> Broker | None:
+    """The broker for the venue of a backtest, which may come from a saved log."""
+    aliases = second_symbols(user.name for user in directory.views.users)
+    account_id = directory.accounts.get(GUEST_FIRM.encode())
+    return None if aliases is None or account_id is None else Broker(account_id, aliases)

@@ -11,12 +11,12 @@ from oms.admin.decimals import SCALE
 from oms.admin.samples import GUEST, GUEST_FIRM, HUGE, replay_config
 from oms.config import FeesConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.errors import InvalidArgument
+from oms.messages.second_symbol import EXCHANGE, EXCHANGE_WITH_SECOND_SYMBOL
 from oms.replay.lobster import DOLLAR, Kind
 from oms.replay.own_venue import CENT, US_EQUITY_TICKS
 from oms.replay.recording import Recording
 
 Tick = str | float | Decimal
-EXCHANGE: Final = "EXCH"  # the user that halts and resumes trading
 _REFERENCE_MAX: Final = 1_000_000_000  # twice as much is still a valid price
 
 
@@ -86,7 +86,9 @@ def _tick_units(tick: Tick, recorded: Recording) -> int:
     return int(units)
 
 
-def day_config(listings: list[Listing], time_zone: str, fees: Mapping[str, Decimal]) -> VenueConfig:
+def day_config(
+    listings: list[Listing], time_zone: str, fees: Mapping[str, Decimal], *, has_second_symbol: bool
+) -> VenueConfig:
     """A venue with the sender of the recorded orders, a guest who begins flat, and the exchange.
 
     `fees` has the guest's rates `maker` and `taker` in basis points.
@@ -99,7 +101,8 @@ def day_config(listings: list[Listing], time_zone: str, fees: Mapping[str, Decim
         fee_schedule=int(has_fees),
     )  # fmt: skip
     guest = replace(config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM])
-    exchange = UserConfig(EXCHANGE, sender.participant, guest.password, role="admin")
+    name = EXCHANGE_WITH_SECOND_SYMBOL if has_second_symbol else EXCHANGE
+    exchange = UserConfig(name, sender.participant, guest.password, role="admin")
     rates = {name: f"{rate:f}" for name, rate in fees.items()}
     return replace(
         config,

@@ -8,6 +8,7 @@ from typing import Final, Self
 
 from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
 from oms.client.feed import FeedMessage, decode, read_topics
+from oms.client.market_data import Book, MarketData
 from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer
 from oms.lab.venue import PLAYED_EACH, Venue
@@ -158,3 +159,18 @@ class ItchFeed(Feed):
             self._next = found.topic_seq + 1
             self._ready += map(decode, found.frames)
         return bool(self._ready)
+
+
+class LabMarketData(MarketData):
+    """The books of a market, which are also found by an instrument's second symbol."""
+
+    def __init__(self, venue: Venue, back_ns: int, symbols: Sequence[str]) -> None:
+        super().__init__(ItchFeed(venue, back_ns, symbols), symbols)
+        self._own_symbols = {
+            alias: venue.directory.symbols[number].decode().rstrip()
+            for alias, number in (venue.broker.aliases if venue.broker else {}).items()
+            if not symbols
+        }
+
+    def __getitem__(self, symbol: str) -> Book:
+        return super().__getitem__(self._own_symbols.get(symbol, symbol))

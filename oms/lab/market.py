@@ -21,7 +21,7 @@ from oms.faults import Wish, Wishes
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
-from oms.lab.feed import Feed, ItchFeed
+from oms.lab.feed import Feed, LabMarketData
 from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Latency, Wire
@@ -310,7 +310,7 @@ class Market:
         Returns:
             An `oms.client.MarketData` whose waits advance simulated time.
         """
-        return MarketData(ItchFeed(self._venue, self._latency.back_ns, symbols), symbols)
+        return LabMarketData(self._venue, self._latency.back_ns, symbols)
 
     def book(self, symbol: str, depth: int = 10) -> BookView:
         """Return the current order book of an instrument.
@@ -519,14 +519,15 @@ class Market:
 
 
 def read_latency(latency_ms: float | tuple[float, float]) -> Latency:
-    both = latency_ms if isinstance(latency_ms, tuple) else (latency_ms, latency_ms)
+    both = latency_ms if isinstance(latency_ms, tuple | list) else (latency_ms, latency_ms)
     match both:
         case (int() | float() as there, int() | float() as back) if (
             0 <= there <= LATENCY_MS_MAX and 0 <= back <= LATENCY_MS_MAX
         ):
             return Latency(round(there * _MS), round(back * _MS))
     raise ValueError(
-        f"latency_ms must be 0 to {LATENCY_MS_MAX:,} ms in each direction, not {latency_ms!r}"
+        f"latency_ms must be 0 to {LATENCY_MS_MAX:,} ms in each direction, as one number or as a "
+        f"pair of numbers, not {latency_ms!r}"
     )
 
 

@@ -23,6 +23,7 @@ from oms.backup.kept import FILE, damaged, read_backup
 from oms.config import SettingsError, VenueConfig
 from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
+from oms.lab.broker import broker_for
 from oms.lab.events import Events
 from oms.lab.market import Market
 from oms.lab.moments import Moment
@@ -88,6 +89,8 @@ class Past:
         venue.engine.play(tape, until_ns)
         venue.moments.found += [one for one in self._moments if one.end <= tape.at]
         venue.go_on(memoryview(self.data)[: tape.at])
+        if broker := broker_for(venue.directory):
+            venue.use_broker(broker)
         return venue, Tape(self.data, at=tape.at)
 
     def endings(self, size_max: int) -> Iterator[tuple[Venue, int]]:

@@ -12,12 +12,11 @@ import msgspec
 import numpy as np
 
 from oms._core.engine import Tape
-from oms.admin.samples import GUEST_FIRM
 from oms.admin.trading_day import date_of, midnight_ns, trading_day
 from oms.bounds import SYMBOL_BYTES_MAX
 from oms.config import VenueConfig
 from oms.lab.agreement import warn_if_poor
-from oms.lab.broker import Broker
+from oms.lab.broker import broker_for
 from oms.lab.comparison import compare
 from oms.lab.day_arguments import (
     check_names,
@@ -77,10 +76,10 @@ def read_day(
             zip(given, recordings.items(), strict=True), 1
         )
     ]
-    config = day_config(listings, listings[0].recorded.time_zone, fees)
-    config = with_means_for(config, listings[0].recorded.units)
     is_named = symbol is not None or is_by_symbol(source) or SYMBOL in recordings
-    day = _open_day(listings, config, latency_ms, at, "" if is_named else SYMBOL)
+    first = listings[0].recorded
+    config = day_config(listings, first.time_zone, fees, has_second_symbol=not is_named)
+    day = _open_day(listings, with_means_for(config, first.units), latency_ms, at)
     warn_if_poor(day.agreements, stacklevel=3)
     return day
 
@@ -214,14 +213,15 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
 
 
 def _open_day(
-    listings: list[Listing], config: VenueConfig, latency_ms: Latency, at: str | None,
-    alias: str,
+    listings: list[Listing], config: VenueConfig, latency_ms: Latency, at: str | None
 ) -> RecordedDay:  # fmt: skip
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     opens_ns = min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans)
     closes_ns = max(midnight + int(times.max()) for midnight, times in spans)
     venue = open_venue(config, opens_ns)
-    venue.use_broker(Broker(venue.directory.accounts[GUEST_FIRM.encode()], alias))
+    broker = broker_for(venue.directory)
+    assert broker is not None, "the configuration is that of a backtest"
+    venue.use_broker(broker)
     tape, counts = _tape_of(listings)
     sessions = [SESSION_ID] + [EXCHANGE_SESSION_ID] * any(one.halts for one in counts)
     venue.submit([Login(one, venue.next_number(), GATEWAY_ID) for one in sessions])

@@ -208,9 +208,17 @@ class RecordedDay(Market):
             has_log=log,
         )  # fmt: skip
         first = host.seat.strategies[0]
-        if self._tape.at == 0:
+        if self._tape.at == 0 or self._is_before_the_first_price():
             first.step(until="best")
         return first
+
+    def _is_before_the_first_price(self) -> bool:
+        """A log begins with the entries that create its venue, which have no prices."""
+        if any(self.best):
+            return False
+        best = self._undisturbed.best(self.instruments[0].instrument_id)
+        times_ns = best["time_ns"][(best["bid"] > 0) | (best["ask"] > 0)]
+        return len(times_ns) > 0 and self._venue.now_ns < times_ns[0]
 
     def _scaled_units(self) -> Units | None:
         scale = self.instruments[0].quantity_scale

@@ -9,7 +9,7 @@ import typer
 
 from oms._core.engine import Engine
 from oms.admin.decimals import SCALE
-from oms.admin.suggestions import there_are
+from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
 from oms.cli.report.output import FORMS, output
@@ -82,14 +82,11 @@ def _replay_to_day(
             days.append(engine.directory().trading_date)
             if day in (0, days[-1]):
                 state, begun = engine.snapshot(), log_index
-    instruments = engine.directory().instruments
-    numbers = {one.symbol.strip("\0 "): one.instrument_id for one in instruments}
-    if symbol not in numbers:
-        raise wrong(f"there is no instrument {symbol!r}", there_are(numbers, symbol))
+    instrument_id = Names(engine.directory()).instrument(symbol).instrument_id
     if not state:
         raise no_day(day, days)
     engine.restore(state)
-    return begun, numbers[symbol]
+    return begun, instrument_id
 
 
 def _rows(

@@ -21,6 +21,7 @@ from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.reports import REPORTS, Selection, order_selection, period, rows
 from oms.history.safe_text import date_text
 from oms.history.store import Store, is_older
+from oms.messages.second_symbol import second_id
 
 FAULTS_SHOWN: Final = 5
 _NAMED: Final = {"account": "account", "instrument": "symbol"}  # option: its column
@@ -244,9 +245,12 @@ def _number_of(store: Store, kind: str, name: str | None) -> int:
     column = _NAMED[kind]
     query = f"SELECT {kind}_id FROM {kind}s WHERE {column} = ?"  # noqa: S608 - two words of ours
     found = store.db.execute(query, (name,)).fetchone()
-    if found is None:
-        raise wrong(f"there is no {kind} {name!r}", _known_names(store, kind, name))
-    return int(found[0])
+    if found is not None:
+        return int(found[0])
+    users = (user for (user,) in store.db.execute("SELECT user_name FROM sessions"))
+    if kind == "instrument" and (instrument_id := second_id(name, users)):
+        return instrument_id
+    raise wrong(f"there is no {kind} {name!r}", _known_names(store, kind, name))
 
 
 def _known_names(store: Store, kind: str, wanted: str = "") -> str:
