@@ -15,7 +15,7 @@ import msgspec
 
 from oms.replay import databento, databento_levels, level_tables, lobster_book, other_forms
 from oms.replay.converted import Converted
-from oms.replay.frames import TIME_COLUMNS, Frame, frame_table, is_frame, zone_of
+from oms.replay.frames import Frame, frame_table, is_frame, zone_of
 from oms.replay.layout import cells_of
 from oms.replay.level_orders import QUEUE_MODELS
 from oms.replay.lobster import Messages
@@ -81,10 +81,12 @@ def convert_file(
         lines = head.decode(encoding, "replace").splitlines(keepends=True)
         other_forms.refuse_text(lines, name)
         if header := find_header(lines):
-            first = _first_row(lines, header)
-            if _has_levels(header.names) or is_order(first):
+            rows = _first_rows(lines, header)
+            if options.trades is not None and set(header.names) < level_tables.OWN_COLUMNS:
+                _text_table(file, name).require(sorted(level_tables.OWN_COLUMNS), "add the columns")
+            if _has_levels(header.names) or any(map(is_order, rows)):
                 table = _with_bar(_text_table(file, name), file, bar)
-                time = next((first[one] for one in TIME_COLUMNS if one in first), None)
+                time = rows[0].get("time") if rows else None
                 converted = _convert_table(table, symbol, options, bar)
                 return msgspec.structs.replace(converted, time_zone=zone_of_time(time))
             if "order_id" not in header.names:
@@ -106,10 +108,10 @@ def _has_levels(names: Sequence[str]) -> bool:
     return databento_levels.has_columns(names) or level_tables.has_columns(names)
 
 
-def _first_row(lines: Sequence[str], header: Header) -> dict[str, str]:
-    """The cells of the first line below the header, by column."""
-    rows = (cells_of(line, header.separator) for line in lines[header.lines :])
-    return dict(zip(header.names, next(filter(None, rows), []), strict=False))
+def _first_rows(lines: Sequence[str], header: Header) -> list[dict[str, str]]:
+    """The cells of the first lines below the header, by column."""
+    rows = (cells_of(line, header.separator) for line in lines[header.lines :][:HEAD_LINES])
+    return [dict(zip(header.names, row, strict=False)) for row in rows if row]
 
 
 def _convert_table(table: Table, symbol: str | None, options: Options, bar: Bar) -> Converted:

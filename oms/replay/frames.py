@@ -15,7 +15,7 @@ from oms.replay.table import Block, Column, Table, column_name
 from oms.replay.zones import zone_of_time
 
 BLOCK: Final = 1 << 16  # rows
-TIME_COLUMNS: Final = ("time", "timestamp", "ts_event")
+_TIME_COLUMNS: Final = ("time", "timestamp", "ts_event")
 
 
 class DataFrame(Protocol):
@@ -49,7 +49,7 @@ def frame_table(frame: Frame, name: str) -> Table:
 def zone_of(frame: Frame) -> str:
     """The name of the time zone of the first time in a frame that has been read."""
     columns = dict(_named_columns(frame))
-    times = next(columns[name] for name in TIME_COLUMNS if name in columns)
+    times = next(columns[name] for name in _TIME_COLUMNS if name in columns)
     return zone_of_time(next(iter(times), None) if isinstance(times, Iterable) else None)
 
 

@@ -19,6 +19,7 @@ from oms.replay.refusal import DO, printed, refusal
 SEPARATORS: Final = (",", ";", "\t", "|", " ")
 EXTRA_COLUMNS_MAX: Final = 1  # after the six: the market participant
 LEVEL_COLUMNS: Final = 4  # in LOBSTER's orderbook files: price and size of both sides
+_TITLE_CELLS_MAX: Final = 2
 _WITH_MESSAGES: Final = (
     "use the matching message file, which has `message` in its name, and give this file with "
     "orderbook= or --orderbook"
@@ -102,7 +103,9 @@ def _header_lines(rows: list[list[str]]) -> int:
 
 def _header(head: list[list[str]]) -> list[str]:
     """The last line before the numbers that can name the columns; []: none."""
-    return next((row for row in reversed(head) if len(row) >= len(COLUMNS)), [])
+    # A spreadsheet pads a title with empty cells.
+    wide = [row for row in head if len(row) >= len(COLUMNS)]
+    return next((row for row in reversed(wide) if sum(map(bool, row)) > _TITLE_CELLS_MAX), [])
 
 
 def _names(header: list[str]) -> list[str]:

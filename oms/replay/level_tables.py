@@ -24,6 +24,7 @@ from oms.replay.table import Block, OneSymbol, Table
 
 # Feeds that combine their updates send them every 100 ms, or every second at the slowest.
 FEED: Final = Feed(update_within_ns=NS, has_stale_levels=True)
+OWN_COLUMNS: Final = frozenset({"time", "side", "price", "size"})
 _BOOK_SIDES: Final = {"bid": 1, "ask": -1}
 _RESTING_SIDES: Final = {"buy": -1, "sell": 1, "unknown": 0}  # by the side of the aggressor
 _TRUTHS: Final = {"true": 1, "false": 0, "1": 1, "0": 0}
@@ -35,7 +36,7 @@ _PRICE_RATIO_MAX: Final = 2  # between the trades and the book of one instrument
 def has_columns(columns: Sequence[str]) -> bool:
     """Whether the columns are those of level updates, or of a user's own trades."""
     names = set(columns)
-    is_own = {"time", "side", "price", "size"} <= names and not names & {"order_id", "type"}
+    is_own = names >= OWN_COLUMNS and not names & {"order_id", "type"}
     return is_own or "is_snapshot" in names
 
 

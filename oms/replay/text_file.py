@@ -19,6 +19,7 @@ from oms.replay.refusal import MEND, refusal
 
 BLOCK_CHARACTERS: Final = 1 << 22
 HEAD_LINES: Final = 50  # from which the layout is found
+_NUL_SHARE_MIN: Final = 16  # In UTF-16, at least one of so many bytes is zero.
 _POINT_ZERO: Final = re.compile(r"""\.0(?=[,;\t| "\n]|$)""")  # whole numbers in a table with gaps
 _MARKS: Final = {  # the longer first, because they begin alike
     codecs.BOM_UTF32_LE: "utf-32",
@@ -38,6 +39,8 @@ def encoding_of(head: bytes) -> str | None:
     even, odd = head[::2].count(0), head[1::2].count(0)
     if even and odd:
         return None
+    if (even + odd) * _NUL_SHARE_MIN < len(head):  # A damaged cell is reported with its line.
+        return "utf-8-sig"
     return "utf-16-be" if even else "utf-16-le"
 
 

@@ -23,7 +23,7 @@ _TEXT_WIDTH: Final = 40  # A block with a longer cell is split line by line.
 _NUMBERS: Final = re.compile(r"price|size|amount|(bid|ask)_(px|sz)_\d+")
 _TIMES: Final = re.compile(r"time|(local_)?timestamp|ts_event|ts_recv")
 _NAME: Final = re.compile(r"[a-z_][\w.\[\]]*")
-_NAMES_MIN: Final = 4
+_NAMES_MIN: Final = 3
 _DECIMAL_COMMA: Final = re.compile(r"\d,(\d{1,2}|\d{4,})(?!\d)|(?<!\d)0,\d")
 
 

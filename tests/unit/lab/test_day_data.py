@@ -316,3 +316,22 @@ def test_commands_accept_aapl_for_a_saved_log(saved_log, words):
         command, cwd=saved_log.parent, capture_output=True, text=True, check=False
     )
     assert (done.returncode, "100.1" in done.stdout) == (0, True), done.stderr
+
+
+def test_a_title_above_a_lobster_file_is_ignored(tmp_path):
+    day = lobster(tmp_path, "Report,,,,,\nExported,2024-01-02,,,,\n,,,,,\n" + BOOK + END)
+    until(day, 1)
+    assert day.best == (1_000_000, 1_001_000)
+
+
+@pytest.mark.parametrize(
+    ("frame", "old", "new", "said"),
+    [
+        (QUEUE, "bid", "b\0id", r"line 2, column side is 'b\x00id'"),
+        (QUEUE.drop(columns="side"), "", "", "these columns are missing: side"),
+        (orders(), "new", "add", "line 2, column type is 'add', not one of new, reduce"),
+    ],
+)
+def test_a_damaged_table_names_the_cause(tmp_path, frame, old, new, said):
+    (tmp_path / "day.csv").write_text(frame.to_csv(index=False).replace(old, new, 1))
+    assert said in refusal(tmp_path / "day.csv", trades=None if "type" in frame else SALE)

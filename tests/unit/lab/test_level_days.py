@@ -27,7 +27,7 @@ def played(day):
 
 
 @pytest.mark.parametrize(
-    ("queue", "filled"), [("cautious", {0}), ("proportional", set(range(1, 40))), ("hopeful", {40})]
+    ("queue", "filled"), [("cautious", {0}), ("proportional", {19, 20, 21}), ("hopeful", {40})]
 )
 def test_the_queue_model_decides_how_much_a_resting_order_fills(tmp_path, queue, filled):
     falls = [f"{2_000 + at} false bid 100 {200 - 10 * at}" for at in range(1, 7)]

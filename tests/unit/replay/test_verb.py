@@ -69,7 +69,10 @@ def test_an_order_that_is_entered_twice_is_worth_a_line(
     later = "later messages apply to the second order"
     assert capsys.readouterr().out.splitlines()[-2:] == [
         f"recording   order 7 was entered twice (2 duplicate IDs in total); {later}",
-        "recording   timestamps that go backward: 1; check that the file is sorted",
+        (
+            "recording   timestamps that go backward: 1; these messages are delayed by up to 1 s, "
+            "so check that the data is sorted"
+        ),
     ]
 
 
