@@ -42,6 +42,7 @@ ROLES: Final = [
     Change(
         "officer of all", "an officer controls the accounts of other participants", "roles.pxd",
         "state.accounts[account_id].participant_id != state.users[user_id].participant_id", "0",
+        "state.accounts[account_id].participant_id != state.users[user_id].participant_id",
     ),
     Change(
         "officer loosens", "an officer can loosen a control", "roles.pxd",
