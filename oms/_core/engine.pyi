@@ -96,8 +96,11 @@ class Engine:
         From any thread; 2 MiB at a time, each no longer than a copy of it. Not in the oracle.
         """
 
-    def restore(self, data: bytes) -> None:
-        """Replace the state. Raises: ValueError when it is no sound snapshot of a known version."""
+    def restore(self, data: bytes, *, is_short_lived: bool = False) -> None:
+        """Replace the state. Raises: ValueError when it is no sound snapshot of a known version.
+
+        With `is_short_lived`, the memory starts without large pages, which take long to clear.
+        """
 
     def directory(self) -> Directory: ...
     def account(self, account_id: int) -> AccountView | None: ...
@@ -173,6 +176,7 @@ class Seat:
         """
 
     strategies: tuple[Strategy, ...]  # one for each instrument
+    aliases: dict[str, int]  # the instrument id of each second symbol
     failure: Exception | None  # If it is set, steps and commands raise it.
     @property
     def rejected(self) -> int: ...
@@ -223,6 +227,8 @@ class Strategy:
     def rejected(self) -> int: ...
     @property
     def first_rejection(self) -> str: ...
+    @property
+    def self_trades(self) -> int: ...
     def step(
         self, seconds: float = 0, ms: float = 0, ns: SupportsIndex = 0, until: str | None = None
     ) -> bool: ...
@@ -256,7 +262,7 @@ class Strategy:
 STRATEGY_WORDS: Final[dict[str, dict[str, int]]]  # the codes of `side`, `tif` and `until`
 
 class StrategyCall(IntEnum):
-    """What compiled code asks of the C function at `strategy_call_address` (strategy.pxi)."""
+    """What compiled code asks of the C function at `strategy_call_address`."""
 
     CALL_STEP = 0
     CALL_TIME = 1
@@ -279,6 +285,7 @@ class StrategyCall(IntEnum):
     CALL_COUNT = 18
     CALL_INSTRUMENT = 19
     CALL_WORD = 20
+    CALL_SELF_TRADES = 21
 
 def strategy_call_address() -> int: ...
 def not_whole(name: str, shown: str) -> str:

@@ -49,6 +49,7 @@ include "steps.pxi"
 include "play.pxi"
 include "seat.pxi"
 include "strategy.pxi"
+include "strategy_calls.pxi"
 
 
 cdef inline bint is_work_pending(State* state) noexcept:
@@ -201,15 +202,19 @@ cdef class Engine:
         with nogil:
             join_pages(&busy)
 
-    def restore(self, bytes data not None):
+    def restore(self, bytes data not None, *, bint is_short_lived=False):
         """Replace the state. Raises: ValueError when it is not a sound snapshot."""
         cdef State fresh
         cdef const uint64_t* words = <const uint64_t*>PyBytes_AS_STRING(data)
         cdef uint64_t size = <uint64_t>PyBytes_GET_SIZE(data)
         cdef uint64_t version = version_of(words, size)
         cdef uint32_t rule_version
+        cdef bint is_read
         state_clear(&fresh)
-        if not read_snapshot(&fresh, words, size):
+        avoid_huge_pages(is_short_lived)
+        is_read = read_snapshot(&fresh, words, size)
+        avoid_huge_pages(False)
+        if not is_read:
             rule_version = fresh.numbers.rule_version
             state_close(&fresh)
             if rule_version and not has_rules(rule_version):

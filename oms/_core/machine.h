@@ -182,11 +182,20 @@ static inline void quorate_zero_128(void *target)
 #endif
 #define QUORATE_HUGE_FROM (2u << 20)
 
+static int quorate_avoids_huge;
+
+/* Clearing a large page takes longer than a short-lived engine gains from it. The caller holds the
+ * interpreter's lock until it has reset this. */
+static inline void quorate_avoid_huge(int is_avoided)
+{
+    quorate_avoids_huge = is_avoided;
+}
+
 /* Ask for large pages; 4 KiB pages work, too. */
 __attribute__((unused)) static void quorate_want_huge(void *pages, size_t bytes)
 {
 #ifdef MADV_HUGEPAGE
-    if (bytes >= QUORATE_HUGE_FROM)
+    if (bytes >= QUORATE_HUGE_FROM && !quorate_avoids_huge)
         (void)madvise(pages, bytes, MADV_HUGEPAGE);
 #else
     (void)pages;

@@ -11,6 +11,7 @@ cdef enum:
     PLAYED_EACH = 4
     PLAYED_SESSIONS = SESSIONS_MAX * IDENTITY_FACTOR + 1
     NAME_BYTES = 64
+    STEPS_PREFETCHED = 16  # the distance from the next step to the one that is fetched ahead
 
 # The most that an order may have left after the entry of that time (oms/lab/tape.py). The order is
 # found by the first of these that it has: client order id, user_ref_num, the place in the tape of
@@ -49,7 +50,8 @@ cdef class Tape:
     cdef public object noted  # a bytearray for marks of all that recorded orders lose, or None
     cdef public uint64_t at, end
     cdef readonly bytes forms  # if there are any, `entries` has steps (steps.pxi)
-    cdef StepEntry expanded  # the entry of the step at `at`
+    cdef StepEntry expanded  # the entry of the step that ends at `expanded_end`
+    cdef uint64_t expanded_end
     cdef readonly bytearray other_best
     cdef bytearray other_prices  # the last bid and ask of each instrument
 
@@ -123,8 +125,14 @@ cdef class Tape:
         return INT64_MAX if header == NULL else header.timestamp_ns
 
 
-cdef const BatchHeader* next_entry(Tape tape) except? NULL:
+cdef inline const BatchHeader* next_entry(Tape tape) except? NULL:
     """The next entry; NULL: no more. Raises: ValueError when it is not whole."""
+    if tape.expanded_end == tape.at + sizeof(Step) and tape.at < tape.end:
+        return &tape.expanded.header
+    return read_entry(tape)
+
+
+cdef const BatchHeader* read_entry(Tape tape) except? NULL:
     cdef uint64_t left = <uint64_t>tape.data.len - min(tape.at, <uint64_t>tape.data.len)
     cdef const BatchHeader* header = <const BatchHeader*>(<const uint8_t*>tape.data.buf + tape.at)
     if left == 0 or tape.at >= tape.end:
@@ -132,7 +140,10 @@ cdef const BatchHeader* next_entry(Tape tape) except? NULL:
     if PyBytes_GET_SIZE(tape.forms):
         if left < sizeof(Step):
             raise ValueError(f"the step at byte {tape.at:,} is incomplete")
+        if left > STEPS_PREFETCHED * sizeof(Step):
+            prefetch(<const Step*>header + STEPS_PREFETCHED)
         expand_step(<const Step*>header, tape.forms, &tape.expanded)
+        tape.expanded_end = tape.at + sizeof(Step)
         return &tape.expanded.header
     if left < BATCH_HEADER_BYTES or header.marker != BATCH_MARKER or left < size_of(header):
         raise ValueError(f"the entry at byte {tape.at:,} is incomplete")
@@ -168,6 +179,7 @@ cdef int finish_step(State* state, Tape tape) except -1:
     cdef Mark mark
     cdef int found = 0
     tape.at += sizeof(Step)
+    tape.expanded_end = 0
     if step.flags & STEP_MARKED:
         memset(&mark, 0, sizeof(Mark))
         mark.session_id = tape.expanded.record.session_id
@@ -177,16 +189,20 @@ cdef int finish_step(State* state, Tape tape) except -1:
 
 
 cdef int play_entry(State* state, Tape tape, const BatchHeader* header, bint is_recorded) except -1:
-    """Apply a copy of an entry. Returns PLAYED_OWN if a session taken over has events."""
+    """Apply an entry. Returns PLAYED_OWN if a session taken over has events.
+
+    The entry is changed. It is copied first if it goes to the log or lies in the tape's buffer.
+    """
     cdef uint64_t size = size_of(header), i
     cdef Py_ssize_t end = PyByteArray_GET_SIZE(tape.log) if tape.has_log else 0
-    cdef BatchHeader* entry
+    cdef BatchHeader* entry = <BatchHeader*>header
     cdef const EventRecord* event
     cdef int found = 0
     cdef list older = None
-    PyByteArray_Resize(tape.log, end + <Py_ssize_t>size)
-    entry = <BatchHeader*>(PyByteArray_AS_STRING(tape.log) + end)
-    memcpy(entry, header, size)
+    if tape.has_log or (is_recorded and header != &tape.expanded.header):
+        PyByteArray_Resize(tape.log, end + <Py_ssize_t>size)
+        entry = <BatchHeader*>(PyByteArray_AS_STRING(tape.log) + end)
+        memcpy(entry, header, size)
     entry.reserved[0] = max(entry.reserved[0], state.numbers.applied_index + 1)
     if is_recorded:
         older = look_at_records(state, tape, entry)
@@ -368,9 +384,20 @@ cdef int look_at_other_best(State* state, Tape tape) except -1:
     return found
 
 
-cdef int64_t best_of_others(
+cdef inline int64_t best_of_others(
     const State* state, Tape tape, uint32_t instrument_id, uint32_t side
-) noexcept:
+) noexcept nogil:
+    cdef uint32_t level = state.instruments[instrument_id].book.ladders[side].best
+    if level == 0:
+        return 0
+    if not tape.is_own[state.pool.orders[state.levels.levels[level].head].session_id]:
+        return state.levels.levels[level].price
+    return best_behind_own(state, tape, instrument_id, side)
+
+
+cdef int64_t best_behind_own(
+    const State* state, Tape tape, uint32_t instrument_id, uint32_t side
+) noexcept nogil:
     cdef LevelWalk walk
     cdef uint32_t level, slot
     level_start(&walk, &state.levels, &state.instruments[instrument_id].book.ladders[side])

@@ -6,6 +6,7 @@ a delay in each direction, so nothing can be seen too early. A recorded entry go
 with the same time. This file never decides anything about an order.
 """
 
+from cpython.bytearray cimport PyByteArray_FromStringAndSize
 from cpython.exc cimport PyErr_CheckSignals
 from libc.stdlib cimport realloc
 
@@ -41,7 +42,7 @@ cdef struct CommandEntry:
 # oms/lab/seat.py has the same two rows for numpy, and oms/lab/backtest.py describes them.
 cdef struct SentOrder:
     int64_t id, sent_ns, time_ns, instrument_id, side, price, qty, tif, post_only
-    int64_t filled, state, ended_ns, reason, order_id, cancel_ns
+    int64_t filled, state, ended_ns, reason, order_id, cancel_ns, kept_qty, reduced_to
 
 cdef struct OwnFill:
     int64_t time_ns, id, instrument_id, side, price, qty, fee, is_passive, match_id
@@ -81,10 +82,11 @@ cdef class Seat:
     cdef uint64_t arrived  # The bytes of `commands` that have been applied.
     cdef int wake_on, woken, steps_after_end
     cdef bint has_log, is_open_ended
-    cdef readonly int64_t rejected
+    cdef readonly int64_t rejected, self_trades
     cdef readonly tuple first_rejection
     cdef public object failure
     cdef public tuple strategies
+    cdef public dict aliases  # The instrument id of each second symbol.
 
     def __cinit__(
         self, Engine engine not None, Tape tape not None, Clock clock not None, host,
@@ -101,7 +103,7 @@ cdef class Seat:
         self.signed.session_id, self.signed.conn_epoch = session_id, session.conn_epoch
         self.signed.client_seq, self.signed.not_after_ns = session.client_seq, INT64_MAX
         self.signed.policy = policy
-        self.strategies = ()
+        self.strategies, self.aliases = (), {}
         tape.seat = self
 
     def __dealloc__(self):
@@ -113,10 +115,10 @@ cdef class Seat:
         free(self.best.data)
 
     def orders(self):
-        return bytearray(_bytes_of(self.sent.data, <Py_ssize_t>self.sent.size))
+        return PyByteArray_FromStringAndSize(<char*>self.sent.data, self.sent.size)
 
     def fills(self):
-        return bytearray(_bytes_of(self.own_fills.data, <Py_ssize_t>self.own_fills.size))
+        return PyByteArray_FromStringAndSize(<char*>self.own_fills.data, self.own_fills.size)
 
     @property
     def next_ns(self):
@@ -298,6 +300,8 @@ cdef int add_fill(Seat seat, const EventRecord* event) except -1:
     fill.price, fill.qty = event.price, event.qty
     fill.match_id, fill.fee = <int64_t>event.cl_ord_id[0], <int64_t>event.cl_ord_id[1]
     fill.is_passive = event.reason == LIQUIDITY_ADDED or event.reason == LIQUIDITY_HIDDEN
+    if seat.own_fills.size > sizeof(OwnFill) and (fill - 1).match_id == fill.match_id:
+        seat.self_trades += 1
     seat.woken |= WAKE_FILL
     return add_print(seat, event, event.user_ref_num)
 
@@ -315,6 +319,7 @@ cdef void remove_fill(Seat seat, const EventRecord* event) noexcept:
         order = sent_order(seat, fills[i].id)
         if order != NULL:
             order.filled -= fills[i].qty
+    seat.self_trades -= seat.own_fills.size == (kept + 2) * sizeof(OwnFill)
     seat.own_fills.size = kept * sizeof(OwnFill)
 
 
@@ -384,18 +389,49 @@ cdef int send_cancel(Seat seat, SentOrder* order) except -1:
     return 0
 
 
+cdef int send_reduction(Seat seat, SentOrder* order, int64_t qty) except -1:
+    """Reduce an order to an open quantity. It keeps its place in the queue."""
+    add_command(seat, COMMAND_CANCEL_ORDER, order.id).order_qty = <uint32_t>(order.filled + qty)
+    order.reduced_to = order.filled + qty
+    return 0
+
+
 cdef int send_cancels(Seat seat, uint32_t instrument_id) except -1:
-    """Cancel the orders of an instrument, and drop ended orders from `open_ids`."""
+    """Cancel the orders of an instrument."""
+    cdef SentOrder* order
+    cdef uint64_t i
+    for i in range(count_open(seat)):
+        order = sent_order(seat, (<int64_t*>seat.open_ids.data)[i])
+        if order.instrument_id == instrument_id:
+            send_cancel(seat, order)
+    return 0
+
+
+cdef int cancel_crossed_quotes(
+    Seat seat, uint32_t instrument_id, int64_t side, int64_t price
+) except -1:
+    """Cancel the orders of `keep` with which an order of this side and price could trade."""
+    cdef SentOrder* order
+    cdef uint64_t i
+    for i in range(count_open(seat)):
+        order = sent_order(seat, (<int64_t*>seat.open_ids.data)[i])
+        if (
+            order.kept_qty and order.side != side and order.instrument_id == instrument_id
+            and side * (price - order.price) >= 0
+        ):
+            send_cancel(seat, order)
+    return 0
+
+
+cdef uint64_t count_open(Seat seat) noexcept:
+    """Drop the ended orders from `open_ids`, and return the number of the others."""
     cdef int64_t* ids = <int64_t*>seat.open_ids.data
     cdef uint64_t i, kept = 0
     for i in range(seat.open_ids.size // sizeof(int64_t)):
         ids[kept] = ids[i]
         kept += sent_order(seat, ids[i]).state <= SENT_OPEN
     seat.open_ids.size = kept * sizeof(int64_t)
-    for i in range(kept):
-        if sent_order(seat, ids[i]).instrument_id == instrument_id:
-            send_cancel(seat, sent_order(seat, ids[i]))
-    return 0
+    return kept
 
 
 cdef OrderRecord* add_command(Seat seat, uint8_t kind, int64_t id) except NULL:

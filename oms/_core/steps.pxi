@@ -6,7 +6,6 @@ entry with one command, and has the few fields in which its own entry differs fr
 
 cdef enum:
     FORM_BYTES = BATCH_HEADER_BYTES + COMMAND_BYTES
-    STEP_NAME_DIGITS = 14  # of a client order id
 
 cdef struct Step:
     int64_t time_ns
@@ -38,17 +37,33 @@ cdef int expand_step(const Step* step, bytes forms, StepEntry* entry) except -1:
         entry.record.price, entry.record.order_qty = step.price, step.qty
         entry.record.user_ref_num = step.user_ref_num
     if step.flags & STEP_NAMED:
-        write_last_digits(step.detail, <uint8_t*>entry.record.cl_ord_id)
+        write_last_digits(step.detail, <uint64_t*>entry.record.cl_ord_id)
     return 0
 
 
-cdef inline void write_last_digits(uint64_t number, uint8_t* text) noexcept nogil:
-    """Write the last STEP_NAME_DIGITS digits of a number, without leading zeros."""
-    cdef uint8_t digits[STEP_NAME_DIGITS]
-    cdef int first = STEP_NAME_DIGITS
-    number %= <uint64_t>100_000_000_000_000
-    while number or first == STEP_NAME_DIGITS:
-        first -= 1
-        digits[first] = <uint8_t>(c"0" + number % 10)
-        number //= 10
-    memcpy(text, &digits[first], STEP_NAME_DIGITS - first)
+cdef inline void write_last_digits(uint64_t number, uint64_t* text) noexcept nogil:
+    """Write the last 14 digits of a number, without leading zeros, into two words of zeros."""
+    cdef uint64_t zeros = <uint64_t>0x3030303030303030
+    cdef uint64_t low = eight_digits(number % <uint64_t>100_000_000)
+    cdef uint64_t high = number // <uint64_t>100_000_000 % 1_000_000
+    cdef uint32_t skipped  # The bits of the leading zeros.
+    if high == 0:
+        skipped = lowest_bit(low | <uint64_t>1 << 56) & 56
+        text[0] = (low + zeros) >> skipped
+        return
+    high = eight_digits(high)
+    skipped = lowest_bit(high) & 56
+    text[0] = (high + zeros) >> skipped | (low + zeros) << (64 - skipped)
+    text[1] |= (low + zeros) >> skipped
+
+
+cdef inline uint64_t eight_digits(uint64_t number) noexcept nogil:
+    """The digits of a number below 10 ** 8, one in each byte, the first in the lowest byte.
+
+    The number is split into halves three times. Each product divides all parts at once.
+    """
+    cdef uint64_t fours = number // 10_000 | number % 10_000 << 32
+    cdef uint64_t hundreds = fours * 10_486 >> 20 & <uint64_t>0x0000007F0000007F
+    cdef uint64_t twos = hundreds | (fours - 100 * hundreds) << 16
+    cdef uint64_t tens = twos * 103 >> 10 & <uint64_t>0x000F000F000F000F
+    return tens | (twos - 10 * tens) << 8

@@ -1,27 +1,17 @@
 """`Strategy`: what a strategy sees of one instrument of a recorded day, and how it trades.
 
 Included by engine.pyx. Python calls the methods, and numba calls `call_strategy`
-(oms/lab/compiled.py). Both go through the same functions, which check the arguments and convert
+(strategy_calls.pxi). Both go through the same functions, which check the arguments and convert
 between ticks and the engine's prices. seat.pxi has the state that all instruments share.
 """
 
 from cpython.long cimport PyLong_AsLongLongAndOverflow
 from cpython.number cimport PyIndex_Check, PyNumber_Index
-from cpython.unicode cimport PyUnicode_FromKindAndData
 from libc.math cimport NAN, llround
 
 cdef enum:
     DEPTH_MAX = 10000
     STEP_S_MAX = 1000000000
-
-cpdef enum StrategyCall:
-    CALL_STEP, CALL_TIME, CALL_BID, CALL_ASK, CALL_MID, CALL_TICK, CALL_POSITION, CALL_CASH
-    CALL_REJECTED, CALL_DEPTH, CALL_PRINTS, CALL_LEFT, CALL_AHEAD, CALL_ORDER, CALL_MARKET_ORDER
-    CALL_CANCEL, CALL_CANCEL_ALL, CALL_KEEP, CALL_COUNT, CALL_INSTRUMENT, CALL_WORD
-
-cdef union Result:
-    int64_t whole
-    double real
 
 # The words that an argument accepts, by the name of the argument.
 STRATEGY_WORDS = {
@@ -56,6 +46,7 @@ cdef class Strategy:
         cash: The change of the account's cash in the currency, after fees, for all instruments.
         rejected: The number of orders that the venue has rejected, for all instruments.
         first_rejection: The first rejected order with the reason, or an empty string.
+        self_trades: The number of trades between two of your own orders, for all instruments.
     """
 
     cdef Seat seat
@@ -131,6 +122,10 @@ cdef class Strategy:
     @property
     def first_rejection(self):
         return self.seat.host.describe_first_rejection()
+
+    @property
+    def self_trades(self):
+        return self.seat.self_trades
 
     @property
     def symbols(self):
@@ -230,14 +225,17 @@ cdef class Strategy:
     def keep(self, order, side, price, qty):
         """Keep one DAY order at a price: leave it alone if it is there, and otherwise replace it.
 
-        An open order with the same side and price keeps its place in the queue and its remaining
-        quantity. Any other open order is canceled, and a new order is sent.
+        An open order with the same side and price is left alone while `qty` stays the same, even
+        after a partial fill. A new `qty` becomes its open quantity: a reduction keeps the place in
+        the queue, and an increase replaces the order. Any other open order is replaced.
+
+        Before a new order is sent, the orders of `keep` that it would trade with are canceled.
 
         Args:
             order: The id that the last call returned, or 0 or None for no order.
             side: "BUY" or "SELL".
             price: The limit price in ticks.
-            qty: The quantity of a new order. With 0, the order is canceled and none is sent.
+            qty: The quantity. With 0, the order is canceled and none is sent.
 
         Returns:
             The id of the order that is now kept, or 0 if `qty` is 0.
@@ -322,13 +320,13 @@ cdef int take_step(Strategy view, double real_ns, int64_t whole_ns, int wake_on)
     return step_seat(view.seat, max(duration_ns, 1) if total_ns else 0, wake_on)
 
 
-cdef inline int64_t in_ticks(Strategy view, int64_t price, uint32_t side) noexcept:
+cdef inline int64_t in_ticks(Strategy view, int64_t price, uint32_t side) noexcept nogil:
     """Convert a price of the book. One between two ticks is rounded away from the market."""
     cdef uint32_t tick_size = <uint32_t>view.tick_size
     return <uint32_t>(price + (tick_size - 1 if side == BOOK_ASKS else 0)) // tick_size
 
 
-cdef inline int64_t best_ticks(Strategy view, uint32_t side) noexcept:
+cdef inline int64_t best_ticks(Strategy view, uint32_t side) noexcept nogil:
     cdef int64_t price = best_of_others(view.seat.state, view.seat.tape, view.instrument_id, side)
     return in_ticks(view, price, side)
 
@@ -342,7 +340,7 @@ cdef double mid_ticks(Strategy view) noexcept:
     return <double>last / view.tick_size if last else NAN
 
 
-cdef inline int64_t position_of(Strategy view) noexcept:
+cdef inline int64_t position_of(Strategy view) noexcept nogil:
     cdef const State* state = view.seat.state
     cdef uint32_t slot = position_find(&state.positions, view.seat.account_id, view.instrument_id)
     return state.positions.positions[slot].qty if slot else 0
@@ -456,10 +454,29 @@ cdef int64_t keep_order(
         if (
             order.state <= SENT_OPEN and order.cancel_ns == 0 and order.price == price
             and order.side == side and order.instrument_id == view.instrument_id
+            and resize_kept(view.seat, order, qty)
         ):
             return id
         send_cancel(view.seat, order)
-    return send_order(view.seat, view.instrument_id, side, price, qty, TIF_DAY, False)
+    cancel_crossed_quotes(view.seat, view.instrument_id, side, price)
+    id = send_order(view.seat, view.instrument_id, side, price, qty, TIF_DAY, False)
+    sent_order(view.seat, id).kept_qty = qty
+    return id
+
+
+cdef bint resize_kept(Seat seat, SentOrder* order, int64_t qty) except -1:
+    """Give an order the quantity of `keep`. Returns False if it must be replaced for that."""
+    cdef int64_t left
+    if qty != (order.kept_qty or order.qty):
+        left = left_of(seat, order)
+        if order.reduced_to:  # The reduction may still be on its way.
+            left = min(left, order.reduced_to - order.filled)
+        if qty > left:
+            return False
+        if qty < left:
+            send_reduction(seat, order, qty)
+    order.kept_qty = qty
+    return True
 
 
 cdef inline int64_t checked_price(Strategy view, int64_t ticks) except -1:
@@ -479,8 +496,10 @@ cdef inline int64_t checked_qty(int64_t qty) except -1:
 
 cdef int64_t place_of_symbol(Strategy view, str symbol) except -1:
     cdef int64_t place
+    cdef Strategy one
     for place in range(len(view.seat.strategies)):
-        if (<Strategy>view.seat.strategies[place]).symbol == symbol:
+        one = view.seat.strategies[place]
+        if one.symbol == symbol or one.instrument_id == view.seat.aliases.get(symbol):
             return place
     raise KeyError(f"there is no instrument {symbol!r}: the day has {', '.join(view.symbols)}")
 
@@ -489,74 +508,3 @@ cdef object instrument_at(Strategy view, int64_t place):
     if not 0 <= place < len(view.seat.strategies):
         raise IndexError(f"there is no instrument {place}: the day has {', '.join(view.symbols)}")
     return view.seat.strategies[place]
-
-
-def strategy_call_address():
-    return <size_t>&call_strategy
-
-
-cdef int64_t call_strategy(
-    void* handle, int64_t call, int64_t a, int64_t b, int64_t c, int64_t d, int64_t e
-) except 0x7FFFFFFFFFFFFFFF with gil:
-    """Carry out a call of compiled code. Floats are passed and returned as their bits."""
-    cdef Strategy view = <Strategy>handle
-    cdef Result value
-    if call == CALL_STEP:
-        value.whole = a
-        return take_step(view, value.real, b, <int>c)
-    elif call == CALL_TIME:
-        return view.seat.clock.now_ns + view.seat.back_ns
-    elif call == CALL_BID:
-        return best_ticks(view, BOOK_BIDS)
-    elif call == CALL_ASK:
-        return best_ticks(view, BOOK_ASKS)
-    elif call == CALL_POSITION:
-        return position_of(view) - view.first_position
-    elif call == CALL_REJECTED:
-        return view.seat.rejected
-    elif call == CALL_MID:
-        value.real = mid_ticks(view)
-    elif call == CALL_TICK:
-        value.real = view.tick
-    elif call == CALL_CASH:
-        value.real = (balance_in(view) - view.first_cash) / view.money_scale
-    elif call == CALL_DEPTH:
-        fill_depth(view, a)
-        return <int64_t><size_t>view.cells
-    elif call == CALL_PRINTS:
-        return copy_prints(view, a != 0, <Print*><size_t>b)
-    elif call == CALL_LEFT:
-        return left_by_id(view, a)
-    elif call == CALL_AHEAD:
-        return ahead_by_id(view, a)
-    elif call == CALL_ORDER or call == CALL_MARKET_ORDER:
-        b = checked_price(view, b) if call == CALL_ORDER else 0
-        return send_order(view.seat, view.instrument_id, a, b, checked_qty(c), d, e != 0)
-    elif call == CALL_CANCEL:
-        return cancel_by_id(view, a)
-    elif call == CALL_CANCEL_ALL:
-        return send_cancels(view.seat, view.instrument_id)
-    elif call == CALL_KEEP:
-        return keep_order(view, a, b, c, d)
-    elif call == CALL_COUNT:
-        return len(view.seat.strategies)
-    else:
-        return look_up(view, call, a, b, c, d)
-    return value.whole
-
-
-cdef int64_t look_up(
-    Strategy view, int64_t call, int64_t number, int64_t kind, int64_t address, int64_t length
-) except? -1:
-    """Find an instrument by its place, or the meaning of a string of compiled code.
-
-    For a string, `number` is the place of the argument in STRATEGY_WORDS, or -1 for a symbol.
-    """
-    if call == CALL_INSTRUMENT:
-        found = instrument_at(view, number)
-        return <int64_t><size_t><void*>found
-    word = PyUnicode_FromKindAndData(<int>kind, <const void*><size_t>address, length)
-    if number < 0:
-        return place_of_symbol(view, word)
-    name = list(STRATEGY_WORDS)[number]
-    return word_of(word, name, STRATEGY_WORDS[name])

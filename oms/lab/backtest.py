@@ -7,7 +7,7 @@ not the run keeps a log. The day that was forked never changes.
 # ruff: noqa: SLF001 - These functions are parts of `RecordedDay`.
 
 import inspect
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 StrategyFunction = Callable[..., object]  # type: ignore[explicit-any]  # It has any parameters.
 
 ORDER_STATES: Final = ("under way", "open", "filled", "canceled", "rejected")  # by `state`
+TERMS_OF_THE_DAY: Final = ("latency_ms", "maker_bps", "taker_bps", "queue")
 REST_STEP_S: Final = 10  # The rest of a day is played in such steps after the strategy returns.
 
 # The day whose backtest is running in this thread, and the fork that is being played.
@@ -47,6 +48,7 @@ class Record:
     fills: npt.NDArray[np.void]  # FILL; `side` is 1 or -1.
     # ORDER. `sent_ns` is on the strategy's clock, `time_ns` and `cancel_ns` are the arrivals of the
     # order and its cancel, the price of a market order is 0, and `reason` is a `RejectReason`.
+    # `kept_qty` is the last quantity given to `keep`, and `reduced_to` the total after a reduction.
     orders: npt.NDArray[np.void]
 
     @property
@@ -55,6 +57,20 @@ class Record:
             self.orders["state"] == ORDER_STATES.index("rejected")
         ]
         return rows
+
+
+def refuse_terms_of_the_day(strategy: StrategyFunction, names: Iterable[str]) -> None:
+    """Raise TypeError for a parameter that was meant for `Market.day`."""
+    for name in names:
+        if name not in TERMS_OF_THE_DAY:
+            continue
+        try:
+            inspect.signature(strategy).bind_partial(**{name: None})
+        except TypeError:
+            raise TypeError(
+                f"the strategy has no parameter {name}, and a backtest or sweep cannot change the "
+                f"terms of its day: load one day for each value with Market.day(..., {name}=value)"
+            ) from None
 
 
 def play_backtest(

@@ -1,8 +1,9 @@
 """Lets a strategy that is compiled with `numba.njit` use a `Strategy` as Python code does.
 
 Imported when numba first meets a `Strategy`, and never otherwise. Every attribute and method
-becomes a call of `call_strategy` in oms/_core/strategy.pxi, which checks the values and raises the
-same errors as in Python. Only the types of arguments are checked here, during the compilation.
+becomes a call of `call_strategy` in oms/_core/strategy_calls.pxi, which checks the values and
+raises the same errors as in Python. Only the types of arguments are checked here, during the
+compilation. numba passes a `TypeError` on as it is, but would bury a `TypingError` in its own text.
 """
 
 # The functions receive numba's types and return implementations, so annotations would mislead.
@@ -15,7 +16,6 @@ import numpy as np
 from llvmlite import binding, ir
 from numba import carray, types
 from numba.core import cgutils
-from numba.core.errors import TypingError
 from numba.extending import (
     NativeValue,
     intrinsic,
@@ -94,7 +94,7 @@ def _require_integers(*, may_be_none=(), **arguments):
             if isinstance(found, types.NoneType):
                 continue
         if not isinstance(found, int | types.Integer):
-            raise TypingError(not_whole(name, f"a value of type {found}"))
+            raise TypeError(not_whole(name, f"a value of type {found}"))
 
 
 def _or_zero(value):
@@ -122,7 +122,7 @@ def _compile_code(s, place, word):
         if code is not None:
             return lambda s, place, word: code
     if not isinstance(word, types.StringLiteral | types.UnicodeType):
-        raise TypingError(f"side, tif and until must be strings, not values of type {word}")
+        raise TypeError(f"side, tif, until and symbols must be strings, not values of type {word}")
     call = int(StrategyCall.CALL_WORD)
 
     def look_up(s, place, word):
@@ -147,6 +147,7 @@ _add_attribute("bid", StrategyCall.CALL_BID)
 _add_attribute("ask", StrategyCall.CALL_ASK)
 _add_attribute("position", StrategyCall.CALL_POSITION)
 _add_attribute("rejected", StrategyCall.CALL_REJECTED)
+_add_attribute("self_trades", StrategyCall.CALL_SELF_TRADES)
 _add_attribute("mid", StrategyCall.CALL_MID, is_float=True)
 _add_attribute("tick", StrategyCall.CALL_TICK, is_float=True)
 _add_attribute("cash", StrategyCall.CALL_CASH, is_float=True)
@@ -155,6 +156,9 @@ _add_attribute("cash", StrategyCall.CALL_CASH, is_float=True)
 @overload_method(StrategyType, "step", prefer_literal=True)
 def _step(s, seconds=0, ms=0, ns=0, until=None):
     _require_integers(ns=ns)
+    for name, given in {"seconds": seconds, "ms": ms}.items():
+        if not isinstance(given, int | types.Omitted | types.Number | types.Optional):
+            raise TypeError(f"{name} must be a number, not a value of type {given}")
     call = int(StrategyCall.CALL_STEP)
 
     def step(s, seconds=0, ms=0, ns=0, until=None):

@@ -5,6 +5,7 @@ valued at the midpoint of the recording without the agent. The agent cannot move
 """
 
 from abc import ABC, abstractmethod
+from numbers import Real
 from pathlib import Path
 from typing import Final, Generic, TypeVar
 
@@ -41,8 +42,8 @@ class TradingEnv(gymnasium.Env[Observation, Action], ABC, Generic[Action]):
     Each episode plays its own fork of the day, from a random time that the seed determines. Pass
     `options={"start": seconds}` to `reset` to start that long after the first possible time.
 
-    The reward of a step is the change of `profit`. Each `info` has `profit`, `position`, `time_ns`
-    and `rejected`, which is the number of rejected orders.
+    The reward of a step is the change of `profit`. Each `info` has `profit`, `position`, `time_ns`,
+    and the counts `rejected` and `self_trades` of the `Strategy`.
 
     Args:
         day: The result of `Market.day`, with its latency and fees, or a file for `Market.day`. The
@@ -119,12 +120,14 @@ class TradingEnv(gymnasium.Env[Observation, Action], ABC, Generic[Action]):
         self, *, seed: int | None = None, options: Info | None = None
     ) -> tuple[Observation, Info]:
         """Start an episode, and return the first observation and the `info`."""
+        if unknown := [name for name in options or {} if name != "start"]:
+            raise ValueError(f"reset has no option {unknown[0]!r}: the only option is 'start'")
         super().reset(seed=seed)
         latest_ns, start = self._episodes.latest_ns, (options or {}).get("start")
         if start is None:
             offset_ns = int(self.np_random.integers(latest_ns + 1))
-        elif isinstance(start, int | float) and 0 <= start * _NS <= latest_ns:
-            offset_ns = round(start * _NS)
+        elif isinstance(start, Real) and 0 <= float(start) * _NS <= latest_ns:
+            offset_ns = round(float(start) * _NS)
         else:
             raise ValueError(f"start must be 0 to {latest_ns // _NS} seconds, not {start!r}")
         self.s = self._episodes.begin(offset_ns)
@@ -150,7 +153,7 @@ class TradingEnv(gymnasium.Env[Observation, Action], ABC, Generic[Action]):
         s = self.s
         return {
             "profit": self.profit, "position": s.position, "time_ns": s.time_ns,
-            "rejected": s.rejected,
+            "rejected": s.rejected, "self_trades": s.self_trades,
         }  # fmt: skip
 
 
@@ -178,6 +181,8 @@ class MarketMakingEnv(TradingEnv[npt.NDArray[np.int64]]):
     ) -> None:  # fmt: skip
         if not 1 <= qty <= position_max:
             raise ValueError(f"qty must be 1 to position_max ({position_max}), not {qty}")
+        if distances < 1:
+            raise ValueError(f"distances must be at least 1, not {distances}")
         super().__init__(day, step_ms=step_ms, episode_seconds=episode_seconds)
         self.action_space = gymnasium.spaces.MultiDiscrete([distances + 1] * 2)
         self.observation_space = gymnasium.spaces.Box(-1, 1, (_MARKET_FEATURES + 1,))

@@ -17,7 +17,9 @@ from oms.messages.event_records import place_of
 
 _FILL: Final = np.dtype([
     (name, "<i8")
-    for name in ("time_ns", "id", "instrument_id", "side", "price", "qty", "fee", "is_passive")
+    for name in (
+        "time_ns", "id", "instrument_id", "side", "price", "qty", "fee", "is_passive", "match_id",
+    )
 ])  # fmt: skip
 _ORDER: Final = np.dtype([
     (name, "<i8")
@@ -49,7 +51,8 @@ def fills_in(events: Rows) -> Rows:
     fills["time_ns"], fills["id"] = executions["timestamp_ns"], executions["user_ref_num"]
     for name in ("instrument_id", "price", "qty"):
         fills[name] = executions[name]
-    fills["fee"] = executions.view("<i8")[place_of("fee") // 8 :: EVENT_BYTES // 8]
+    for name in ("fee", "match_id"):
+        fills[name] = executions.view("<i8")[place_of(name) // 8 :: EVENT_BYTES // 8]
     fills["side"] = np.where(executions["side"] == Side.BUY, 1, -1)
     fills["is_passive"] = np.isin(executions["reason"], (Liquidity.ADDED, Liquidity.HIDDEN))
     return fills

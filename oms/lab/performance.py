@@ -36,8 +36,8 @@ class Summary:
         profit: The profit after fees. Positions are valued at the last midpoint of the recording
             without the strategy.
         fees: The fees paid. Rebates count as negative fees.
-        turnover: The value of all fills, purchases and sales alike.
-        fills: The number of fills.
+        turnover: The value of the fills, purchases and sales alike, without self-trades.
+        fills: The number of fills. A self-trade has two.
         orders: The number of orders, including rejected ones.
         rejected: The number of rejected orders.
         position: The final position, negative if it is short. With several instruments, it is the
@@ -51,6 +51,8 @@ class Summary:
             basis points of their value. A negative value shows adverse selection. Fills in the last
             second are left out, and the value is NaN if no fill remains.
         markout_10s_bps: The gain after ten seconds, measured like `markout_1s_bps`.
+        self_trades: The number of trades between two of your own orders. They are left out of
+            `turnover`, `passive_share` and the markouts, but their fees count.
     """
 
     profit: float
@@ -65,6 +67,7 @@ class Summary:
     passive_share: float
     markout_1s_bps: float
     markout_10s_bps: float
+    self_trades: int
 
 
 class Priced(NamedTuple):
@@ -75,6 +78,7 @@ class Priced(NamedTuple):
     units: Units
     times_ns: Nanoseconds
     midpoints: Floats
+    end_ns: int  # of its recording
 
     def midpoints_at(self, times_ns: Nanoseconds) -> Floats:
         """The first midpoint also applies before its time. Without any midpoint, all are 0."""
@@ -99,21 +103,26 @@ class Performance:
         changes = [fills["time_ns"], *(one.times_ns for one, _ in self._traded())]
         times_ns = np.concatenate([*changes, [self.end_ns]])
         profits = self.profits(np.sort(times_ns[times_ns <= self.end_ns], kind="stable"))
-        held = [one.units.quantity(_signed(own).cumsum()) for one, own in self._traded()]
+        with_others = fills[~is_self_trade(fills)]
+        held = [
+            one.units.quantity((_signed(own) * ~is_self_trade(own)).cumsum())
+            for one, own in self._traded()
+        ]
         short, long = (self._markout_bps(seconds) for seconds in MARKOUT_SECONDS)
         return Summary(
             profit=float(profits[-1]),
             fees=money(float(fills["fee"].sum())),
-            turnover=money(float(_values(fills).sum())),
+            turnover=money(float(_values(with_others).sum())),
             fills=len(fills),
             orders=len(self.orders),
             rejected=int((self.orders["state"] == REJECTED).sum()),
             position=max((float(one[-1]) for one in held), key=abs, default=0.0),
             largest_position=max((float(np.abs(one).max()) for one in held), default=0.0),
             drawdown=float((np.maximum.accumulate(np.maximum(profits, 0)) - profits).max()),
-            passive_share=float(fills["is_passive"].mean()) if len(fills) else math.nan,
+            passive_share=float(with_others["is_passive"].mean()) if len(with_others) else math.nan,
             markout_1s_bps=short,
             markout_10s_bps=long,
+            self_trades=(len(fills) - len(with_others)) // 2,
         )
 
     def profits(self, times_ns: Nanoseconds) -> Floats:
@@ -153,6 +162,7 @@ class Performance:
             "is_passive": fills["is_passive"] != 0,
             "mid": self._prices(fills, self._midpoints_after(0)),
             **markouts,
+            "is_self_trade": is_self_trade(fills),
         })  # fmt: skip
 
     def orders_table(self) -> Table:
@@ -207,15 +217,17 @@ class Performance:
         return _sums_at(fills, -fills["side"] * _values(fills) - fills["fee"], times_ns)
 
     def _midpoints_after(self, seconds: int) -> Floats:
-        """For each fill, the midpoint so much later. It is NaN after the end."""
+        """For each fill, the midpoint so much later. A later one is NaN after the end."""
         times_ns, found = self.fills["time_ns"] + seconds * _NS, np.full(len(self.fills), np.nan)
         for one in self.instruments:
-            is_own = (self.fills["instrument_id"] == one.instrument_id) & (times_ns <= self.end_ns)
+            end_ns = min(self.end_ns, one.end_ns) if seconds else self.end_ns
+            is_own = (self.fills["instrument_id"] == one.instrument_id) & (times_ns <= end_ns)
             found[is_own] = one.midpoints_at(times_ns[is_own])
         return found
 
     def _markouts(self, seconds: int) -> Floats:
         found: Floats = self.fills["side"] * (self._midpoints_after(seconds) - self.fills["price"])
+        found[is_self_trade(self.fills)] = np.nan
         return found
 
     def _markout_bps(self, seconds: int) -> float:
@@ -224,6 +236,15 @@ class Performance:
         if not is_known.any():
             return math.nan
         return float(_BPS * gains[is_known].sum() / _values(self.fills)[is_known].sum())
+
+
+def is_self_trade(fills: Rows) -> npt.NDArray[np.bool_]:
+    """For each fill, whether the other side of its trade is among the fills, where it is next."""
+    is_pair = fills["match_id"][1:] == fills["match_id"][:-1]
+    found = np.zeros(len(fills), np.bool_)
+    found[1:] |= is_pair
+    found[:-1] |= is_pair
+    return found
 
 
 def _signed(fills: Rows) -> Floats:

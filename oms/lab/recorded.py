@@ -20,14 +20,15 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.agreement import warn_if_poor
 from oms.lab.awake import awake
-from oms.lab.backtest import RUNNING, StrategyFunction, play_backtest
+from oms.lab.backtest import RUNNING, StrategyFunction, play_backtest, refuse_terms_of_the_day
 from oms.lab.day_report import Report, attach_run, report_of
 from oms.lab.day_venue import DayInstrument
 from oms.lab.market import Market, read_latency
 from oms.lab.past import clock
 from oms.lab.run import Run
-from oms.lab.run_of import run_of_events, run_of_record
+from oms.lab.run_of import run_of_events, run_of_record, warn_about_fills
 from oms.lab.seat import SeatHost
+from oms.lab.timeline import timelines_of
 from oms.lab.trader import Trader
 from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import Venue
@@ -88,6 +89,7 @@ class RecordedDay(Market):
         self.units = units
         self.agreements = undisturbed.agreements
         self._undisturbed = undisturbed
+        self._timelines = timelines_of(tape, len(instruments), undisturbed.end_ns)
         venue.tape = tape
         self._use_venue(venue)
 
@@ -138,12 +140,13 @@ class RecordedDay(Market):
             **parameters: The keyword arguments to pass to the strategy.
 
         Returns:
-            The result of the run. A `BacktestWarning` is issued if orders were rejected or changed
-            the market.
+            The result of the run. A `BacktestWarning` is issued if orders were rejected, changed
+            the market, traded with each other, or were filled at an outdated price.
 
         Raises:
             CommandRejected: The strategy used 20 seconds of CPU time without a step.
         """
+        refuse_terms_of_the_day(strategy, parameters)
         record = play_backtest(self, strategy, parameters, log=log)
         return run_of_record(record, strategy, parameters)
 
@@ -172,9 +175,12 @@ class RecordedDay(Market):
 
         Raises:
             ValueError: A parameter has no values, or `workers` is less than 1.
+            TypeError: A parameter is an option of `Market.day`, such as `latency_ms`, and the
+                strategy does not take it.
         """
         from oms.lab.sweep import sweep  # noqa: PLC0415 - it imports the modules for processes
 
+        refuse_terms_of_the_day(strategy, grid)
         return sweep(self, strategy, grid, workers=workers, progress=progress)
 
     def result(self) -> Run:
@@ -183,7 +189,9 @@ class RecordedDay(Market):
         Returns:
             The result up to the current simulated time, for all users that you have logged in.
         """
-        return run_of_events(self, self.report(), keeps_day=True)
+        run = run_of_events(self, self._report(), keeps_day=True)
+        warn_about_fills(self)
+        return run
 
     def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
         """Log in and return the direct interface, with which you advance this day step by step.
@@ -276,14 +284,15 @@ class RecordedDay(Market):
         except DayOver:
             pass
         except Exception as error:
-            error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self.report()}")
+            error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self._report()}")
             raise
         finally:
             self._venue.before_wait = None
         while not self.is_over:
             self.sleep(HOUR_S)
-        report = self.report()
+        report = self._report()
         attach_run(report, run_of_events(self, copy(report), keeps_day=False))
+        warn_about_fills(self)
         return report
 
     def _end_if_over(self) -> None:
@@ -317,7 +326,13 @@ class RecordedDay(Market):
         """Compute the result of the backtest.
 
         Returns:
-            The report up to the current simulated time, for all users that you have logged in.
+            The report up to the current simulated time, for all users that you have logged in. A
+            `BacktestWarning` is issued for self-trades and for fills at an outdated price.
         """
-        warn_if_poor(self.agreements, stacklevel=2)
+        report = self._report()
+        warn_about_fills(self)
+        return report
+
+    def _report(self) -> Report:
+        warn_if_poor(self.agreements, stacklevel=3)
         return report_of(self._venue, self._undisturbed, self.instruments, self.units)

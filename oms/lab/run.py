@@ -103,8 +103,10 @@ class Run:
         """One row for each fill.
 
         The columns are `time`, `id` (of the order), `symbol`, `side`, `price`, `qty`, `fee`,
-        `is_passive`, `mid`, `markout_1s` and `markout_10s`. A markout is the gain for each unit at
-        the midpoint so much later. It is NaN if the recording ends before that time.
+        `is_passive`, `mid`, `markout_1s`, `markout_10s` and `is_self_trade`. `mid` is the midpoint
+        of the recording without the strategy at the time of the fill. A markout is the gain for
+        each unit at that midpoint so much later. It is NaN for a self-trade, and if the recording
+        of the instrument ends before that time.
         """
         return self._performance.fills_table()
 

@@ -11,9 +11,11 @@ from oms.admin.samples import GUEST
 from oms.lab.agreement import poor_agreement, warn_if_poor
 from oms.lab.backtest import Record, StrategyFunction
 from oms.lab.day_report import Report, different_in, report_of, strategy_warnings
+from oms.lab.doubtful_fills import fill_warnings
 from oms.lab.own_events import fills_in, orders_in, own_events
 from oms.lab.performance import Performance, Priced
 from oms.lab.run import Run
+from oms.lab.tape import Rows
 from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
 
@@ -38,8 +40,7 @@ def run_of_record(
         report = report_of(day._venue, day._undisturbed, day.instruments, day.units)
     run = Run(
         lambda: performance_of(record), lambda: record.day, report,
-        warnings=report.warnings if report else warnings_of(record), name=name,
-        parameters=parameters, user=record.user,
+        warnings=warnings_of(record, report), name=name, parameters=parameters, user=record.user,
     )  # fmt: skip
     warn_if_poor(record.day.agreements, stacklevel=_CALLER)
     for text in run.warnings[len(poor_agreement(record.day.agreements)) :]:
@@ -49,19 +50,37 @@ def run_of_record(
 
 def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run:
     """The run of all users that the program has logged in, up to now."""
-    venue, instruments = day._venue, priced_instruments(day)
-    sessions, zone = venue.engine.directory().sessions, day.config.time_zone
-    events = own_events(venue.events.records(), day._tape, len(sessions), day._undisturbed.start_ns)
-    numbers = [one.instrument_id for one in instruments]
-    events = events[np.isin(events["instrument_id"], numbers) | (events["kind"] == _REJECTED)]
+    instruments, events, zone = priced_instruments(day), _events_of(day), day.config.time_zone
     span = _span(
         day, instruments, day._undisturbed.start_ns, [int(events["timestamp_ns"].max(initial=0))]
     )
     return Run(
         lambda: Performance(fills_in(events), orders_in(events), instruments, *span, zone),
-        (lambda: day) if keeps_day else weakref.ref(day), report, warnings=report.warnings,
-        name="backtest", parameters={}, user=GUEST,
+        (lambda: day) if keeps_day else weakref.ref(day), report,
+        warnings=(*report.warnings, *_fill_warnings_in(day, events)), name="backtest",
+        parameters={}, user=GUEST,
     )  # fmt: skip
+
+
+def warn_about_fills(day: "RecordedDay") -> None:
+    """Issue the warnings about the fills of all users that the program has logged in."""
+    for text in _fill_warnings_in(day, _events_of(day)):
+        warnings.warn(text, BacktestWarning, stacklevel=_CALLER)
+
+
+def _events_of(day: "RecordedDay") -> Rows:
+    venue = day._venue
+    sessions = venue.engine.directory().sessions
+    events = own_events(venue.events.records(), day._tape, len(sessions), day._undisturbed.start_ns)
+    numbers = [one.instrument_id for one in day.instruments]
+    found: Rows = events[np.isin(events["instrument_id"], numbers) | (events["kind"] == _REJECTED)]
+    return found
+
+
+def _fill_warnings_in(day: "RecordedDay", events: Rows) -> list[str]:
+    """Only a halt needs the orders, which take long to collect."""
+    has_halts = any(one.resumed_ns for one in day._timelines.values())
+    return fill_warnings(day, fills_in(events), orders_in(events if has_halts else events[:0]))
 
 
 def performance_of(record: Record) -> Performance:
@@ -71,13 +90,16 @@ def performance_of(record: Record) -> Performance:
     return Performance(record.fills, record.orders, instruments, *span, day.config.time_zone)
 
 
-def warnings_of(record: Record) -> tuple[str, ...]:
-    """The warnings of a run that may have no log."""
+def warnings_of(record: Record, report: Report | None = None) -> tuple[str, ...]:
+    """The warnings of a run. One without a log has no report."""
     day, rejections = record.day, record.rejections
+    about_fills = fill_warnings(day, record.fills, record.orders)
+    if report is not None:
+        return (*report.warnings, *about_fills)
     reason = RejectReason(rejections["reason"][0]).name if len(rejections) else ""
     different = different_in(day._venue, day._undisturbed, day.instruments)
     own = strategy_warnings(len(rejections), reason, (), different)
-    return (*poor_agreement(day.agreements), *own)
+    return (*poor_agreement(day.agreements), *own, *about_fills)
 
 
 def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:
@@ -85,7 +107,8 @@ def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:
     for one in day.instruments:
         times_ns = np.ascontiguousarray(day._undisturbed.best(one.instrument_id)["time_ns"])
         midpoints = day._undisturbed.midpoints(one.instrument_id, times_ns)
-        found.append(Priced(one.instrument_id, one.symbol, day.units, times_ns, midpoints))
+        end_ns = day._timelines[one.instrument_id].end_ns
+        found.append(Priced(one.instrument_id, one.symbol, day.units, times_ns, midpoints, end_ns))
     return tuple(found)
 
 

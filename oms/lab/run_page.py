@@ -29,6 +29,7 @@ _WARNING_STYLE: Final = (
 def figures(summary: Summary) -> list[tuple[str, str]]:
     """The summary as pairs of a label and a text."""
     markouts = summary.markout_1s_bps, summary.markout_10s_bps
+    passive = "none" if math.isnan(summary.passive_share) else f"{summary.passive_share:.0%}"
     short, long = ("none" if math.isnan(one) else f"{one:+.2f} bps" for one in markouts)
     return [
         ("profit", _money_text(summary.profit)),
@@ -39,7 +40,7 @@ def figures(summary: Summary) -> list[tuple[str, str]]:
         ("largest position", f"{summary.largest_position:,.12g}"),
         ("orders", f"{summary.orders:,}"),
         ("fills", f"{summary.fills:,}"),
-        ("passive fills", f"{summary.passive_share:.0%}" if summary.fills else "none"),
+        ("passive fills", passive),
         ("markout after 1 s", short),
         ("markout after 10 s", long),
     ]

@@ -26,7 +26,8 @@ ORDER: Final = np.dtype(  # `SentOrder` of oms/_core/seat.pxi
         (name, "<i8")
         for name in (
             "id", "sent_ns", "time_ns", "instrument_id", "side", "price", "qty", "tif", "post_only",
-            "filled", "state", "ended_ns", "reason", "order_id", "cancel_ns",
+            "filled", "state", "ended_ns", "reason", "order_id", "cancel_ns", "kept_qty",
+            "reduced_to",
         )
     ]
 )  # fmt: skip
@@ -78,6 +79,7 @@ class SeatHost(Member):
             back_ns=latency.back_ns, has_log=has_log,
         )  # fmt: skip
         self.seat.strategies = tuple(self._strategy_in(*pair) for pair in instruments)
+        self.seat.aliases = venue.broker.aliases if venue.broker else {}
         venue.strategy_host = self
         if not has_log:
             venue.stop_logging()

@@ -37,6 +37,10 @@ class Times(NamedTuple):
             for us in (self.ns // 1_000).tolist()
         ]
 
+    def column(self) -> Column:
+        """A list without any time would have no type, so an array takes its place."""
+        return self.datetimes() if self.ns.any() else self.in_utc().astype("datetime64[us]")
+
     def in_utc(self) -> npt.NDArray[np.datetime64]:
         return np.where(self.ns == 0, _NO_TIME, self.ns).view("datetime64[ns]")
 
@@ -45,17 +49,17 @@ class Table(dict[str, Column]):
     """A result of a backtest, as a dictionary of columns of equal length.
 
     `pandas.DataFrame(table)` and `polars.DataFrame(table)` load it, with times in microseconds.
-    `to_pandas` and `to_polars` keep the nanoseconds, and the column types of an empty table.
+    `to_pandas` and `to_polars` keep the nanoseconds, and the time zone of an empty column.
 
-    A column of times is a list of `datetime` objects in the time zone of the recording. The columns
-    of numbers and texts are NumPy arrays.
+    A column of times is a list of `datetime` objects in the time zone of the recording. One that
+    has no time at all is a NumPy array without a zone. The columns of numbers and texts are NumPy
+    arrays.
     """
 
     def __init__(self, columns: Mapping[str, Column | Times]) -> None:
         self._times = {name: one for name, one in columns.items() if isinstance(one, Times)}
         super().__init__(
-            (name, one.datetimes() if isinstance(one, Times) else one)
-            for name, one in columns.items()
+            (name, one.column() if isinstance(one, Times) else one) for name, one in columns.items()
         )
 
     def to_pandas(self) -> "pd.DataFrame":
@@ -111,4 +115,5 @@ class Table(dict[str, Column]):
 def _cell_text(value: object) -> str:
     if isinstance(value, float):
         return f"{value:.10g}"
-    return "" if value is None else str(value)
+    is_missing = value is None or (isinstance(value, np.datetime64) and np.isnat(value))
+    return "" if is_missing else str(value)

@@ -168,7 +168,7 @@ class Venue(Clock):
     def fork(self) -> "Venue":
         """A copy that continues from here, without connections."""
         fork = Venue(self.now_ns, self.events.copy())
-        fork.engine.restore(self.engine.snapshot())
+        fork.engine.restore(self.engine.snapshot(), is_short_lived=True)
         fork.log += self.log
         fork.before, fork.has_log = self.before, self.has_log
         fork.moments = self.moments.copy()

@@ -26,6 +26,7 @@ cdef extern from "machine.h" nogil:
     int64_t rated "quorate_rated"(int64_t rate, int64_t amount, int64_t* carry) noexcept
     void widen "quorate_widen"(wide* sum, int64_t value) noexcept
     wide converted "quorate_converted"(wide value, int64_t rate) noexcept
+    void avoid_huge_pages "quorate_avoid_huge"(bint is_avoided) noexcept
     void* take_pages "quorate_take"(size_t size) noexcept
     void release_pages "quorate_release"(void* pages, size_t size) noexcept
     void* stretch_pages "quorate_stretch"(void* pages, size_t before, size_t size) noexcept

@@ -115,3 +115,13 @@ def test_invalid_arguments(small):
     env.reset()
     with pytest.raises(ValueError, match="action"):
         env.step(3)
+
+
+def test_reset_accepts_any_number_as_its_start_and_no_other_option():
+    env = MarketMakingEnv(episode_seconds=1)
+    times = [env.reset(options={"start": one})[1]["time_ns"] for one in (3, np.int32(3), 3.0)]
+    assert len(set(times)) == 1
+    with pytest.raises(ValueError, match="reset has no option 'strat'"):
+        env.reset(options={"strat": 3})
+    with pytest.raises(ValueError, match="distances must be at least 1"):
+        MarketMakingEnv(distances=0)

@@ -8,7 +8,7 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.client import PriceUnits
 from oms.config import SettingsError
-from oms.lab import Market, recorded
+from oms.lab import BacktestWarning, Market, recorded
 from oms.lab.read_day import MADE_UP
 from oms.lab.steps import SESSION_ID, STEP
 from oms.messages.enums import EventKind
@@ -106,7 +106,8 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
         if draw.random() < 0.2:
             next(program, None)
             taken += 1
-    report = market.report()
+    with pytest.warns(BacktestWarning, match="traded with each other"):
+        report = market.report()
     assert report.gave_way > 0
     assert report.fills > 5
     assert taken > 50
@@ -301,3 +302,17 @@ def test_the_report_shows_a_trip_with_its_figures():
     assert trip.endswith(": fills 4, limit 4")
     assert f"Warning: {trip}." in str(report)
     assert report.first_reject_reason == "DAY_LIMIT"
+
+
+def test_the_last_14_digits_of_a_recorded_id_become_its_client_order_id(tmp_path):
+    draw = random.Random(1)
+    ids = {0, *(10**power + step for power in range(1, 19) for step in (-1, 0, 1))}
+    ids |= {draw.randrange(10**power) for power in range(1, 19) for _ in range(20)}
+    path = tmp_path / "ids.csv"
+    path.write_text("".join(f"34200,1,{one},1,1000000,1\n" for one in sorted(ids)))
+    day = Market.day(path)
+    day.sleep(10)
+    events = day._venue.events.open()
+    accepted = [unpack_event(events, offset) for offset in range(0, len(events), EVENT_BYTES)]
+    found = [one.cl_ord_id for one in accepted if one.kind == EventKind.ORDER_ACCEPTED]
+    assert [one.rstrip(b"\0") for one in found] == [b"%d" % (one % 10**14) for one in sorted(ids)]

@@ -90,6 +90,7 @@ def test_the_summary_with_fees_and_a_short_position(run):
         "fills": 2,
         "orders": 3,
         "rejected": 0,
+        "self_trades": 0,
         "position": -100,
         "largest_position": 200,
         "drawdown": 4 + 200 * 0.09,
@@ -108,6 +109,7 @@ def test_the_fills_and_the_orders(run):
         "id": [1, 2], "symbol": ["ACME", "ACME"], "side": ["SELL", "BUY"], "price": [100, 100.02],
         "qty": [200, 100], "fee": [4, -1.0002], "is_passive": [False, True],
         "mid": [100.05, 100.05], "markout_1s": [-0.05, 0.03], "markout_10s": [-0.05, -0.01],
+        "is_self_trade": [False, False],
     }  # fmt: skip
     assert seconds(orders["time"]) == [1.5, 9.5, 9.5]
     assert seconds(orders["ended"]) == [1.5, 10, 12.5]
@@ -289,3 +291,13 @@ def test_the_report_of_play_stays_a_small_value(tmp_path):
     assert report.run.summary.fills == 2
     with pytest.raises(InvalidArgument, match="no longer exists"):
         report.run.why(1)
+
+
+def test_a_column_without_any_time_has_the_type_of_times():
+    run = Market.day().backtest(lambda s: s.buy(1, 1), log=False)
+    for table, name in ((run.fills, "time"), (run.orders, "ended")):
+        assert pl.DataFrame(table).schema[name] == pl.Datetime("us")
+        assert pl.Null not in pl.DataFrame(table).dtypes
+        assert pd.DataFrame(table)[name].dtype.kind == "M"
+    assert pl.DataFrame(run.fills).schema["side"] == pl.String
+    assert "NaT" not in repr(run.orders)

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from oms.errors import CommandRejected, InvalidArgument
-from oms.lab import Market, recorded
+from oms.lab import BacktestWarning, Market, recorded
 from oms.lab.backtest import ORDER_STATES, play_backtest, record_of
 from tests.unit.lab.strategy_days import (
     ASK,
@@ -82,13 +82,13 @@ def test_a_step_ends_at_the_chosen_event_or_at_its_time(tmp_path):
     assert step(until="fill") == (False, 100_000)
 
 
-def test_keep_replaces_an_order_only_when_its_price_changes(tmp_path):
+def test_keep_replaces_an_order_when_its_price_changes(tmp_path):
     day = small_day(tmp_path, latency_ms=5)
     s = day.strategy()
     first = s.keep(None, "BUY", BID, 10)
     assert s.keep(first, "BUY", BID, 10) == first, "it is under way"
     s.step(1)
-    assert s.keep(first, "BUY", BID, 99) == first
+    assert s.keep(first, "BUY", BID, 10) == first
     second = s.keep(first, "BUY", BID - 1, 10)
     s.cancel(second)
     third = s.keep(second, "BUY", BID - 1, 10)
@@ -187,7 +187,8 @@ def test_a_backtest_can_be_repeated_and_needs_no_log(tmp_path):
     assert logged.day.digest() == bare.day.digest()
     assert logged.fills.tolist() == bare.fills.tolist()
     assert logged.orders.tolist() == bare.orders.tolist()
-    assert logged.day.report().fills == len(logged.fills) > 50
+    with pytest.warns(BacktestWarning, match="traded with each other"):
+        assert logged.day.report().fills == len(logged.fills) > 50
     logged.day.save(tmp_path / "day.log")
     assert Market.open(tmp_path / "day.log").digest() == logged.day.digest()
 
@@ -312,3 +313,38 @@ def test_several_instruments_share_the_clock_and_the_account(tmp_path):
     assert [s.left(one) for one in resting] == [1, 0]
     assert s.step(until="best")
     assert two.bid == 5_000
+
+
+def test_the_second_symbol_selects_the_first_instrument(tmp_path):
+    s = small_day(tmp_path).strategy()
+    assert s["AAPL"] is s["TEST"] is s
+    assert s.symbols == ("TEST",)
+    with pytest.raises(KeyError, match="there is no instrument 'AAPL'"):
+        small_day(tmp_path, symbol="TEST").strategy()["AAPL"]
+
+
+@pytest.mark.parametrize("latency_ms", [0, 5])
+def test_a_strategy_in_a_saved_log_begins_at_the_first_price(tmp_path, latency_ms):
+    small_day(tmp_path).backtest(lambda s: s.step(1)).day.save(tmp_path / "day.log")
+    s = Market.day(tmp_path / "day.log", latency_ms=latency_ms).strategy()
+    assert s.bid * s.tick == 100
+
+
+def test_only_a_sale_beyond_the_position_is_a_short_sale(tmp_path):
+    def strategy(s):
+        s.buy(ASK, 50)
+        s.sell(ASK + 1, 50)
+        s.sell(ASK + 1, 1)
+
+    run = small_day(tmp_path).backtest(strategy)
+    assert [str(run.why(one)).split()[0] for one in (2, 3)] == ["SELL", "SELL_SHORT"]
+
+
+@pytest.mark.parametrize("name", ["latency_ms", "maker_bps", "taker_bps", "queue"])
+def test_an_option_of_the_day_is_refused_unless_the_strategy_takes_it(tmp_path, name):
+    day, seen = small_day(tmp_path), []
+    for run in (day.backtest, day.sweep):
+        with pytest.raises(TypeError, match=rf"Market\.day\(\.\.\., {name}=value\)"):
+            run(lambda s: s.step(1), **{name: [1, 2]})
+    day.sweep(lambda _s, **given: seen.append(given[name]), workers=1, **{name: [1, 2]})
+    assert seen == [1, 2]

@@ -28,6 +28,7 @@ class ThroughClient:
         self.symbol, self.end_ns = day.instruments[0].symbol, end_ns
         self.feed = day.market_data(self.symbol)
         self.orders, self.canceled, self.fills, self.position = [None], set(), [], 0
+        self.kept, self.totals = {}, {}  # the quantity given to `keep`, and that after a reduction
 
     def step(self, ms):
         self.time_ns += ms * MS
@@ -59,6 +60,18 @@ class ThroughClient:
         order = self.orders[number]
         return order.order_qty - order.cum_qty if number and order.is_open else 0
 
+    def resize(self, number, qty):
+        order = self.orders[number]
+        if qty != self.kept[number]:
+            left = min(self.left(number), self.totals.get(number, order.order_qty) - order.cum_qty)
+            if qty > left:
+                return False
+            if qty < left:
+                self.totals[number] = order.cum_qty + qty
+                self.client.cancel(order, self.totals[number])
+        self.kept[number] = qty
+        return True
+
     def enter(self, side, price, qty, tif="DAY", *, post_only=False):
         limit = None if price is None else PriceUnits(price * TICK)
         terms = Terms(is_post_only=post_only)
@@ -83,10 +96,20 @@ class ThroughClient:
     def keep(self, number, side, price, qty):
         order = self.orders[number]
         is_open = qty and self.left(number) and number not in self.canceled
-        if is_open and (order.side.name, order.price) == (side, price * TICK):
+        is_there = is_open and (order.side.name, order.price) == (side, price * TICK)
+        if is_there and self.resize(number, qty):
             return number
         self.cancel(number)
-        return self.enter(side, price, qty) if qty else 0
+        if not qty:
+            return 0
+        sign = 1 if side == "BUY" else -1
+        for other in self.kept:
+            quote = self.orders[other]
+            if quote.side.name != side and sign * (price * TICK - int(quote.price)) >= 0:
+                self.cancel(other)
+        number = self.enter(side, price, qty)
+        self.kept[number] = qty
+        return number
 
 
 @pytest.mark.parametrize(("seed", "latency_ms"), [(1, 0), (2, 0.2), (3, (20, 30)), (4, (0, 45))])

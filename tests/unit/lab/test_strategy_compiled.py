@@ -6,7 +6,6 @@ from math import ceil, floor
 
 import numba
 import pytest
-from numba.core.errors import TypingError
 
 from oms.lab import Market
 from oms.lab.backtest import play_backtest
@@ -33,6 +32,7 @@ def looks_at_everything(s):
                 bids, bid_sizes, _, _ = one.depth(2)
                 seen.append(one.mid * one.tick + one.cash + bids[1] + bid_sizes.sum())
                 seen.append(one.time_ns % 1_000_000 + one.rejected + one.ahead(order) + 0.0)
+                seen.append(one.self_trades + 0.0)
                 for row in one.trades():
                     seen.append(row["side"] * row["price"] * row["qty"] + 0.0)  # noqa: PERF401
                 seen.append(one.fills()["qty"].sum() + 0.0)
@@ -67,9 +67,25 @@ def test_compiled_code_raises_the_errors_of_python(tmp_path):
         keep(s, "bid", 10_000)
     with pytest.raises(ValueError, match="price must be 1 to"):
         keep(s, "BUY", 0)
-    with pytest.raises(TypingError, match="price must be a whole number of ticks"):
+    with pytest.raises(TypeError, match=r"^price must be a whole number of ticks"):
         keep(s, "BUY", 10_000.0)
     assert keep(s, "BUY", 10_000) == 1
+
+
+@pytest.mark.parametrize(
+    ("call", "text"),
+    [
+        (lambda s: s.buy(s.mid, 1), "price must be a whole number of ticks"),
+        (lambda s: s.sell(s.bid, 1.5), "qty must be an integer"),
+        (lambda s: s.buy(s.bid, 1, 3), "side, tif, until and symbols must be strings"),
+        (lambda s: s.cancel(1.0), "order must be an integer"),
+        (lambda s: s.depth(2.0), "levels must be an integer"),
+        (lambda s: s.step("1s"), "seconds must be a number"),
+    ],
+)
+def test_a_wrong_type_in_compiled_code_raises_a_short_type_error(tmp_path, call, text):
+    with pytest.raises(TypeError, match=f"^{text}"):
+        small_day(tmp_path).backtest(numba.njit(call))
 
 
 def test_a_plain_strategy_does_not_import_numba():
