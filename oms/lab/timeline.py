@@ -1,6 +1,6 @@
 """Finds when the recording of each instrument ends, and when its trading resumes. Pure."""
 
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 import numpy as np
 
@@ -22,7 +22,7 @@ def timelines_of(tape: Tape, instrument_count: int, end_ns: int) -> dict[int, Ti
     """
     if not tape.forms:
         return {tape.instrument_id: Timeline(end_ns, ())}
-    steps = np.frombuffer(tape.entries, STEP)
+    steps = np.frombuffer(cast("bytes", tape.entries), STEP)
     numbers, forms = np.divmod(steps["form"], FORM_COUNT)
     found = {}
     for number in range(instrument_count):
