@@ -22,6 +22,7 @@ from oms.gateways.fix.proposal import Proposal, asks_to_begin_anew
 from oms.gateways.fix.rejects import NO_TAG, pack_reject
 from oms.gateways.fix.texts import CURRENT
 from oms.gateways.fix.translate import REQUESTS, TEXT_BYTES_MAX, Fields, Translator
+from oms.gateways.fix.versions import FIXT, check_appl_version
 from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Named, SessionMessage
@@ -256,7 +257,8 @@ class Conversation:
 
     def _check_fields(self, msg_type: bytes, fields: list[Field]) -> Fault | None:
         keeps = self._terms.keeps_user_tags
-        return self._dictionary.check(msg_type, fields, keeps_user_tags=keeps)
+        fault = check_appl_version(dict(fields)) if self._logon[b"8"] == FIXT else None
+        return fault or self._dictionary.check(msg_type, fields, keeps_user_tags=keeps)
 
     def _resend(self, message: Fields, actions: list[Action]) -> None:
         """Answer a ResendRequest (35=2): from 7 to 16, or to the last message."""

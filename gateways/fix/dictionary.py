@@ -1,9 +1,10 @@
 """Checks messages against the fields and values that a version of FIX allows.
 
-Called by the FIX session, and by tests for our messages. The tables are `fix42.toml` and
-`fix44.toml` beside this file, read once at start. Of several faults the first is reported.
+Called by the FIX session, and by tests for our messages. The tables are `fix42.toml`, `fix44.toml`
+and `fix50sp2.toml` beside this file, read once at start. Of several faults the first is reported.
 """
 
+import functools
 import tomllib
 from collections.abc import Callable, Iterable, Mapping
 from importlib import resources
@@ -17,6 +18,10 @@ from oms.wire.fix_values import is_decimal, read_time
 _OF_EVERY_MESSAGE: Final = (b"34", b"49", b"52", b"56")  # the framing has checked 8, 9, 35, 10
 USER_TAGS_FROM: Final = 5000  # a venue and its counterparty may agree on these
 _TAG_DIGITS_MAX: Final = 10
+_OF_EVERY_GATEWAY: Final = frozenset("012345Aj")  # message types
+_WITH_SEVERAL_VALUES: Final = frozenset(
+    ("MULTIPLEVALUESTRING", "MULTIPLECHARVALUE", "MULTIPLESTRINGVALUE")
+)
 
 # Values of FIX 373 that a dictionary can find.
 INVALID_TAG: Final = 0
@@ -78,35 +83,51 @@ class _MessageRule(msgspec.Struct, frozen=True, gc=False):
     name: str
     required: tuple[bytes, ...]
     fields: dict[bytes, _FieldRule]  # the allowed ones
+    known: dict[bytes, _FieldRule]  # all fields of the version, with this message's groups
 
 
-class _MessageTable(msgspec.Struct, forbid_unknown_fields=True):
+class MessageTable(msgspec.Struct, forbid_unknown_fields=True):
+    """A message in a table. `groups` has the groups that differ from those of the table."""
+
     name: str
     required: list[int]
     optional: list[int]
+    is_market_data: bool = False
+    groups: dict[str, list[int]] = {}
 
 
-class _Table(msgspec.Struct, forbid_unknown_fields=True):
+class Table(msgspec.Struct, forbid_unknown_fields=True):
+    """The contents of the file of one version."""
+
     begin_string: str
     header: list[int]
     trailer: list[int]
     others: list[str]
     fields: dict[str, str]
     groups: dict[str, list[int]]
-    messages: dict[str, _MessageTable]
+    messages: dict[str, MessageTable]
 
 
 class Dictionary:
-    """One version of FIX, with the venue's `own_fields` by tag, allowed in every message."""
+    """One version of FIX, with the venue's `own_fields` by tag, allowed in every message.
 
-    def __init__(self, text: str, own_fields: Mapping[str, str]) -> None:
-        table = msgspec.convert(tomllib.loads(text), _Table)
+    With `market_data`, the dictionary takes the messages of market data instead of those of orders.
+    """
+
+    def __init__(
+        self, table: Table, own_fields: Mapping[str, str], *, market_data: bool = False
+    ) -> None:
         self.begin_string = table.begin_string.encode()
         self._others = frozenset(kind.encode() for kind in table.others)
-        groups = {
-            str(tag): _Group(b"%d" % members[0], _tags(members))
-            for tag, members in table.groups.items()
-        }
+        self._market_data = frozenset(
+            kind.encode() for kind, message in table.messages.items() if message.is_market_data
+        )
+        self._taken = frozenset(
+            kind.encode()
+            for kind, message in table.messages.items()
+            if message.is_market_data == market_data or kind in _OF_EVERY_GATEWAY
+        )
+        groups = {tag: _group_of(members) for tag, members in table.groups.items()}
         header = _tags(table.header)
         self._fields = {
             tag.encode(): _field_rule(
@@ -118,20 +139,27 @@ class Dictionary:
         self._everywhere = _tags(everywhere)
         self._names = {tag.encode(): words.partition(" ")[0] for tag, words in table.fields.items()}
         self._messages = {
-            kind.encode(): _MessageRule(
-                rule.name,
-                (*_OF_EVERY_MESSAGE, *(b"%d" % tag for tag in rule.required)),
-                {
-                    tag: self._fields[tag]
-                    for tag in _tags([*everywhere, *rule.required, *rule.optional])
-                },
-            )
-            for kind, rule in table.messages.items()
+            kind.encode(): self._message_rule(message) for kind, message in table.messages.items()
         }
 
+    def _message_rule(self, message: MessageTable) -> _MessageRule:
+        known = self._fields
+        if message.groups:
+            known = known | {
+                tag.encode(): msgspec.structs.replace(known[tag.encode()], group=_group_of(members))
+                for tag, members in message.groups.items()
+            }
+        allowed = self._everywhere | _tags([*message.required, *message.optional])
+        required = (*_OF_EVERY_MESSAGE, *(b"%d" % tag for tag in message.required))
+        return _MessageRule(message.name, required, {tag: known[tag] for tag in allowed}, known)
+
     def is_taken(self, msg_type: bytes) -> bool:
-        """Whether this venue takes or sends such messages."""
-        return msg_type in self._messages
+        """Whether this gateway takes or sends such messages."""
+        return msg_type in self._taken
+
+    def is_market_data(self, msg_type: bytes) -> bool:
+        """Whether the market data gateway, and only that gateway, takes or sends such messages."""
+        return msg_type in self._market_data
 
     def is_known(self, msg_type: bytes) -> bool:
         return msg_type in self._messages or msg_type in self._others
@@ -146,10 +174,11 @@ class Dictionary:
 
     def split_group(self, fields: list[Field], tag: bytes) -> tuple[list[Field], list[list[Field]]]:
         """Separate the entries of a repeating group from the other fields of a checked message."""
-        group = self._fields[tag].group
+        known = self._messages[next(value for one, value in fields if one == b"35")].known
+        group = known[tag].group
         assert group is not None, "the tag counts the entries of a group"
         start = next(at for at, field in enumerate(fields, 1) if field[0] == tag)
-        end = self._end_of_group(fields, start, group)
+        end = _end_of_group(fields, start, group, known)
         entries: list[list[Field]] = []
         for field in fields[start:end]:
             if field[0] == group.first:
@@ -158,13 +187,14 @@ class Dictionary:
         return fields[:start] + fields[end:], entries
 
     def check_entry(
-        self, tag: bytes, entry: list[Field], required: tuple[bytes, ...]
+        self, tag: bytes, entry: list[Field], required: tuple[bytes, ...], msg_type: bytes = b"E"
     ) -> Fault | None:
         """Check one entry of a repeating group as strictly as a message."""
-        group = self._fields[tag].group
+        known = self._messages[msg_type].known
+        group = known[tag].group
         assert group is not None, "the tag counts the entries of a group"
-        allowed = {member: self._fields[member] for member, _ in entry if member in group.fields}
-        return self._check(_MessageRule("", required, allowed), entry, keeps_user_tags=False)
+        allowed = {member: known[member] for member, _ in entry if member in group.fields}
+        return self._check(_MessageRule("", required, allowed, known), entry, keeps_user_tags=False)
 
     def check(
         self, msg_type: bytes, fields: list[Field], *, keeps_user_tags: bool = False
@@ -198,7 +228,7 @@ class Dictionary:
                 return fault_of(OUT_OF_ORDER, tag)
             at += 1
             if field.group is not None:
-                end = self._end_of_group(fields, at, field.group)
+                end = _end_of_group(fields, at, field.group, rule.known)
                 fault = self._check_group(fields[at:end], tag, int(value), field.group)
                 if fault is not None:
                     return fault
@@ -219,15 +249,6 @@ class Dictionary:
             return None
         return fault_of(NOT_OF_THIS_TYPE, tag)
 
-    def _end_of_group(self, fields: list[Field], at: int, group: _Group) -> int:
-        """The index after the group's last field, groups within it included."""
-        while at < len(fields) and fields[at][0] in group.fields:
-            inner = self._fields[fields[at][0]].group
-            at += 1
-            if inner is not None:
-                at = self._end_of_group(fields, at, inner)
-        return at
-
     def _check_group(
         self, fields: list[Field], tag: bytes, count: int, group: _Group
     ) -> Fault | None:
@@ -244,10 +265,32 @@ class Dictionary:
         return None
 
 
-def load(version: str, own_fields: Mapping[str, str]) -> Dictionary:
-    """The dictionary of `fix42` or `fix44`."""
+def load(version: str, own_fields: Mapping[str, str], *, market_data: bool = False) -> Dictionary:
+    """The dictionary of `fix42`, `fix44` or `fix50sp2`."""
+    return Dictionary(read_table(version), own_fields, market_data=market_data)
+
+
+@functools.cache
+def read_table(version: str) -> Table:
+    """The table of `fix42`, `fix44` or `fix50sp2`. All callers share it, and none may change it."""
     text = resources.files(__package__).joinpath(f"{version}.toml").read_text(encoding="utf-8")
-    return Dictionary(text, own_fields)
+    return msgspec.convert(tomllib.loads(text), Table)
+
+
+def _end_of_group(
+    fields: list[Field], at: int, group: _Group, known: Mapping[bytes, _FieldRule]
+) -> int:
+    """The index after the group's last field, groups within it included."""
+    while at < len(fields) and fields[at][0] in group.fields:
+        inner = known[fields[at][0]].group
+        at += 1
+        if inner is not None:
+            at = _end_of_group(fields, at, inner, known)
+    return at
+
+
+def _group_of(members: list[int]) -> _Group:
+    return _Group(b"%d" % members[0], _tags(members))
 
 
 def _is_user_tag(tag: bytes) -> bool:
@@ -263,7 +306,7 @@ def _field_rule(words: str, *, is_header: bool, group: _Group | None) -> _FieldR
     return _FieldRule(
         _FORMATS.get(kind),
         frozenset(value.encode() for value in values),
-        kind == "MULTIPLEVALUESTRING",
+        kind in _WITH_SEVERAL_VALUES,
         is_header,
         group,
     )

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from typing import Protocol as Interface
 
 from oms.gateways.fix.dictionary import load
-from oms.gateways.fix.proposal import VERSIONS
+from oms.gateways.fix.versions import VERSIONS
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
 

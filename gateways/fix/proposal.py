@@ -9,13 +9,19 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from oms.gateways.fix.inbound import NUMBER_MAX, read_number
+from oms.gateways.fix.versions import (
+    BEGIN_STRINGS,
+    SUPPORTED,
+    VERSIONS,
+    WRONG_DEFAULT_VERSION,
+    has_wrong_default_version,
+    version_fields,
+)
 from oms.gateways.fix.wording import LogonTexts
 from oms.messages.enums import FixVersion, LoginOption
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time
 
-VERSIONS: Final = {b"FIX.4.2": FixVersion.FIX42, b"FIX.4.4": FixVersion.FIX44}
-BEGIN_STRINGS: Final = {version: begin_string for begin_string, version in VERSIONS.items()}
 HEARTBEAT_MAX_S: Final = 3600
 _OPTIONS: Final = struct.Struct("<BBHI")  # of a LOGIN (oms/messages/records.py)
 _VERSION_BITS: Final = 4
@@ -23,7 +29,7 @@ _VERSION_BITS: Final = 4
 
 # Versions that clients may really use. A message that begins with anything else gets no answer.
 _NOT_SPOKEN: Final = frozenset(
-    (b"FIX.4.0", b"FIX.4.1", b"FIX.4.3", b"FIX.5.0", b"FIX.5.0SP1", b"FIX.5.0SP2", b"FIXT.1.1")
+    (b"FIX.4.0", b"FIX.4.1", b"FIX.4.3", b"FIX.5.0", b"FIX.5.0SP1", b"FIX.5.0SP2")
 )
 
 
@@ -32,13 +38,12 @@ def refuse_version(logon: Mapping[bytes, bytes], now_ns: int) -> bytes:
     names = logon.get(b"49"), logon.get(b"56")
     if logon[b"8"] not in _NOT_SPOKEN or logon.get(b"35") != b"A" or not all(names):
         return b""
-    spoken = " or ".join(one.decode() for one in VERSIONS)
     client, venue = (name or b"" for name in names)
     return encode(
         logon[b"8"],
         [
             (b"35", b"5"), (b"34", b"1"), (b"49", venue), (b"52", write_time(now_ns)),
-            (b"56", client), (b"58", f"BeginString (8) must be {spoken}".encode()),
+            (b"56", client), (b"58", f"BeginString (8) must be {SUPPORTED}".encode()),
         ],
     )  # fmt: skip
 
@@ -50,7 +55,7 @@ def asks_to_begin_anew(logon: Mapping[bytes, bytes]) -> bool:
 class Proposal(NamedTuple):
     """What a Logon asks for. Shape: MsgSeqNum; its version, and the one agreed on; 108, or if that
     is invalid, a number above the maximum; 789, or 0; 141; whether 98 asks for encryption; whether
-    numbers restart with each Logon, by agreement.
+    numbers restart with each Logon, by agreement; whether 1137 asks for an unsupported version.
     """
 
     number: int
@@ -61,6 +66,7 @@ class Proposal(NamedTuple):
     begins_anew: bool
     is_encrypted: bool
     always_begins_anew: bool = False
+    has_wrong_default_version: bool = False
 
     @classmethod
     def of(
@@ -78,6 +84,7 @@ class Proposal(NamedTuple):
             asks_to_begin_anew(logon),
             logon[b"98"] != b"0",
             always_begins_anew,
+            has_wrong_default_version(logon),
         )
 
     @classmethod
@@ -95,6 +102,7 @@ class Proposal(NamedTuple):
             bool(flags & LoginOption.ASKED_TO_BEGIN_ANEW),
             bool(flags & LoginOption.ASKED_TO_ENCRYPT),
             bool(flags & LoginOption.BEGINS_ANEW) and not flags & LoginOption.ASKED_TO_BEGIN_ANEW,
+            bool(flags & LoginOption.ASKED_FOR_OTHER_VERSION),
         )
 
     def login_options(self, *, begins_anew: bool) -> int:
@@ -106,6 +114,8 @@ class Proposal(NamedTuple):
             flags |= LoginOption.ASKED_TO_BEGIN_ANEW
         if self.is_encrypted:
             flags |= LoginOption.ASKED_TO_ENCRYPT
+        if self.has_wrong_default_version:
+            flags |= LoginOption.ASKED_FOR_OTHER_VERSION
         versions = self.spoken | self.agreed << _VERSION_BITS
         options = _OPTIONS.pack(flags, versions, self.heartbeat_s, self.next_expected)
         return int.from_bytes(options, "little")
@@ -118,13 +128,15 @@ class Proposal(NamedTuple):
             fields.append((b"141", b"Y"))
         if 0 < self.next_expected <= NUMBER_MAX:
             fields.append((b"789", b"%d" % self.next_expected))
-        return fields
+        return fields if self.has_wrong_default_version else fields + version_fields(self.spoken)
 
     def wrong_terms(self, texts: LogonTexts) -> str:
         """Why the Logon is refused whatever the numbers are; empty: it is not."""
         if self.agreed not in {FixVersion.EITHER, self.spoken}:
             right, wrong = (BEGIN_STRINGS[one].decode() for one in (self.agreed, self.spoken))
             return texts.wrong_version.format(right=right, wrong=wrong)
+        if self.has_wrong_default_version:
+            return WRONG_DEFAULT_VERSION
         if self.is_encrypted:
             return texts.encrypted
         if self.heartbeat_s > HEARTBEAT_MAX_S:
@@ -162,4 +174,4 @@ class Proposal(NamedTuple):
         if self.next_expected:
             wanted = expected if self.number > expected else expected + 1
             body.append((b"789", b"%d" % wanted))
-        return b"A", body
+        return b"A", body + version_fields(self.spoken)

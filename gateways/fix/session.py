@@ -27,6 +27,7 @@ from oms.gateways.fix.proposal import Proposal, refuse_version
 from oms.gateways.fix.pulse import Due, Pulse
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.translate import Fields, Translator
+from oms.gateways.fix.versions import SUPPORTED
 from oms.gateways.session_stream import BrokenStream
 from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
@@ -153,7 +154,7 @@ class Session(tcp.Session):
         if dictionary is None or logon.get(b"35") != b"A":
             if refusal := refuse_version(logon, self._now.log_ns):
                 actions.append(refusal)
-            self._close(actions, "the first message must be a FIX.4.4 or FIX.4.2 Logon")
+            self._close(actions, f"the first message must be a {SUPPORTED} Logon")
             return
         credentials = credentials_of(logon, self._directory)
         terms = terms_of(credentials.session_id, self._directory)

@@ -5,19 +5,14 @@ Promises: the logon works whatever the session's numbers were, because both side
 each Logon, and the engine checks every message of the venue with the dictionary beside the file.
 """
 
-import tomllib
-from collections.abc import Iterable
-from importlib import resources
 from pathlib import Path
 from typing import Final, NamedTuple
-from xml.etree import ElementTree as ET
 
+from oms.local.fix_xml import write_dictionaries
 from oms.local.folder import load_gateway
 from oms.local.venue import LocalVenue
 
-VERSIONS: Final = ("FIX.4.4", "FIX.4.2")
-_REQUIRED: Final = frozenset({8, 9, 35, 49, 56, 34, 52, 10})  # fields of header and trailer
-_ADMIN: Final = frozenset("012345A")
+VERSIONS: Final = ("FIX.4.4", "FIX.4.2", "FIXT.1.1")
 
 # An engine ignores keys that it does not know. LogonTag is QuickFIX/J's, which adds these fields to
 # the Logon itself. With the other engines the application adds them, from Username and Password.
@@ -30,7 +25,7 @@ HeartBtInt=30
 ReconnectInterval=1
 ResetOnLogon=Y
 UseDataDictionary=Y
-DataDictionary={folder}/dictionary.xml
+{dictionaries}
 FileStorePath={folder}/store
 FileLogPath={folder}/log
 
@@ -73,7 +68,7 @@ def fix_login(
 ) -> FixLogin:
     """Write a user's settings into `folder`, for the first FIX gateway. Raises: LookupError."""
     if version not in VERSIONS:
-        msg = f"{version!r} is not supported; the FIX versions are {' and '.join(VERSIONS)}"
+        msg = f"{version!r} is not supported; the FIX versions are {', '.join(VERSIONS)}"
         raise LookupError(msg)
     gateway = next(one for one in venue.folder.venue.gateways if one.protocol == "fix")
     login = FixLogin(
@@ -86,8 +81,10 @@ def fix_login(
         settings=folder / "quickfix.cfg",
     )
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "dictionary.xml").write_bytes(fix_dictionary(version))
-    text = _SETTINGS.format(login=login, folder=folder, logon_tags=_logon_tags(login))
+    dictionaries = write_dictionaries(folder, version, {})
+    text = _SETTINGS.format(
+        login=login, folder=folder, dictionaries=dictionaries, logon_tags=_logon_tags(login)
+    )
     login.settings.write_text(text, encoding="utf-8")
     return login
 
@@ -97,37 +94,3 @@ def _logon_tags(login: FixLogin) -> str:
     if login.begin_string == "FIX.4.2":
         return f"LogonTag=95={len(login.password)}\nLogonTag1=96={login.password}"
     return f"LogonTag=553={login.user}\nLogonTag1=554={login.password}"
-
-
-def fix_dictionary(version: str) -> bytes:
-    """All messages of the venue in the XML with which FIX engines check what they receive."""
-    file = resources.files("oms.gateways.fix") / f"{version.lower().replace('.', '')}.toml"
-    table = tomllib.loads(file.read_text("utf-8"))
-    fields = {int(tag): words.split(" ") for tag, words in table["fields"].items()}
-    groups = {int(tag): members for tag, members in table["groups"].items()}
-
-    def add(parent: ET.Element, tags: Iterable[int], required: Iterable[int] = ()) -> None:
-        for tag in tags:
-            kind = "group" if tag in groups else "field"
-            must = "Y" if tag in required else "N"
-            one = ET.SubElement(parent, kind, name=fields[tag][0], required=must)
-            add(one, groups.get(tag, ()))
-
-    major, minor = version.split(".")[1:]
-    root = ET.Element("fix", type="FIX", major=major, minor=minor, servicepack="0")
-    add(ET.SubElement(root, "header"), table["header"], _REQUIRED)
-    messages = ET.SubElement(root, "messages")
-    for msgtype, said in table["messages"].items():
-        category = "admin" if msgtype in _ADMIN else "app"
-        message = ET.SubElement(
-            messages, "message", name=said["name"], msgtype=msgtype, msgcat=category
-        )
-        add(message, [*said["required"], *said["optional"]], said["required"])
-    add(ET.SubElement(root, "trailer"), table["trailer"], _REQUIRED)
-    ET.SubElement(root, "components")
-    known = ET.SubElement(root, "fields")
-    for tag, (name, kind, *values) in fields.items():
-        one = ET.SubElement(known, "field", number=str(tag), name=name, type=kind)
-        for value in values:
-            ET.SubElement(one, "value", enum=value, description=value)
-    return ET.tostring(root)

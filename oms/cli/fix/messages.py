@@ -6,20 +6,20 @@ its commands, so they lack fields that the venue does not use. Pure, but for the
 that read events.
 """
 
-import tomllib
 from collections.abc import Callable, Iterator
-from importlib import resources
 from itertools import pairwise
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.order_lists import POLICIES
 from oms.gateways.fix.parties import WITH_PARTIES, list_id_in, read_parties
 from oms.gateways.fix.pieces import Piece, Totals
-from oms.gateways.fix.proposal import BEGIN_STRINGS, VERSIONS, Proposal
+from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.translate import LOOKUP_NAME, ON_CLOSE_42, ORD_TYPE_OF, QUESTION_MARK, TIME_OF
+from oms.gateways.fix.versions import BEGIN_STRINGS, VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
 from oms.messages.event_records import pick
@@ -280,8 +280,6 @@ def _whole_number(fields: dict[str, Value], key: str) -> int:
 
 def names_of_tags(version: FixVersion) -> tuple[dict[str, str], dict[str, str]]:
     """Names of fields by tag, and of messages by FIX 35."""
-    name = f"{version.name.lower()}.toml"
-    text = resources.files("oms.gateways.fix").joinpath(name).read_text(encoding="utf-8")
-    table = tomllib.loads(text)
-    fields = {tag: words.partition(" ")[0] for tag, words in table["fields"].items()}
-    return fields, {kind: one["name"] for kind, one in table["messages"].items()}
+    table = read_table(version.name.lower())
+    fields = {tag: words.partition(" ")[0] for tag, words in table.fields.items()}
+    return fields, {kind: one.name for kind, one in table.messages.items()}

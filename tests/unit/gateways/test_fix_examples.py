@@ -3,9 +3,8 @@
 import re
 
 from oms import bounds
-from oms.cli.fix.messages import names_of_tags
 from oms.gateways.fix import conversation, head, inbound, outbound, proposal, session, translate
-from oms.messages.enums import FixVersion
+from oms.gateways.fix.dictionary import read_table
 from tests.unit.gateways.fix_examples import EXAMPLE, PAGE, examples
 
 S = 1_000_000_000
@@ -19,7 +18,8 @@ def test_the_examples_are_what_the_session_says() -> None:
     for title, text in made.items():
         assert shown[title] == text, title
     kinds = set(re.findall(r"\|35=(\w+)\|", "".join(made.values())))
-    assert kinds >= names_of_tags(FixVersion.FIX44)[1].keys(), "each message that is taken or sent"
+    taken = {kind for kind, one in read_table("fix44").messages.items() if not one.is_market_data}
+    assert kinds >= taken - {"B"}, "each message that is taken or sent, except News"
 
 
 def test_bounds_on_the_page_are_the_bounds() -> None:

@@ -116,7 +116,7 @@ def test_a_session_speaks_what_was_agreed(agreed: FixVersion, right: bytes, wron
 
 @pytest.mark.parametrize(
     ("begin_string", "is_told"),
-    [(b"FIXT.1.1", True), (b"FIX.4.3", True), (b"FIX.4.0", True), (b"FIX.3.9", False)],
+    [(b"FIX.5.0SP2", True), (b"FIX.4.3", True), (b"FIX.4.0", True), (b"FIX.3.9", False)],
 )
 def test_who_speaks_another_version_is_told_which_ones_there_are(
     begin_string: bytes, *, is_told: bool
@@ -133,7 +133,7 @@ def test_who_speaks_another_version_is_told_which_ones_there_are(
         await served.until(lambda: b"" in heard or line.reader.at_eof())
         answer = parse(b"".join(heard)) if is_told else []
         said = dict(answer or [])
-        text = b"BeginString (8) must be FIX.4.2 or FIX.4.4"
+        text = b"BeginString (8) must be FIX.4.2, FIX.4.4 or FIXT.1.1"
         assert said.get(b"58") == (text if is_told else None)
         assert said.get(b"8") == (begin_string if is_told else None)
 
