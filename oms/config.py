@@ -16,6 +16,7 @@ from msgspec import Meta
 
 from oms import bounds
 from oms.errors import InvalidConfiguration, QuorateError
+from oms.fix_config import DEFAULT_COMP_ID, FixConfig
 from oms.toml_files import convert, parse_toml
 from oms.toml_files import read_utf8 as read_utf8  # noqa: PLC0414 - other packages import it here
 
@@ -314,6 +315,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             in basis points.
         robots_trend_bps: How far a trend can move a price in one minute, in basis points. With 0,
             prices move by single ticks.
+        fix: The CompIDs, sessions, exchange codes, security IDs and TLS of the FIX gateways.
     """
 
     instruments: list[InstrumentConfig]
@@ -331,6 +333,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     seed: int = 1
     robots_reach_bps: Reach = ROBOTS_REACH_BPS
     robots_trend_bps: Natural = 0
+    fix: FixConfig = msgspec.field(default_factory=FixConfig)
 
 
 class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -414,7 +417,8 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         keys: The directory of the gateway's keys.
         core: The number of the CPU core to which the gateway's main thread is pinned (Linux only).
             By default it is not pinned.
-        comp_id: The venue's CompID (FIX only).
+        comp_id: The CompID of this gateway (FIX only). With the default value, the gateway uses the
+            `comp_id` of the venue's `fix.toml`.
         hosts: The host names, besides loopback, under which clients reach the gateway (REST only).
         orders_per_second: Each user's rate limit for orders (REST and gRPC only). A burst can be
             ten times as large.
@@ -433,7 +437,7 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     nodes: list[NodeAddress]
     keys: str
     core: int | None = None
-    comp_id: str = "QUORATE"
+    comp_id: str = DEFAULT_COMP_ID
     hosts: list[str] = []
     orders_per_second: int = 50
     cancels_per_second: int = 50
@@ -519,7 +523,7 @@ def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> V
     if isinstance(source, str | Path):
         return load(Path(source), VenueConfig)
     try:
-        return convert(msgspec.to_builtins(source), VenueConfig)
+        return convert(msgspec.to_builtins(source, str_keys=True), VenueConfig)
     except (ValueError, TypeError) as error:
         raise refused_config(str(error)) from error
 

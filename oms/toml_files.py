@@ -25,6 +25,7 @@ _ITEMS: Final = {
     "tick_tables": ("tick table", "name"),
     "accounts": ("account", "firm"),
     "users": ("user", "name"),
+    "sessions": ("session", "name"),
     "fees": ("fee schedule", ""),
     "nodes": ("node", "node_id"),
     "gateways": ("gateway", "name"),

@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from oms.fix_config import USER_TAGS_FROM
 from oms.wire.fix import Field
 from oms.wire.fix_values import is_decimal, read_time
 
 _OF_EVERY_MESSAGE: Final = (b"34", b"49", b"52", b"56")  # the framing has checked 8, 9, 35, 10
-USER_TAGS_FROM: Final = 5000  # a venue and its counterparty may agree on these
 _TAG_DIGITS_MAX: Final = 10
 _OF_EVERY_GATEWAY: Final = frozenset("012345Aj")  # message types
 _WITH_SEVERAL_VALUES: Final = frozenset(

@@ -4,11 +4,12 @@ Called by the FIX session. Pure. Promises: nobody takes over a session whose cli
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final, NamedTuple
 from typing import Protocol as Interface
 
+from oms.fix_config import FixSettings
 from oms.gateways.fix.dictionary import load
+from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.versions import VERSIONS
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
@@ -74,11 +75,13 @@ class UnnamedOrders:
 
 
 class Shared:
-    """What all connections of a gateway share. `own_fields`: the venue's own fields of FIX."""
+    """What all connections of a gateway share. `settings` is the venue's `fix.toml`."""
 
-    def __init__(self, own_fields: Mapping[str, str] = MappingProxyType({})) -> None:
+    def __init__(self, settings: FixSettings | None = None) -> None:
+        self.settings = settings or FixSettings()
+        self.listing = Listing(self.settings)
         self.dictionaries = {
-            begin_string: load(version.name.lower(), own_fields)
+            begin_string: load(version.name.lower(), self.settings.fields)
             for begin_string, version in VERSIONS.items()
         }
         self.logged_on: dict[int, LoggedOn] = {}  # by session_id

@@ -5,32 +5,25 @@ Run as `python -m oms.gateways.fix.main --settings <gateway.toml>`.
 
 import functools
 import sys
-from pathlib import Path
 
-from oms.config import GatewaySettings
 from oms.gateways import process
 from oms.gateways.fix.logon import Shared
-from oms.gateways.fix.own_fields import read_own_fields
+from oms.gateways.fix.process import FixProcess
 from oms.gateways.fix.session import Session
 from oms.gateways.fix.venue_link import FixLink
 from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
-from oms.process_log import Log
 
 
-class Gateway(process.GatewayProcess):
+class Gateway(FixProcess):
     """Its clients have a `Session` each, over TCP."""
 
     provokes = "fix"
     link_type = FixLink
 
-    def __init__(self, settings: GatewaySettings, log: Log) -> None:
-        super().__init__(settings, log)
-        self._own_fields = read_own_fields(Path(settings.keys).parent)
-
     def make_server(self, directory: DirectoryIndex) -> TcpListener:
         make_session = functools.partial(
-            Session, comp_id=self.settings.comp_id.encode(), shared=Shared(self._own_fields)
+            Session, comp_id=self.settings.comp_id.encode(), shared=Shared(self.fix)
         )
         return self.tcp_listener(make_session, directory)
 

@@ -17,6 +17,7 @@ from typing import Final
 import msgspec
 
 from oms.admin.decimals import to_currency_rate, to_money
+from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
 from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
 from oms.admin.limits_and_fees import day_limits, default_limits, fee_schedules, self_trades
@@ -99,7 +100,9 @@ def genesis_commands(
         commands = _commands_after_genesis(config, now_ns, hashed)
         sessions = [one for one in commands if isinstance(one, ac.OpenSession)]
         others = sessions_for(gateways, sessions, len(sessions) + 1)
+        others += _configured_fix_sessions(config, [*sessions, *others])
         commands += others
+        check_security_ids(config)
     except ValueError as error:
         raise refused_config(str(error)) from error
     # The capacity is raised for the other protocols' sessions: existing files remain valid.
@@ -111,6 +114,27 @@ def genesis_commands(
         **msgspec.structs.asdict(config.capacity) | {"sessions_max": sessions_max},
     )
     return [genesis, *commands]
+
+
+def _configured_fix_sessions(
+    config: VenueConfig, sessions: Sequence[ac.OpenSession]
+) -> list[ac.OpenSession]:
+    """Return the sessions of `[fix]`, after any default FIX sessions that the users still lack.
+
+    `oms gateway add` would give no default session to a user who has a configured one.
+    """
+    if not config.fix.sessions:
+        return []
+    with_fix = {one.user_id for one in sessions if one.protocol == Protocol.FIX}
+    lacking = [
+        one for one in sessions if one.protocol == Protocol.OUCH and one.user_id not in with_fix
+    ]
+    defaults = [
+        msgspec.structs.replace(client_session(one, Protocol.FIX), opened_session_id=number)
+        for number, one in enumerate(lacking, len(sessions) + 1)
+    ]
+    user_ids = _number_names([ADMIN_NAME, *(user.name.upper() for user in config.users)], "user")
+    return [*defaults, *fix_sessions(config, user_ids, len(sessions) + len(defaults) + 1)]
 
 
 def pack_genesis(commands: list[c.Command], now_ns: int) -> list[bytes]:

@@ -17,9 +17,10 @@ from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
 from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
+from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.local import administering
 from oms.local.cluster_file import place, read_cluster
-from oms.local.folder import DataFolder, open_folder, to_toml, write_whole
+from oms.local.folder import DataFolder, open_folder, speaks_fix, to_toml, write_whole
 from oms.local.gateway_kinds import KINDS, Gateway, is_installed
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import another_gateway
@@ -113,7 +114,9 @@ def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> str:
     where = place(gateway.host, gateway.port)
     print(f"{gateway.name} ({KINDS[protocol].spoken}) will listen on {where}")
     print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
-    for command in copies_for_gateway(folder.path, gateway, others):
+    is_fix = speaks_fix(protocol)
+    shared = [FIX_FILE] if is_fix and (folder.path / FIX_FILE).exists() else []
+    for command in copies_for_gateway(folder.path, gateway, others, shared):
         print(f"  {command}")
     print(f"then run on that host, as root:\n  oms gateway format {gateway.name} --data {FOLDER}")
     print(f"  oms install-systemd --data {FOLDER}")

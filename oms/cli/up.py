@@ -20,7 +20,7 @@ from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
 from oms.config import VenueConfig, load
 from oms.local import administering, history_on_demand, listening, releases
-from oms.local.folder import GatewayAddress, Options, is_formatted, load_gateway
+from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.processes import HISTORY
 from oms.local.venue import LocalVenue
@@ -288,7 +288,9 @@ def _show(venue: LocalVenue) -> None:
     others = [one for one in gateways if listening.is_for_others(listening.split(one.listen)[0])]
     if others:
         print("clients on other hosts can connect by this host's name, if its firewall permits")
-    plain = [one.name for one in others if not load_gateway(venue.folder, one.name).tls_certificate]
+    plain = [
+        one.name for one in others if not settings_in_force(venue.folder, one.name).tls_certificate
+    ]
     if plain:
         print(f"warning: connections to {', '.join(plain)} are not encrypted, including passwords")
         print("use a trusted network, or enable TLS; see docs/security.md")
@@ -299,7 +301,7 @@ def _show(venue: LocalVenue) -> None:
 
 def log_on_line(venue: LocalVenue, gateway: GatewayAddress) -> str:
     """With what they do."""
-    settings = load_gateway(venue.folder, gateway.name)
+    settings = settings_in_force(venue.folder, gateway.name)
     host, port = listening.split(gateway.listen)
     address = listening.shown(listening.reached_at(host), port)
     web, plain = ("https", "") if settings.tls_certificate else ("http", "-plaintext ")

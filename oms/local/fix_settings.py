@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.local.fix_xml import write_dictionaries
-from oms.local.folder import load_gateway
+from oms.local.folder import settings_in_force
 from oms.local.venue import LocalVenue
 
 VERSIONS: Final = ("FIX.4.4", "FIX.4.2", "FIXT.1.1")
@@ -75,7 +75,7 @@ def fix_login(
         address=venue.addresses_of("fix")[0],
         begin_string=version,
         sender_comp_id=user,
-        target_comp_id=load_gateway(venue.folder, gateway.name).comp_id,
+        target_comp_id=settings_in_force(venue.folder, gateway.name).comp_id,
         user=user,
         password=password,
         settings=folder / "quickfix.cfg",

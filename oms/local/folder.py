@@ -9,6 +9,7 @@ process' settings cannot be used, the others are.
                                  for each key instead
     <data>/genesis.bin           the first entries of the log, packed
     <data>/reset.bin             of a test venue alone: what `LocalVenue.reset` goes back to
+    <data>/fix.toml              the settings of all FIX gateways, if any differ from the defaults
     <data>/keys/                 secret keys and the cluster key
     <data>/n1/ n2/ n3/           a node: node.toml, its journal, snapshots and event log
     <data>/g1/                   a gateway: gateway.toml
@@ -39,6 +40,7 @@ from oms.config import (
     read_utf8,
 )
 from oms.errors import InvalidArgument, InvalidConfiguration, StorageError
+from oms.fix_file import read_fix_settings, with_fix_settings
 from oms.local.cluster_file import place, read_cluster
 from oms.messages.enums import CommandKind
 from oms.messages.records import BATCH_HEADER, pick
@@ -231,6 +233,19 @@ def load_gateway(folder: DataFolder, name: str) -> GatewaySettings:
     settings = load(path, GatewaySettings)
     _check_ownership(folder, path, settings, (settings.name, name))
     return settings
+
+
+def settings_in_force(folder: DataFolder, name: str) -> GatewaySettings:
+    """Return a gateway's settings, with the CompID and certificate that `fix.toml` gives it."""
+    settings = load_gateway(folder, name)
+    if any(one.name == name and speaks_fix(one.protocol) for one in folder.venue.gateways):
+        return with_fix_settings(settings, read_fix_settings(folder.path))
+    return settings
+
+
+def speaks_fix(protocol: str) -> bool:
+    """Whether gateways of this kind read `fix.toml`: those for orders and for market data."""
+    return protocol.partition("-")[0] == "fix"
 
 
 def to_toml(settings: msgspec.Struct) -> str:

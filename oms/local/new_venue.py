@@ -22,6 +22,7 @@ from oms.config import RobotsConfig, VenueConfig, plain_path
 from oms.errors import InvalidArgument
 from oms.local import administering
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
+from oms.local.fix_files import files_of_one_host
 from oms.local.folder import (
     HOST,
     UNFINISHED_FILE,
@@ -36,6 +37,7 @@ from oms.local.folder import (
     write_whole,
 )
 from oms.local.gateway_kinds import Gateway, named
+from oms.local.listening import split
 from oms.local.past_log import write_past
 from oms.local.ports import free_ports
 from oms.local.process_folders import make_gateway, make_node
@@ -129,7 +131,11 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     ]
     whose = FORMAT_VERSION, cluster.cluster_id
     venue = VenueFile(*whose, cluster.addresses, gateways, config.time_zone)
-    files = {}
+    files = files_of_one_host(
+        config.fix,
+        is_test="reset.bin" in beginning,
+        hosts=[split(one.listen)[0] for one in gateways],
+    )
     if config.robots:
         known = RobotsConfig(
             config.robots,

@@ -8,6 +8,8 @@ same `cluster.toml`, and only its owner's secrets:
     SITE/g1/         cluster.toml, keys/gateway.secret; for all gateways of a machine without a node
     SITE/operator/   cluster.toml, genesis.bin, keys/admin.secret; of a test venue reset.bin
 
+Every folder also has `fix.toml`, if the configuration has keys for the FIX gateways.
+
 Promises: wrong input is refused before anything is written, and all folders are written or none.
 """
 
@@ -26,6 +28,7 @@ import msgspec
 
 from oms.config import SettingsError, VenueConfig, is_name, plain_path
 from oms.errors import InvalidArgument
+from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.local import listening
 from oms.local.cluster_file import (
     NODE_PORT,
@@ -35,6 +38,7 @@ from oms.local.cluster_file import (
     HostedNode,
     place,
 )
+from oms.local.fix_files import files_of_several_hosts
 from oms.local.folder import sync_folder, to_toml, write_whole
 from oms.local.gateway_kinds import KINDS, Gateway
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
@@ -87,7 +91,10 @@ def make_site(
     hosted, hosted_gateways = checked_places(out, nodes, gateways)
     kinds = [Gateway(one.protocol, one.name) for one in hosted_gateways]
     new = new_venue(config, hosted, kinds)
-    new = new._replace(cluster=msgspec.structs.replace(new.cluster, gateways=hosted_gateways))
+    new = new._replace(
+        cluster=msgspec.structs.replace(new.cluster, gateways=hosted_gateways),
+        beginning=new.beginning | files_of_several_hosts(config.fix),
+    )
     with making(out) as folder:
         write_folders(folder, new, {})
     return new.cluster
@@ -129,11 +136,12 @@ def write_folders(site: Path, new: NewVenue, api_keys: Mapping[str, bytes]) -> N
     needed |= {node.node_id: {GENESIS: beginning[GENESIS]} for node in cluster.nodes}
     http = {one.name for one in cluster.gateways if one.protocol == "http"}
     with_http = [name for name, own in gateways_by_folder(cluster).items() if http & set(own)]
+    everywhere = {name: content for name, content in beginning.items() if name == FIX_FILE}
     for name, files in secrets_by_folder(cluster).items():
         own = {file: secrets[file] for file in files}
         if name in {OPERATOR, *with_http}:
             own |= api_keys
-        write_folder(site / name, cluster, needed.get(name, {}), own)
+        write_folder(site / name, cluster, needed.get(name, {}) | everywhere, own)
     sync_folder(site)
 
 

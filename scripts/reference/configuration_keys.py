@@ -8,6 +8,7 @@ import msgspec
 from msgspec import inspect as types
 
 from oms.config import COUNT_MAX, NUMBER_MAX, GatewaySettings, NodeSettings, VenueConfig
+from oms.fix_config import FixSettings
 from oms.timetable.timetable_file import TimetableFile
 from scripts.reference.docstrings import parse
 
@@ -24,6 +25,11 @@ _FILES: Final[tuple[tuple[str, str, type], ...]] = (
         "Gateway",
         "The file is `gateway.toml`. Restart the gateway to apply a change.",
         GatewaySettings,
+    ),
+    (
+        "FIX gateways",
+        "The file is `fix.toml` in the data directory. Restart the gateways to apply a change.",
+        FixSettings,
     ),
     ("Trading schedule", "Pass this file to `oms admin timetable set`.", TimetableFile),
 )

@@ -14,7 +14,7 @@ from typing import Final
 from oms.cli.cluster import grpc_health
 from oms.config import TLS_RELOAD_FAILED, SettingsError
 from oms.local import listening
-from oms.local.folder import DataFolder, GatewayAddress, load_gateway
+from oms.local.folder import DataFolder, GatewayAddress, settings_in_force
 from oms.local.health import ServedCertificate, certificate_complaint
 
 ANSWER_S: Final = 1.0
@@ -43,7 +43,7 @@ def _may_use_tls(folder: DataFolder, name: str) -> bool:
     if folder.is_operators:  # the gateway's settings are on another host
         return True
     try:
-        return bool(load_gateway(folder, name).tls_certificate)
+        return bool(settings_in_force(folder, name).tls_certificate)
     except SettingsError:  # the gateway reports that when it is started
         return False
 

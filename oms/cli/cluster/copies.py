@@ -57,11 +57,17 @@ def copies_of_api_secret(
     return lines
 
 
-def copies_for_gateway(operators: Path, gateway: HostedGateway, others: Sequence[str]) -> list[str]:
-    """In their order. `others`: the machines that have gateways, and with them the key."""
+def copies_for_gateway(
+    operators: Path, gateway: HostedGateway, others: Sequence[str], shared: Sequence[str] = ()
+) -> list[str]:
+    """In their order. `others`: the machines that have gateways, and with them the key. `shared`:
+    further files of the operator's folder that the gateway reads.
+    """
     secret, host = f"/keys/{keys.secret_file(keys.Role.GATEWAY)}", gateway.host
-    file = shlex.quote(str(operators / CLUSTER_FILE))
-    lines = [f"scp {file} {_there(host, f'/{CLUSTER_FILE}')}"]
+    lines = [
+        f"scp {shlex.quote(str(operators / name))} {_there(host, f'/{name}')}"
+        for name in (CLUSTER_FILE, *shared)
+    ]
     if host not in others:
         lines.insert(0, f"ssh root@{host} mkdir -p -m 700 {FOLDER}/keys")
         lines.append(f"scp -3 {_there(others[0], secret)} {_there(host, secret)}")

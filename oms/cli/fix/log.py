@@ -19,7 +19,7 @@ from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.errors import InvalidArgument
 from oms.history.safe_text import date_text, plain, utc_text
-from oms.local.folder import load_gateway, open_folder
+from oms.local.folder import open_folder, settings_in_force
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
 from oms.node.event_file import EventFile
@@ -197,7 +197,7 @@ def _name_of(directory: views.Directory, session: views.SessionView) -> str:
 def _comp_id(data: Path) -> str:
     folder = open_folder(data)
     named = [one.name for one in folder.venue.gateways if one.protocol == "fix"]
-    return load_gateway(folder, named[0]).comp_id if named else "QUORATE"
+    return settings_in_force(folder, named[0]).comp_id if named else "QUORATE"
 
 
 class _Printer:

@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
+from oms.fix_config import FILE_NAME
+from oms.fix_file import read_fix_settings
 from oms.gateways.fix.logon import Shared
-from oms.gateways.fix.own_fields import FILE_NAME, read_own_fields
 from oms.gateways.fix.session import Session
 from oms.messages.enums import SessionSetting
 from tests.unit.gateways.fix_agreement import agree
@@ -48,7 +49,7 @@ def test_unknown_fields_are_refused_or_passed_over() -> None:
 
 def test_a_venues_own_fields_are_held_to_what_its_file_says(tmp_path: Path) -> None:
     (tmp_path / FILE_NAME).write_text(FILE, encoding="utf-8")
-    shared = Shared(read_own_fields(tmp_path))
+    shared = Shared(read_fix_settings(tmp_path))
     spoken = Spoken("fix", functools.partial(Session, comp_id=VENUE, shared=shared), FixLine)
 
     async def scenario(served: ServedVenue) -> None:
@@ -78,10 +79,10 @@ def test_a_venues_own_fields_are_held_to_what_its_file_says(tmp_path: Path) -> N
     ],
 )
 def test_a_wrong_file_is_refused_and_says_why(tmp_path: Path, text: str, why: str) -> None:
-    assert read_own_fields(tmp_path) == {}
+    assert read_fix_settings(tmp_path).fields == {}
     (tmp_path / FILE_NAME).write_text(text, encoding="utf-8")
     with pytest.raises(SettingsError) as refused:
-        read_own_fields(tmp_path)
+        read_fix_settings(tmp_path)
     assert why in str(refused.value)
     assert str(tmp_path / FILE_NAME) in str(refused.value)
 

@@ -1,0 +1,54 @@
+"""The exchange codes and security IDs by which FIX clients know the venue and its instruments.
+
+Made once from `fix.toml`, and shared by all sessions of a gateway. Pure. Symbols have no padding.
+"""
+
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from oms.fix_config import FixSettings
+
+# The values of SecurityIDSource (22) in the versions that lack some. FIX 5.0 SP2 has all of them.
+_SOURCES: Final = {b"FIX.4.2": b"123456789", b"FIX.4.4": b"123456789ABCDEFGHIJ"}
+
+
+class SecurityId(NamedTuple):
+    """The values of SecurityID (48) and SecurityIDSource (22)."""
+
+    value: bytes
+    source: bytes
+
+
+class Listing:
+    """`exchanges` has the values that are accepted in ExDestination and SecurityExchange."""
+
+    def __init__(self, settings: FixSettings) -> None:
+        self.exchanges = tuple(exchange.encode() for exchange in settings.exchanges)
+        self._ids = {
+            symbol.encode(): tuple(
+                SecurityId(value.encode(), source.encode()) for source, value in by_source.items()
+            )
+            for symbol, by_source in settings.security_ids.items()
+        }
+        self._symbols = {one: symbol for symbol, ids in self._ids.items() for one in ids}
+
+    def symbol_of(self, *, value: bytes, source: bytes) -> bytes | None:
+        """Return the symbol of the instrument that has this SecurityID, if there is one."""
+        return self._symbols.get(SecurityId(value, source))
+
+    def ids_of(self, symbol: bytes) -> tuple[SecurityId, ...]:
+        """Return all IDs of an instrument, in the order of the configuration."""
+        return self._ids.get(symbol, ())
+
+    def reported(self, begin_string: bytes) -> Mapping[bytes, SecurityId]:
+        """Return, by symbol, the first ID whose source exists in this version of FIX."""
+        sources = _SOURCES.get(begin_string)
+        return {
+            symbol: one
+            for symbol, ids in self._ids.items()
+            for one in reversed(ids)
+            if sources is None or one.source in sources
+        }
+
+
+NOTHING_LISTED: Final = Listing(FixSettings())
