@@ -10,9 +10,10 @@ from typing import Protocol as Interface
 from oms.fix_config import FixSettings
 from oms.gateways.fix.dictionary import load
 from oms.gateways.fix.listing import Listing
+from oms.gateways.fix.senders import Senders
 from oms.gateways.fix.versions import VERSIONS
-from oms.link.directory import Credentials, DirectoryIndex
-from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
+from oms.link.directory import DirectoryIndex
+from oms.messages.enums import FixVersion, SessionOption, SessionSetting
 
 # As numbers: arithmetic on flag enums is slow, and these are asked about for each message.
 _READS_COPIES: Final = int(SessionOption.READS_COPIES)
@@ -80,6 +81,7 @@ class Shared:
     def __init__(self, settings: FixSettings | None = None) -> None:
         self.settings = settings or FixSettings()
         self.listing = Listing(self.settings)
+        self.senders = Senders(self.settings)
         self.dictionaries = {
             begin_string: load(version.name.lower(), self.settings.fields)
             for begin_string, version in VERSIONS.items()
@@ -95,11 +97,6 @@ class Shared:
         """The connection has ended."""
         if self.logged_on.get(session_id) is session:
             del self.logged_on[session_id]
-
-
-def credentials_of(logon: Mapping[bytes, bytes], directory: DirectoryIndex) -> Credentials:
-    user, comp_id = (logon.get(tag, b"").decode("ascii", "replace") for tag in (b"553", b"49"))
-    return directory.credentials(user, Protocol.FIX, comp_id)
 
 
 def password_of(logon: Mapping[bytes, bytes]) -> bytes:

@@ -21,7 +21,7 @@ from oms import bounds
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.head import CLOCKS_APART_NS, is_in_time
 from oms.gateways.fix.inbound import Inbound, read_number
-from oms.gateways.fix.logon import Shared, Terms, credentials_of, password_of, terms_of
+from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.proposal import Proposal, refuse_version
 from oms.gateways.fix.pulse import Due, Pulse
@@ -156,7 +156,7 @@ class Session(tcp.Session):
                 actions.append(refusal)
             self._close(actions, f"the first message must be a {SUPPORTED} Logon")
             return
-        credentials = credentials_of(logon, self._directory)
+        credentials = self._shared.senders.credentials(logon, self._directory)
         terms = terms_of(credentials.session_id, self._directory)
         fault = dictionary.check(b"A", fields, keeps_user_tags=terms.keeps_user_tags)
         if fault is not None:
@@ -177,23 +177,26 @@ class Session(tcp.Session):
             self._close(actions, reason)
             return
         self._logon = logon
-        self.user = logon.get(b"553", logon[b"49"]).decode("ascii", "replace")
+        self.user = self._shared.senders.user(logon, self._directory)
         self._credentials = credentials
         self.state = State.CHECKING
         self._since_ns = self._now.now_ns
-        actions.append(CheckPassword(password_of(self._logon), self._credentials))
+        if self._shared.senders.needs_password(logon, self._directory):
+            actions.append(CheckPassword(password_of(logon), credentials))
+        else:
+            actions += self.password_checked(is_right=True, now_ns=self._now.now_ns)
 
     def password_checked(self, *, is_right: bool, now_ns: int) -> list[Action]:
         actions: list[Action] = []
         if self.state is not State.CHECKING:
             return actions
         is_let_in = is_right and self._credentials != NOBODY
-        credentials = credentials_of(self._logon, self._directory)
+        credentials = self._shared.senders.credentials(self._logon, self._directory)
         if not is_let_in and credentials != self._credentials:
             self._credentials = credentials  # the user was added, or changed, a moment ago
             actions.append(CheckPassword(password_of(self._logon), credentials))
         elif not is_let_in:
-            self._close(actions, "unknown user or wrong password")
+            self._close(actions, self._shared.senders.why_refused(self._logon, self._directory))
         elif self._shared.is_in_use(self._credentials.session_id, now_ns):
             self._close(actions, "the session is in use by another active connection")
         else:

@@ -90,6 +90,15 @@ class DirectoryIndex:
             )
         }
 
+    def owner_of(self, protocol: Protocol, session: str) -> str:
+        """The name of the user who has a session of this name, or an empty string."""
+        view = self._named.get((protocol, session))
+        return "" if view is None else self._owners[view.user_id].name.upper().strip(_BLANKS)
+
+    def user_named(self, name: str) -> str:
+        """The name in upper case if it is that of a user, or an empty string."""
+        return name.upper() if name.upper() in self._users else ""
+
     def credentials(self, user: str, protocol: Protocol, comp_id: str = "") -> Credentials:
         """Salt and hash of the user's session called `comp_id`, or else of the user's first one.
 

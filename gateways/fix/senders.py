@@ -1,0 +1,63 @@
+"""Finds the session that a FIX Logon asks for, by the rules of the venue's `fix.toml`.
+
+Called by the sessions of both FIX gateways. Pure. Without any rule, a SenderCompID that names no
+session of the user selects the user's default session, as it always has.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+from oms.fix_config import VALUE_BYTES_MAX, FixSettings
+from oms.link.directory import NOBODY, Credentials, DirectoryIndex
+from oms.messages.enums import Protocol
+
+Logon = Mapping[bytes, bytes]
+
+_WRONG_PASSWORD: Final = "unknown user or wrong password"  # noqa: S105 - it is no password
+
+
+class Senders:
+    """The rules for SenderCompID (49), Username (553) and the password."""
+
+    def __init__(self, settings: FixSettings) -> None:
+        self._rejects_unknown = settings.reject_unknown_senders
+        self._without_password = frozenset(settings.without_password)
+
+    def needs_password(self, logon: Logon, directory: DirectoryIndex) -> bool:
+        sender = _text(logon, b"49")
+        is_exempt = sender in self._without_password
+        return not (is_exempt and directory.owner_of(Protocol.FIX, sender))
+
+    def user(self, logon: Logon, directory: DirectoryIndex) -> str:
+        """Return the name under which the client logs on, which may be that of a session."""
+        has_user = b"553" in logon and self.needs_password(logon, directory)
+        return _text(logon, b"553" if has_user else b"49")
+
+    def credentials(self, logon: Logon, directory: DirectoryIndex) -> Credentials:
+        """Return the session and its password's hash, or NOBODY."""
+        if self._why_unknown(logon, directory):
+            return NOBODY
+        user = _text(logon, b"553") if self.needs_password(logon, directory) else ""
+        return directory.credentials(user, Protocol.FIX, _text(logon, b"49"))
+
+    def why_refused(self, logon: Logon, directory: DirectoryIndex) -> str:
+        """Return the reason for a Logon that has no session, or has a wrong password."""
+        if not self.needs_password(logon, directory):
+            return "the session's user has no password, or no permission on any account"
+        return self._why_unknown(logon, directory) or _WRONG_PASSWORD
+
+    def _why_unknown(self, logon: Logon, directory: DirectoryIndex) -> str:
+        if not self._rejects_unknown:
+            return ""
+        sender, user = _text(logon, b"49"), _text(logon, b"553")
+        owner = directory.owner_of(Protocol.FIX, sender) or directory.user_named(sender)
+        shown = ascii(sender[: VALUE_BYTES_MAX + 1])
+        if not owner:
+            return f"SenderCompID (49) {shown} is not the name of a FIX session or of a user"
+        if user and user.upper().strip() != owner:
+            return f"SenderCompID (49) {shown} requires the Username (553) {owner}"
+        return ""
+
+
+def _text(logon: Logon, tag: bytes) -> str:
+    return logon.get(tag, b"").decode("ascii", "replace")
