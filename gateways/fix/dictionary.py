@@ -18,7 +18,8 @@ from oms.wire.fix_values import is_decimal, read_time
 
 _OF_EVERY_MESSAGE: Final = (b"34", b"49", b"52", b"56")  # the framing has checked 8, 9, 35, 10
 _TAG_DIGITS_MAX: Final = 10
-_OF_EVERY_GATEWAY: Final = frozenset("012345Aj")  # message types
+SESSION_TYPES: Final = frozenset("012345A")  # These messages belong to the session layer.
+_OF_EVERY_GATEWAY: Final = SESSION_TYPES | {"j"}
 _WITH_SEVERAL_VALUES: Final = frozenset(
     ("MULTIPLEVALUESTRING", "MULTIPLECHARVALUE", "MULTIPLESTRINGVALUE")
 )
@@ -83,7 +84,7 @@ class _MessageRule(msgspec.Struct, frozen=True, gc=False):
     name: str
     required: tuple[bytes, ...]
     fields: dict[bytes, _FieldRule]  # the allowed ones
-    known: dict[bytes, _FieldRule]  # all fields of the version, with this message's groups
+    known: dict[bytes, _FieldRule]  # all fields of its version, with this message's groups
 
 
 class MessageTable(msgspec.Struct, forbid_unknown_fields=True):
@@ -106,6 +107,7 @@ class Table(msgspec.Struct, forbid_unknown_fields=True):
     fields: dict[str, str]
     groups: dict[str, list[int]]
     messages: dict[str, MessageTable]
+    session_fields: list[int] = []  # This is empty if the session layer has no separate version.
 
 
 class Dictionary:
@@ -138,12 +140,18 @@ class Dictionary:
         everywhere = (*table.header, *table.trailer, *map(int, own_fields))
         self._everywhere = _tags(everywhere)
         self._names = {tag.encode(): words.partition(" ")[0] for tag, words in table.fields.items()}
+        of_session = self._fields
+        if table.session_fields:
+            tags = self._everywhere | _tags(table.session_fields)
+            of_session = {tag: self._fields[tag] for tag in tags}
         self._messages = {
-            kind.encode(): self._message_rule(message) for kind, message in table.messages.items()
+            kind.encode(): self._message_rule(
+                message, of_session if kind in SESSION_TYPES else self._fields
+            )
+            for kind, message in table.messages.items()
         }
 
-    def _message_rule(self, message: MessageTable) -> _MessageRule:
-        known = self._fields
+    def _message_rule(self, message: MessageTable, known: dict[bytes, _FieldRule]) -> _MessageRule:
         if message.groups:
             known = known | {
                 tag.encode(): msgspec.structs.replace(known[tag.encode()], group=_group_of(members))
@@ -212,7 +220,7 @@ class Dictionary:
             tag, value = fields[at]
             field = rule.fields.get(tag, _UNKNOWN)
             if field is _UNKNOWN or not value:
-                fault = self._why_not(tag, value, keeps_user_tags=keeps_user_tags)
+                fault = _why_not(tag, value, rule, keeps_user_tags=keeps_user_tags)
             elif field.has_format is None and not field.values:
                 fault = None
             else:
@@ -237,17 +245,6 @@ class Dictionary:
             if tag not in seen:
                 return fault_of(REQUIRED_MISSING, tag)
         return None
-
-    def _why_not(self, tag: bytes, value: bytes, *, keeps_user_tags: bool) -> Fault | None:
-        """The fault of an empty or unexpected field; None: it is ignored."""
-        is_kept = tag not in self._fields and keeps_user_tags and _is_user_tag(tag)
-        if tag not in self._fields and not is_kept:
-            return fault_of(INVALID_TAG, tag)
-        if not value:
-            return fault_of(NO_VALUE, tag)
-        if is_kept:
-            return None
-        return fault_of(NOT_OF_THIS_TYPE, tag)
 
     def _check_group(
         self, fields: list[Field], tag: bytes, count: int, group: _Group
@@ -275,6 +272,20 @@ def read_table(version: str) -> Table:
     """The table of `fix42`, `fix44` or `fix50sp2`. All callers share it, and none may change it."""
     text = resources.files(__package__).joinpath(f"{version}.toml").read_text(encoding="utf-8")
     return msgspec.convert(tomllib.loads(text), Table)
+
+
+def _why_not(
+    tag: bytes, value: bytes, rule: _MessageRule, *, keeps_user_tags: bool
+) -> Fault | None:
+    """The fault of an empty or unexpected field; None: it is ignored."""
+    is_kept = tag not in rule.known and keeps_user_tags and _is_user_tag(tag)
+    if tag not in rule.known and not is_kept:
+        return fault_of(INVALID_TAG, tag)
+    if not value:
+        return fault_of(NO_VALUE, tag)
+    if is_kept:
+        return None
+    return fault_of(NOT_OF_THIS_TYPE, tag)
 
 
 def _end_of_group(

@@ -3,6 +3,8 @@
 Called by `reports.py`. Pure. `oms/wire/fix_reports.pyx` writes most reports, this twin all.
 """
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Final
 
 from oms.gateways.fix import reasons
@@ -10,9 +12,10 @@ from oms.gateways.fix.order_terms import TermsWriter, terms_at
 from oms.gateways.fix.parties import as_sent, list_id_in, read_parties
 from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums
 from oms.gateways.fix.texts import CURRENT, wording_at
+from oms.gateways.fix.versions import has_value
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
-from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdStatus
+from oms.messages.enums import EventFlag, EventKind, FixVersion, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
 from oms.messages.history import report_number
 from oms.messages.links import membership_at
@@ -20,6 +23,9 @@ from oms.messages.reasons import CancelReason, RestatedReason
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
 
+SecurityIds = Mapping[bytes, tuple[bytes, bytes]]  # FIX 48 and 22 by unpadded symbol
+
+NO_SECURITY_IDS: Final[SecurityIds] = MappingProxyType({})
 NOTHING_KNOWN: Final = b"NONE"  # FIX 37 where no order was found
 _K = EventKind
 _AVERAGE_DIGITS: Final = 6  # more than a price has
@@ -64,11 +70,20 @@ _ENTERS_BOOK: Final = {True: b"4", False: b"8"}  # FIX 378 of a trigger or relea
 class ExecutionWriter:
     """Writes reports in one version of FIX, with so many decimal digits in times."""
 
-    def __init__(self, names: DirectoryIndex, *, is_42: bool, time_digits: int) -> None:
+    def __init__(
+        self,
+        names: DirectoryIndex,
+        *,
+        version: FixVersion,
+        time_digits: int,
+        security_ids: SecurityIds,
+    ) -> None:
         self.names = names
-        self._is_42 = is_42
+        self._version = version
+        self._is_42 = version is FixVersion.FIX42
+        self._security_ids = security_ids
         self._time_digits = time_digits
-        self._terms = TermsWriter(is_42=is_42, time=self.time)
+        self._terms = TermsWriter(is_42=self._is_42, time=self.time)
 
     def time(self, time_ns: int) -> bytes:
         """A time with the session's number of digits."""
@@ -105,7 +120,7 @@ class ExecutionWriter:
         if is_refused:
             fields.append((b"103", b"%d" % reasons.ord_rej_reason(reason, is_42=self._is_42)))
         if not self._is_42:
-            fields += [*subject.more, *read_parties(echo_of(data, offset))]
+            fields += [*subject.more, *self._parties(echo_of(data, offset))]
         fields += self._whose(account_id, instrument_id, side)
         fields.append((b"38", write_decimal(own.order_qty, quantity_scale)))
         fields += self._terms.fields(
@@ -169,12 +184,19 @@ class ExecutionWriter:
             return _REPLACED_42
         return bytes((own.ord_status,))
 
+    def _parties(self, echo: bytes) -> list[Field]:
+        """The order's parties, without the roles and types that only a later version has."""
+        return [field for field in read_parties(echo) if has_value(self._version, *field)]
+
     def _whose(self, account_id: int, instrument_id: int, side: int) -> list[Field]:
         """Account, instrument and side, as far as they are known: a refused order may lack them."""
         account = self.names.account_names.get(account_id)
         symbol = self.names.symbols.get(instrument_id)
         fields = [] if account is None else [(b"1", account)]
         fields.append((b"55", b"[N/A]" if symbol is None else symbol.rstrip(b" ")))
+        if symbol is not None and symbol.rstrip(b" ") in self._security_ids:
+            value, source = self._security_ids[symbol.rstrip(b" ")]
+            fields += [(b"48", value), (b"22", source)]
         code = b"%d" % side if side else _UNDISCLOSED
         if side >= ord("A"):  # the order was refused because of it
             code = _UNDISCLOSED if self._is_42 else bytes((side,))

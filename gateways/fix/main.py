@@ -1,4 +1,4 @@
-"""The gateway for FIX 4.4 and 4.2.
+"""The gateway for FIX 4.2, 4.4 and 5.0 SP2.
 
 Run as `python -m oms.gateways.fix.main --settings <gateway.toml>`.
 """

@@ -11,12 +11,14 @@ from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import Originals, read_copies
+from oms.gateways.fix.executions import NO_SECURITY_IDS, SecurityIds
 from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.open_lists import OpenLists
 from oms.gateways.fix.plain import Head, ReportWriters
 from oms.gateways.fix.refused_changes import is_about_refused_change
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.totals import needs_total
+from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.session_stream import SessionStream
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
@@ -43,6 +45,7 @@ class Outbound:
         head: Head,
         time_digits: int = 0,
         unnamed: UnnamedOrders | None = None,
+        security_ids: SecurityIds = NO_SECURITY_IDS,
     ) -> None:
         self.logon_number = login.out_seq  # of the answer to the Logon
         self.trading_date = login.trading_date
@@ -53,11 +56,14 @@ class Outbound:
         self._reporter = Reporter(
             names,
             session_id=session_id,
-            is_42=self._begin_string == b"FIX.4.2",
+            version=VERSIONS[self._begin_string],
             time_digits=time_digits or _TIME_DIGITS,
             unnamed=unnamed,
+            security_ids=security_ids,
         )
-        self._plain = ReportWriters(session_id, head, time_digits or _TIME_DIGITS, names)
+        self._plain = ReportWriters(
+            session_id, head, time_digits or _TIME_DIGITS, names, security_ids
+        )
         self._stream = SessionStream(login, 0)
         self._last_ns = login.timestamp_ns  # of the last event given out
         self._sent_up_to = login.out_seq

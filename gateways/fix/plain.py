@@ -5,7 +5,7 @@ Called by `conversation.py` and `outbound.py`. `translate.py` and `reports.py` h
 
 from typing import Final
 
-from oms.gateways.fix.executions import LIQUIDITY, OVER
+from oms.gateways.fix.executions import LIQUIDITY, OVER, SecurityIds
 from oms.gateways.fix.head import CLOCKS_APART_NS
 from oms.gateways.fix.order_terms import ORD_TYPES_42, TIMES_42, WITH_LIMIT
 from oms.gateways.fix.subjects import EXPIRED
@@ -55,20 +55,39 @@ def _report_writer(session_id: int, head: Head, time_digits: int, wording: Wordi
     )
 
 
+def _instrument_texts(symbols: dict[int, bytes], security_ids: SecurityIds) -> dict[int, bytes]:
+    """For each instrument, its symbol, followed by the fields 48 and 22 if it has an identifier."""
+    if not security_ids:
+        return symbols
+    texts = {}
+    for instrument_id, padded in symbols.items():
+        symbol = padded.rstrip(b" ")
+        found = security_ids.get(symbol)
+        texts[instrument_id] = b"%b\x0148=%b\x0122=%b" % (symbol, *found) if found else symbol
+    return texts
+
+
 class ReportWriters:
     """The compiled writers of one login. Each has the cancel texts of one wording."""
 
     def __init__(
-        self, session_id: int, head: Head, time_digits: int, names: DirectoryIndex
+        self,
+        session_id: int,
+        head: Head,
+        time_digits: int,
+        names: DirectoryIndex,
+        security_ids: SecurityIds,
     ) -> None:
+        self._security_ids = security_ids
         self._current = _report_writer(session_id, head, time_digits, CURRENT)
         self._earlier = _report_writer(session_id, head, time_digits, BEFORE_RULES_9)
         self.use_names(names)
 
     def use_names(self, names: DirectoryIndex) -> None:
         self._directory = names.views
+        instruments = _instrument_texts(names.symbols, self._security_ids)
         for writer in (self._current, self._earlier):
-            writer.use_names(names.account_names, names.symbols, names.scales)
+            writer.use_names(names.account_names, instruments, names.scales)
             writer.first_restored_ns = names.views.first_restored_ns
 
     def at(self, timestamp_ns: int) -> ReportWriter:

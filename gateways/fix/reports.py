@@ -7,7 +7,14 @@ Promises: every numbered event has a message, or None: then a SequenceReset fill
 
 from typing import Final
 
-from oms.gateways.fix.executions import NOTHING_KNOWN, ORDER, ExecutionWriter, fill_id
+from oms.gateways.fix.executions import (
+    NO_SECURITY_IDS,
+    NOTHING_KNOWN,
+    ORDER,
+    ExecutionWriter,
+    SecurityIds,
+    fill_id,
+)
 from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.parties import list_id_in
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
@@ -16,8 +23,9 @@ from oms.gateways.fix.subjects import is_unnamed
 from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
+from oms.gateways.fix.versions import has_value
 from oms.link.directory import DirectoryIndex
-from oms.messages.enums import CommandKind, EventKind, OrdStatus, StatusFlag
+from oms.messages.enums import CommandKind, EventKind, FixVersion, OrdStatus, StatusFlag
 from oms.messages.event_records import (
     OrderName,
     called_as,
@@ -34,7 +42,6 @@ from oms.wire.fix_values import write_decimal
 
 Message = tuple[bytes, list[Field]]  # 35, and the body
 
-_REJECT_REASON_MAX_42: Final = 11  # FIX 4.2 has no 373 above this: the reason is in 58 only
 _BUSINESS_REASON_MAX_42: Final = 5
 _HEAD: Final = pick("side", "reason", "flags", "event_seq", "timestamp_ns")
 _SESSION: Final = pick("msg_type", "reason", "ref_msg_seq", "ref_tag", "ref_msg_type", "text")
@@ -53,15 +60,19 @@ class Reporter:
         names: DirectoryIndex,
         *,
         session_id: int,
-        is_42: bool,
+        version: FixVersion,
         time_digits: int,
         unnamed: UnnamedOrders | None = None,
+        security_ids: SecurityIds = NO_SECURITY_IDS,
     ) -> None:
         """`unnamed` gets the reported orders without a client order id."""
         self._unnamed = unnamed
         self._session_id = session_id
-        self._is_42 = is_42
-        self._executions = ExecutionWriter(names, is_42=is_42, time_digits=time_digits)
+        self._version = version
+        self._is_42 = version is FixVersion.FIX42
+        self._executions = ExecutionWriter(
+            names, version=version, time_digits=time_digits, security_ids=security_ids
+        )
         self.time = self._executions.time
         self.use_names(names)
 
@@ -174,7 +185,10 @@ class Reporter:
         scope = b"1" if instrument_id else b"7"
         asked = _AS_SENT.unpack_from(data, offset)[0].rstrip(b"\0") or scope
         number = report_number(event_seq, timestamp_ns, self._names.views)
-        fields = [(b"37", b"%d" % number), (b"11", own.client_order_id), (b"530", asked)]
+        fields = [(b"37", b"%d" % number), (b"11", own.client_order_id)]
+        if self._version is FixVersion.FIX50SP2:
+            fields.append((b"1369", b"%d" % number))
+        fields.append((b"530", asked if has_value(self._version, b"530", asked) else scope))
         if data[offset] == EventKind.ORDER_REJECTED:
             is_unknown = reason == RejectReason.UNKNOWN_INSTRUMENT
             why = b"1" if is_unknown else b"0"  # 99, for others, is no character, as 532 has to be
@@ -201,7 +215,7 @@ class Reporter:
             if msg_type == b"j":
                 is_known = not self._is_42 or reason <= _BUSINESS_REASON_MAX_42
                 fields.append((b"380", b"%d" % reason if is_known else b"0"))
-            elif not self._is_42 or reason <= _REJECT_REASON_MAX_42:
+            elif has_value(self._version, b"373", b"%d" % reason):  # Otherwise 58 has the reason.
                 fields.append((b"373", b"%d" % reason))
         elif msg_type == b"2":
             fields += [(b"7", b"%d" % ref_seq), (b"16", b"0")]

@@ -231,6 +231,7 @@ class Session(tcp.Session):
             login, self._directory, session_id=self.session_id,
             head=(self._logon[b"8"], self._comp_id, self._logon[b"49"]),
             time_digits=self._terms.time_digits, unnamed=self._shared.unnamed,
+            security_ids=self._shared.listing.reported(self._logon[b"8"]),
         )  # fmt: skip
         proposal = self._proposal
         expected = login.client_msg_seq + 1

@@ -4,10 +4,11 @@ Called by the FIX gateways and by the tools that name a version. Pure. FIXT.1.1 
 layer that can carry several application versions. The venue accepts only FIX 5.0 SP2 in it.
 """
 
+import functools
 from collections.abc import Mapping
 from typing import Final
 
-from oms.gateways.fix.dictionary import Fault
+from oms.gateways.fix.dictionary import Fault, read_table
 from oms.messages.enums import FixVersion
 from oms.wire.fix import Field
 
@@ -22,6 +23,22 @@ SUPPORTED: Final = "FIX.4.2, FIX.4.4 or FIXT.1.1"
 APPL_VERSION: Final = b"9"  # This value of ApplVerID (1128) means FIX 5.0 SP2.
 UNSUPPORTED_APPL_VERSION: Final = 18  # FIX 373
 WRONG_DEFAULT_VERSION: Final = "DefaultApplVerID (1137) must be 9 (FIX 5.0 SP2)"
+
+
+def has_value(version: FixVersion, tag: bytes, value: bytes) -> bool:
+    """Whether a version defines this value of a field.
+
+    A report can repeat a value that was entered in another version, as in a drop copy. An engine
+    rejects the whole report if its dictionary lacks the value.
+    """
+    values = _values_of(version, tag)
+    return not values or value in values
+
+
+@functools.cache
+def _values_of(version: FixVersion, tag: bytes) -> frozenset[bytes]:
+    _, _, *values = read_table(version.name.lower()).fields[tag.decode()].split(" ")
+    return frozenset(value.encode() for value in values)
 
 
 def has_wrong_default_version(logon: Mapping[bytes, bytes]) -> bool:

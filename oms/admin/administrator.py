@@ -364,7 +364,7 @@ class Administrator(Performer):
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
         time_digits: int | None = None,
-        version: Literal["4.4", "4.2", "either"] | None = None,
+        version: Literal["4.4", "4.2", "5.0SP2", "either"] | None = None,
         name: str,
         protocol: Literal["fix", "ouch"] = "fix",
     ) -> SessionAdded:
@@ -387,7 +387,8 @@ class Administrator(Performer):
             keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
                 new session rejects them.
             time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
-            version: The FIX version: 4.4, 4.2 or either. It applies from the next Logon.
+            version: The FIX version: 4.4, 4.2, 5.0SP2 (over FIXT.1.1), or either, which accepts all
+                three. It applies from the next Logon.
             name: The name that the client logs in with: SenderCompID (49) for FIX, or the user name
                 for OUCH.
             protocol: The session's protocol: fix or ouch.
@@ -419,7 +420,7 @@ class Administrator(Performer):
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
         time_digits: int | None = None,
-        version: Literal["4.4", "4.2", "either"] | None = None,
+        version: Literal["4.4", "4.2", "5.0SP2", "either"] | None = None,
         name: str | None = None,
     ) -> Result:
         """Change a session's settings.
@@ -441,7 +442,8 @@ class Administrator(Performer):
             keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
                 new session rejects them.
             time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
-            version: The FIX version: 4.4, 4.2 or either. It applies from the next Logon.
+            version: The FIX version: 4.4, 4.2, 5.0SP2 (over FIXT.1.1), or either, which accepts all
+                three. It applies from the next Logon.
             name: The name that the client logs in with: SenderCompID (49) for FIX, or the user name
                 for OUCH.
 

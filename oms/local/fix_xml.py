@@ -9,11 +9,10 @@ from pathlib import Path
 from typing import Final
 from xml.etree import ElementTree as ET
 
-from oms.gateways.fix.dictionary import Table, read_table
+from oms.gateways.fix.dictionary import SESSION_TYPES, Table, read_table
 from oms.gateways.fix.versions import APPL_VERSION, FIXT, VERSIONS
 
 _REQUIRED: Final = frozenset({8, 9, 35, 49, 56, 34, 52, 10})  # fields of header and trailer
-_SESSION_TYPES: Final = frozenset("012345A")
 _FILE_NAMES: Final = {
     "DataDictionary": "dictionary.xml",
     "TransportDataDictionary": "transport.xml",
@@ -42,9 +41,9 @@ def fix_dictionaries(begin_string: str, own_fields: Mapping[str, str]) -> dict[s
     writer = _Writer(table, own_fields)
     if begin_string.encode() != FIXT:
         return {"DataDictionary": writer.write(f"{begin_string}.0", table.messages)}
-    application = [kind for kind in table.messages if kind not in _SESSION_TYPES]
+    application = [kind for kind in table.messages if kind not in SESSION_TYPES]
     return {
-        "TransportDataDictionary": writer.write("FIXT.1.1.0", _SESSION_TYPES),
+        "TransportDataDictionary": writer.write("FIXT.1.1.0", SESSION_TYPES),
         "AppDataDictionary": writer.write("FIX.5.0.2", application),
     }
 
@@ -81,7 +80,7 @@ class _Writer:
 
     def _add_message(self, messages: ET.Element, msg_type: str) -> None:
         message = self._table.messages[msg_type]
-        category = "admin" if msg_type in _SESSION_TYPES else "app"
+        category = "admin" if msg_type in SESSION_TYPES else "app"
         element = ET.SubElement(
             messages, "message", name=message.name, msgtype=msg_type, msgcat=category
         )

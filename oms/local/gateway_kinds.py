@@ -32,7 +32,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     "fix": GatewayKind(
         letter="f",
         module="oms.gateways.fix.main",
-        spoken="FIX 4.4 and 4.2",
+        spoken="FIX 4.2, 4.4 and 5.0 SP2",
         log_on="set SenderCompID to a user name, TargetCompID to {venue}, and Password (554)",
         protocol=Protocol.FIX,
         is_in_new_venues=True,

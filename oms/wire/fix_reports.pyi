@@ -39,7 +39,11 @@ class ReportWriter:
         symbols: dict[int, bytes],
         scales: dict[int, tuple[int, int]],
     ) -> None:
-        """Use the names of a changed directory."""
+        """Use the names of a changed directory.
+
+        A symbol is written after `55=` without its padding. Further fields of the instrument may
+        follow the symbol in the same text.
+        """
 
     def write_run(
         self,

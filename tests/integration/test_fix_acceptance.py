@@ -5,10 +5,10 @@ import pytest
 from tests.support.acceptance_venue import (
     BUNDLED_SCRIPTS,
     VERSIONS,
-    WAIVED,
     acceptance_venue,
     play_all,
     script_folders,
+    waiver_of,
 )
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
@@ -20,5 +20,5 @@ def test_conversations_go_as_counterparties_expect():
         results = play_all(port, folders)
     assert len(results) > 50 * len(VERSIONS)
     assert len(results) == sum(len(list(place.rglob("*.def"))) for place in BUNDLED_SCRIPTS)
-    failed = [one for one in results if one.status != "pass" and one.name not in WAIVED]
+    failed = [one for one in results if one.status != "pass" and not waiver_of(one)]
     assert not failed

@@ -65,7 +65,7 @@ def test_venue_keeps_its_state_over_down_and_up(data):
     said = oms("up", "--data", str(data)).stdout
     address = LocalVenue.open(data).gateway_addresses
     [fix_address] = LocalVenue.open(data).addresses_of("fix")
-    assert f"fix gateway f1 (FIX 4.4 and 4.2) at 127.0.0.1:{fix_address[1]}" in said
+    assert f"fix gateway f1 (FIX 4.2, 4.4 and 5.0 SP2) at 127.0.0.1:{fix_address[1]}" in said
     assert "log on to f1: set SenderCompID to a user name, TargetCompID to QUORATE, and" in said
     password = password_of(data, "GUEST")
     fix = FixClient(fix_address, "GUEST", password)
@@ -273,7 +273,7 @@ def test_a_venue_that_exists_gets_a_gateway_for_fix():
     with LocalVenue.temporary(config, node_count=1) as venue:
         for name in ("f1", "f2"):
             said = oms("gateway", "add", "--data", str(venue.folder.path)).stdout
-            assert f"fix gateway {name} (FIX 4.4 and 4.2) at " in said
+            assert f"fix gateway {name} (FIX 4.2, 4.4 and 5.0 SP2) at " in said
             assert f"log on to {name}: set SenderCompID " in said
         venue.reopen()
         for address in venue.addresses_of("fix"):

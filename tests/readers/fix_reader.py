@@ -9,7 +9,7 @@ from fractions import Fraction
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.reports import Reporter
 from oms.messages import words
-from oms.messages.enums import Side
+from oms.messages.enums import FixVersion, Side
 
 LIVE = {b"0", b"1", b"5"}  # values of OrdStatus (39)
 PEGS = {b"R": "PEG_PRIMARY", b"P": "PEG_MARKET", b"M": "PEG_MIDPOINT"}
@@ -23,8 +23,9 @@ class FixReader:
     def __init__(self, stage, truth, *, is_42):
         self._name = "FIX 4.2" if is_42 else "FIX 4.4"
         self._stage, self._truth, self._is_42 = stage, truth, is_42
+        version = FixVersion.FIX42 if is_42 else FixVersion.FIX44
         self._reporter = Reporter(
-            stage.directory, session_id=COPY_SESSION_ID, is_42=is_42, time_digits=9
+            stage.directory, session_id=COPY_SESSION_ID, version=version, time_digits=9
         )
         self._reports = {}  # by `Life`
         stage.listeners.append(self._hear)

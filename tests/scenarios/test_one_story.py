@@ -22,7 +22,7 @@ from oms.history.splits import Ratio
 from oms.history.standings import standing_of
 from oms.link.directory import DirectoryIndex
 from oms.messages import words
-from oms.messages.enums import EventFlag, EventKind
+from oms.messages.enums import EventFlag, EventKind, FixVersion
 from oms.messages.event_records import Event, names_at, unpack_event
 from oms.messages.order import ENTERS, REFUSALS, Happened, happened
 from oms.messages.reasons import RestatedReason
@@ -169,7 +169,8 @@ def compare_fix(
     """Compare with the ExecutionReport in both versions, for its owner and for drop copies."""
     is_named = happened(data, offset).order.is_named
     for is_42 in (False, True):
-        reporter = Reporter(index, session_id=event.session_id, is_42=is_42, time_digits=9)
+        version = FixVersion.FIX42 if is_42 else FixVersion.FIX44
+        reporter = Reporter(index, session_id=event.session_id, version=version, time_digits=9)
         report = reporter.report(data, offset)
         if report is None or report[0] != b"8":
             continue

@@ -40,7 +40,8 @@ from tests.fix_acceptance.comparison import Rules
 from tests.fix_acceptance.player import Result, play
 
 COMP_ID: Final = "ISLD"
-VERSIONS: Final = ("FIX42", "FIX44")
+VERSIONS: Final = ("FIX42", "FIX44", "FIX50SP2")
+_DEFAULT_VERSION: Final = "FIX44"  # for a directory whose name is not a version
 _SCRIPTS: Final = Path(__file__).parents[1] / "fix_acceptance"
 BUNDLED_SCRIPTS: Final = (_SCRIPTS / "quickfix", _SCRIPTS / "regressions")
 
@@ -53,17 +54,28 @@ _PAUSE_S: Final = 0.05  # between scripts, so that the gateway notices the close
 
 # Scripts that wait for heartbeats; each is played in a session of its own, beside the others.
 SLOW: Final = ("4a_NoDataSentDuringHeartBtInt", "6_SendTestRequest")
-# What a venue with orders cannot do: the first two want an order back as it came, the third has
-# a ResendRequest answered whose own number is too low.
-WAIVED: Final = (
-    "19a_PossResendMessageThatHAsAlreadyBeenSent",
-    "21_RepeatingGroupSpecifierWithValueOfZero",
-    "8_OnlyAdminMessages",
-)
+
+# The reason for each waiver, by the script's name, or by its version and name.
+WAIVERS: Final = {
+    "19a_PossResendMessageThatHAsAlreadyBeenSent": (
+        "The script expects no answer to a repeated order. The venue reports the order's status."
+    ),
+    "21_RepeatingGroupSpecifierWithValueOfZero": (
+        "The script expects an echo of a SecurityDefinition, which the venue does not support."
+    ),
+    "8_OnlyAdminMessages": (
+        "The script expects an answer to a ResendRequest whose own MsgSeqNum is too low."
+        " The venue logs the session out."
+    ),
+    "FIX50SP2/2r_UnregisteredMsgType": (
+        "The script expects DefaultApplVerID (1137) in a BusinessMessageReject."
+        " FIX 5.0 SP2 does not allow that field there."
+    ),
+}
 
 _CALLED: Final = ("INTC", "MSFT", "CDG", "IVP", "TBS", "WLRI")  # market orders get one report
 _TRADED: Final = ("ALDER", "BIRCH")
-_SUFFIXES: Final = ("42", "44")
+_SUFFIXES: Final = tuple(version.removeprefix("FIX") for version in VERSIONS)
 _FIRST_ID: Final = 100  # of users and sessions: those of the configuration are below
 
 
@@ -143,7 +155,7 @@ def script_folders(defs: Path, versions: Sequence[str]) -> list[tuple[str, Path]
     """(version, folder) where there are scripts: in a folder for each version, or in `defs`."""
     if any(defs.glob("*.def")):
         name = defs.name.upper()
-        return [(name if name in VERSIONS else VERSIONS[-1], defs)]
+        return [(name if name in VERSIONS else _DEFAULT_VERSION, defs)]
     folders = [(version, defs / version.lower()) for version in versions]
     return [(version, folder) for version, folder in folders if any(folder.glob("*.def"))]
 
@@ -160,7 +172,8 @@ def play_all(port: int, folders: Sequence[tuple[str, Path]]) -> list[Result]:
     for version, folder in folders:
         rules = _rules(folder)
         for path in sorted(folder.glob("*.def")):
-            comp_id = f"S{SLOW.index(path.stem)}{version[-2:]}" if path.stem in SLOW else None
+            suffix = version.removeprefix("FIX")
+            comp_id = f"S{SLOW.index(path.stem)}{suffix}" if path.stem in SLOW else None
             queues.setdefault((version, comp_id), []).append((path, rules))
 
     def play_queue(session: tuple[str, str | None]) -> list[Result]:
@@ -175,13 +188,20 @@ def play_all(port: int, folders: Sequence[tuple[str, Path]]) -> list[Result]:
         return [result for results in pool.map(play_queue, queues) for result in results]
 
 
+def waiver_of(result: Result) -> str:
+    """Why the script may fail, or an empty string if it must pass."""
+    return WAIVERS.get(f"{result.version}/{result.name}") or WAIVERS.get(result.name, "")
+
+
 def main() -> int:
     """Run FIX scripts against a new venue. Exit with 0 if every script passes or is waived."""
     parser = argparse.ArgumentParser(prog="scripts/fix_acceptance", description=main.__doc__)
     parser.add_argument(
-        "--defs", type=Path, help="run the scripts in DEFS, or in its directories fix42 and fix44"
+        "--defs",
+        type=Path,
+        help="run the scripts in DEFS, or in its directories fix42, fix44 and fix50sp2",
     )
-    parser.add_argument("--version", default=",".join(VERSIONS), help="FIX42,FIX44")
+    parser.add_argument("--version", default=",".join(VERSIONS), help=",".join(VERSIONS))
     parser.add_argument("--json", action="store_true", help="the results as JSON")
     parser.add_argument(
         "--shared", type=Path, help="run the scripts in SHARED/data/fix_at and SHARED/cases/fix"
@@ -197,7 +217,7 @@ def main() -> int:
         places = [asked.shared / "data/fix_at", asked.shared / "cases/fix"]
     folders = [one for place in places for one in script_folders(place, versions)]
     if not folders:
-        parser.error(f"no scripts (*.def) in {places[0]}, nor in a folder fix42 or fix44 there")
+        parser.error(f"no scripts (*.def) in {places[0]}, nor in a folder for a version there")
     with acceptance_venue() as (_, port):
         results = play_all(port, folders)
     failed = [one for one in results if one.status != "pass"]
@@ -205,13 +225,15 @@ def main() -> int:
         sys.stdout.write(json.dumps([asdict(one) for one in results], indent=1) + "\n")
     else:
         for one in failed:
-            waived = " (waived)" if one.name in WAIVED else ""
+            waived = " (waived)" if waiver_of(one) else ""
             sys.stdout.write(
                 f"{one.version} {one.name}{waived}, line {one.line}: {one.reason}\n"
                 f"    expected {one.expected}\n    received {one.received}\n"
             )
+            if waived:
+                sys.stdout.write(f"    {waiver_of(one)}\n")
         sys.stdout.write(f"{len(results) - len(failed)} of {len(results)} passed\n")
-    return 0 if all(one.name in WAIVED for one in failed) else 1
+    return 0 if all(waiver_of(one) for one in failed) else 1
 
 
 if __name__ == "__main__":

@@ -30,6 +30,7 @@ class FixClient:
         """Connect, again and again while the gateway is not there; its answer."""
         number, until = self.number, time.monotonic() + within_s
         proof = [(b"554", self._password)] if self._password else []
+        proof += [(b"1137", b"9")] if self._version == b"FIXT.1.1" else []
         while True:
             self.close()
             self._framer, self.number = Framer(1 << 16), number

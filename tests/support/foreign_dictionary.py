@@ -7,7 +7,7 @@ and without quickfixgo's, which has the same tables, there is no such dictionary
 import functools
 import re
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
@@ -26,12 +26,15 @@ _FORMATS = {
 
 
 class ForeignDictionary:
-    """Of one version."""
+    """Of one version. FIXT.1.1 has two texts: of the session layer, and of the application."""
 
-    def __init__(self, text: bytes) -> None:
-        root = ET.fromstring(text)
-        parts = {name: root.find(name) for name in ("header", "trailer", "messages", "fields")}
-        self._components = {one.get("name"): one for one in root.iterfind("components/component")}
+    def __init__(self, *texts: bytes) -> None:
+        roots = [ET.fromstring(text) for text in texts]
+        parts = {
+            name: [one for root in roots for one in root.iterfind(f"{name}/*")]
+            for name in ("header", "trailer", "messages", "components", "fields")
+        }
+        self._components = {one.get("name"): one for one in parts["components"]}
         self._fields = {one.get("name"): one for one in parts["fields"]}
         around = [*self._members(parts["header"]), *self._members(parts["trailer"])]
         self._messages = {
@@ -44,7 +47,7 @@ class ForeignDictionary:
         self._types = {one.get("number").encode(): one.get("type") for one in self._fields.values()}
 
     def _members(
-        self, element: ET.Element, *, is_optional: bool = False
+        self, element: Iterable[ET.Element], *, is_optional: bool = False
     ) -> Iterator[tuple[bytes, bool]]:
         """(tag, whether it is required) of all fields, those of groups and components too."""
         for one in element:
@@ -89,5 +92,8 @@ def _texts(name: str) -> Iterator[bytes]:
 @functools.cache
 def foreign_dictionary(begin_string: bytes) -> ForeignDictionary | None:
     """None: there is none on this machine."""
-    text = next(_texts(begin_string.decode().replace(".", "")), None)
-    return None if text is None else ForeignDictionary(text)
+    names = [begin_string.decode().replace(".", "")]
+    if begin_string == b"FIXT.1.1":
+        names.append("FIX50SP2")
+    texts = [next(_texts(name), b"") for name in names]
+    return ForeignDictionary(*texts) if all(texts) else None

@@ -13,12 +13,13 @@ from oms.admin.operation import About, Definition, Facts, Operation, Plan, Resul
 from oms.bounds import SOUP_USER_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
+from oms.messages.enums import Protocol, SessionOption, SessionSetting
+from oms.messages.fix_versions import VERSION_NAMES, parse_version
 
 _NAME_BYTES_MAX: Final = {Protocol.FIX: 32, Protocol.OUCH: SOUP_USER_BYTES}
 _PROTOCOLS: Final = {one.name.lower(): one for one in _NAME_BYTES_MAX}
 _FIX_FIELDS: Final = ("reset_seq_on_logon", "drop_copy", "keep_user_tags", "time_digits", "version")
-VERSIONS: Final = {"4.4": FixVersion.FIX44, "4.2": FixVersion.FIX42, "either": FixVersion.EITHER}
+VERSIONS: Final = VERSION_NAMES
 
 Name = Annotated[
     str,
@@ -67,7 +68,8 @@ TimeDigits = Annotated[
 Version = Annotated[
     str,
     described(
-        "The FIX version: 4.4, 4.2 or either. It applies from the next Logon.",
+        "The FIX version: 4.4, 4.2, 5.0SP2 (over FIXT.1.1), or either, which accepts all three. It"
+        " applies from the next Logon.",
         choices=tuple(VERSIONS),
     ),
 ]
@@ -212,7 +214,7 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
 
 
 def _version(text: str) -> int:
-    version = VERSIONS.get(text.lower().removeprefix("fix."))
+    version = parse_version(text)
     if version is None:
         why = f"the versions are {', '.join(VERSIONS)}"
         raise wrong(f"{text!r} is not a supported FIX version", why, "version")

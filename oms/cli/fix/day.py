@@ -12,7 +12,7 @@ from operator import attrgetter, ne
 from typing import Final, NamedTuple
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
-from oms.cli.fix.messages import FixMessage, Listener, Logons, Speaker
+from oms.cli.fix.messages import FixMessage, Listener, Logons, Parties, Speaker
 from oms.cli.log.directory import RECORDS, Rescaled, open_log, rescalings
 from oms.errors import InvalidArgument
 from oms.link.directory import DirectoryIndex
@@ -57,7 +57,7 @@ class Day:
         is_all: bool,
         session: views.SessionView,
         directory: views.Directory,
-        time_digits: int,
+        parties: Parties,
         logons: Logons,
     ) -> None:
         self.faults: list[str] = []  # missing parts of the day, with the reason
@@ -69,7 +69,7 @@ class Day:
         self._scales = dict(self._names.scales)
         self._rescaled: list[Rescaled] = rescalings(folder, file.base + 1)
         first_seq = self._file.base + 1
-        self._speaker = Speaker(session, self._names, time_digits, logons, self._read, first_seq)
+        self._speaker = Speaker(session, self._names, parties, logons, self._read, first_seq)
         self._listener = Listener(self._names, logons)
         self._numbered: list[Numbered] = []
         self._begin_ns, self._end_ns = 0, _FOR_EVER_NS

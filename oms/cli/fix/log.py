@@ -18,10 +18,13 @@ from oms.cli.log.events import file_of, no_day, wait_written
 from oms.cli.node_folders import one_node
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.errors import InvalidArgument
+from oms.fix_file import read_fix_settings
+from oms.gateways.fix.listing import Listing
 from oms.history.safe_text import date_text, plain, utc_text
 from oms.local.folder import open_folder, settings_in_force
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
+from oms.messages.fix_versions import parse_version
 from oms.node.event_file import EventFile
 
 _TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond
@@ -57,7 +60,7 @@ class MessageFilter(msgspec.Struct, frozen=True):
     version: Annotated[
         str | None,
         typer.Option(
-            help="FIX version, 4.4 or 4.2, to assume if the Logon is not in the node's log"
+            help="FIX version, 4.4, 4.2 or 5.0SP2, to assume if the Logon is not in the node's log"
             " (default: the session's configured version, or else 4.4)."
         ),
     ] = None
@@ -121,12 +124,11 @@ def log_verb(
 def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Form) -> int:
     """Returns 1 when some of the client's messages cannot be read. Raises: SettingsError."""
     date = wanted.day and trading_date(wanted.day)
-    begin_string = f"FIX.{wanted.version.removeprefix('FIX.')}" if wanted.version else ""
-    spoken = [one.decode() for one in SPOKEN]
-    if begin_string not in {"", *spoken}:
+    assumed = parse_version(wanted.version or "")
+    if wanted.version and not assumed:
         raise InvalidArgument(
-            what=f"{begin_string} is not a supported FIX version",
-            why=f"the venue supports {' and '.join(spoken)}",
+            what=f"FIX.{wanted.version.removeprefix('FIX.')} is not a supported FIX version",
+            why="the venue supports FIX.4.2, FIX.4.4 and FIX.5.0SP2",
             do="omit --version to use the version that is recorded in the log",
             read=_READ,
         )
@@ -137,11 +139,12 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
     path = file_of(folder, day, directory.trading_date)
     if path == folder.events:
         wait_written(folder, newest_event(data))
-    usual = SPOKEN.get(begin_string.encode()) or FixVersion(session.version)
+    usual = assumed or FixVersion(session.version)
     parties = Parties(
         venue=_comp_id(data).encode(),
         client=_name_of(directory, session).encode(),
         time_digits=session.time_digits or TIME_DIGITS,
+        listing=Listing(read_fix_settings(data)),
     )
     file = EventFile.open(path)
     try:
@@ -152,7 +155,7 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
             is_all=path != folder.events,
             session=session,
             directory=directory,
-            time_digits=parties.time_digits,
+            parties=parties,
             logons=Logons(usual or FixVersion.FIX44),
         )
         if not found.has_day:

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.dictionary import read_table
+from oms.gateways.fix.listing import NOTHING_LISTED, Listing
 from oms.gateways.fix.order_lists import POLICIES
 from oms.gateways.fix.parties import WITH_PARTIES, list_id_in, read_parties
 from oms.gateways.fix.pieces import Piece, Totals
@@ -61,11 +62,15 @@ class FixMessage(NamedTuple):
 
 
 class Parties(NamedTuple):
-    """The common fields of all headers: both CompIDs, and the digits of times."""
+    """The common fields of all headers: both CompIDs, and the digits of times.
+
+    `listing` has the security IDs for the reports.
+    """
 
     venue: bytes
     client: bytes
     time_digits: int
+    listing: Listing = NOTHING_LISTED
 
     def encode(self, message: FixMessage) -> bytes:
         head = [
@@ -105,7 +110,7 @@ class Speaker:
         self,
         session: SessionView,
         names: DirectoryIndex,
-        time_digits: int,
+        parties: Parties,
         logons: Logons,
         read: Callable[[int], bytes],
         first_seq: int,
@@ -114,8 +119,9 @@ class Speaker:
             begin_string: Reporter(
                 names,
                 session_id=session.session_id,
-                is_42=version is FixVersion.FIX42,
-                time_digits=time_digits,
+                version=version,
+                time_digits=parties.time_digits,
+                security_ids=parties.listing.reported(begin_string),
             )
             for begin_string, version in VERSIONS.items()
         }

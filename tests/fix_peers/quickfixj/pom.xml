@@ -24,5 +24,15 @@
       <artifactId>quickfixj-messages-fix44</artifactId>
       <version>${quickfixj.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.quickfixj</groupId>
+      <artifactId>quickfixj-messages-fixt11</artifactId>
+      <version>${quickfixj.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.quickfixj</groupId>
+      <artifactId>quickfixj-messages-fix50sp2</artifactId>
+      <version>${quickfixj.version}</version>
+    </dependency>
   </dependencies>
 </project>

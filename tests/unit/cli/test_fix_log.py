@@ -212,7 +212,7 @@ def test_what_a_client_wrote_is_text(
             "the last MsgSeqNum that the venue sent on that day is 2",
         ),
         ("U1", MessageFilter("20200101"), "the node has events for 2026-09-21, 2026-09-22"),
-        ("U1", MessageFilter(version="5.0"), "FIX.4.2 and FIX.4.4"),
+        ("U1", MessageFilter(version="5.0"), "FIX.4.2, FIX.4.4 and FIX.5.0SP2"),
     ],
     ids=["session", "number", "day", "version"],
 )

@@ -8,6 +8,7 @@ from weakref import WeakKeyDictionary
 
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
+from oms.gateways.fix.versions import VERSIONS, version_fields
 from oms.wire.fix import Field, Framer, encode, parse
 from tests.support.foreign_dictionary import foreign_dictionary
 from tests.support.link_venue import NOW_NS
@@ -60,7 +61,7 @@ class FixLine(Line):
         del sequence  # FIX has 789 for it
         self.user = user.encode()
         terms = ((b"98", b"0"), (b"108", b"%d" % heartbeat_s), (b"554", password.encode()))
-        self.send(b"A", *terms, *more)
+        self.send(b"A", *terms, *version_fields(VERSIONS[self.begin_string]), *more)
 
     def enter(self, number: int, *, qty: int = 10, is_repeat: bool = False, **fields: str) -> None:
         order = {
@@ -82,8 +83,7 @@ class FixLine(Line):
             assert fields is not None
             message = dict(fields)
             dictionary = DICTIONARIES[self.begin_string]
-            if dictionary.is_taken(message[b"35"]):  # News is no message of an order
-                assert dictionary.check(message[b"35"], fields) is None, whole
+            assert dictionary.check(message[b"35"], fields) is None, whole
             foreign = foreign_dictionary(self.begin_string)
             assert foreign is None or foreign.faults(fields) == [], whole
             self.messages.append(message)

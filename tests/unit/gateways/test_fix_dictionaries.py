@@ -1,4 +1,4 @@
-"""Whatever the gateway can say is in another engine's dictionary, in both versions.
+"""Whatever the gateway can say is in another engine's dictionary, in every version.
 
 An engine refuses a whole report for one field, and its program never hears of the fill. The events
 are made of the venue's own lists, so that new entries are tested, too. Messages that are sent in
@@ -17,6 +17,7 @@ from oms.gateways.fix import conversation, head
 from oms.gateways.fix.dictionary import TEXTS, load
 from oms.gateways.fix.executions import EXEC_TYPES
 from oms.gateways.fix.reports import Reporter
+from oms.gateways.fix.versions import UNSUPPORTED_APPL_VERSION, VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import (
     CommandKind,
@@ -41,7 +42,7 @@ from tests.unit.gateways.test_fix_plain import NAMES, SESSION
 K = EventKind
 # By message: the reasons that it may have.
 SESSION_LEVEL = dict.fromkeys(b"0125", (0,)) | {
-    ord("3"): (*TEXTS, head.COMP_ID, head.SENDING_TIME),
+    ord("3"): (*TEXTS, head.COMP_ID, head.SENDING_TIME, UNSUPPORTED_APPL_VERSION),
     ord("j"): (conversation._NOT_SUPPORTED, conversation._NOT_AUTHORIZED),
 }
 
@@ -137,7 +138,7 @@ def others() -> Iterator[bytes]:
             )  # fmt: skip
 
 
-@pytest.mark.parametrize("version", ["FIX.4.2", "FIX.4.4"])
+@pytest.mark.parametrize("version", ["FIX.4.2", "FIX.4.4", "FIXT.1.1"])
 @pytest.mark.parametrize("events", [orders, reasons, others])
 def test_every_message_is_one_of_its_version(version: str, events: object) -> None:
     foreign = foreign_dictionary(version.encode())
@@ -145,10 +146,13 @@ def test_every_message_is_one_of_its_version(version: str, events: object) -> No
         pytest.skip(
             "no dictionary of QuickFIX/J in build/quickfixj (scripts/test), nor quickfixgo's"
         )
-    own = load(version.lower().replace(".", ""), {})
-    is_42 = version == "FIX.4.2"
+    spoken = VERSIONS[version.encode()]
+    own = load(spoken.name.lower(), {})
     names = DirectoryIndex(msgspec.structs.replace(NAMES.views, rules_9_since_ns=1))
-    reporter = Reporter(names, session_id=SESSION, is_42=is_42, time_digits=3)
+    security_ids = {b"OAK": (b"US0000000001", b"4")}
+    reporter = Reporter(
+        names, session_id=SESSION, version=spoken, time_digits=3, security_ids=security_ids
+    )
     told = set()
     for data in events():  # type: ignore[operator]
         message = reporter.report(data, len(data) - EVENT_BYTES)
@@ -159,8 +163,7 @@ def test_every_message_is_one_of_its_version(version: str, events: object) -> No
         fields = parse(encode(version.encode(), [*header, *message[1]]))
         assert fields is not None
         assert foreign.faults(fields) == [], fields
-        if own.is_taken(message[0]):
-            assert own.check(message[0], fields) is None, fields
+        assert own.check(message[0], fields) is None, fields
         told.add(message[0])
     assert told
 

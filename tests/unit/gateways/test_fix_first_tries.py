@@ -17,12 +17,14 @@ LOGON = {
 }  # fmt: skip
 LATE = write_time(NOW_NS + 3600 * 10**9)
 
+NO_LOGON = "the first message must be a FIX.4.2, FIX.4.4 or FIXT.1.1 Logon"
+
 
 @pytest.mark.parametrize(
     ("begin_string", "said", "reason"),
     [
-        (b"FIX.3.9", {}, "the first message must be a FIX.4.2, FIX.4.4 or FIXT.1.1 Logon"),
-        (b"FIX.4.4", {b"35": b"0"}, "the first message must be a FIX.4.2, FIX.4.4 or FIXT.1.1 Logon"),
+        (b"FIX.3.9", {}, NO_LOGON),
+        (b"FIX.4.4", {b"35": b"0"}, NO_LOGON),
         (b"FIX.4.4", {b"56": b"VENUE"}, "TargetCompID (56) of the Logon must be QUORATE"),
         (
             b"FIX.4.4", {b"52": LATE},

@@ -18,7 +18,7 @@ ENTRY = "54=1|38=100|40=2|44=99"
 PROFIT = "54=2|38=100|40=2|44=101|59=1"
 STOP = "54=2|38=100|40=3|99=97|59=1"
 ANN = "453=1|448=ANN|447=D|452=12"
-VERSIONS = pytest.mark.parametrize("version", [b"FIX.4.4", b"FIX.4.2"])
+VERSIONS = pytest.mark.parametrize("version", [b"FIX.4.4", b"FIX.4.2", b"FIXT.1.1"])
 
 
 def send(line, text):
@@ -81,7 +81,7 @@ def administer(served, number, command, *arguments):
 
 @VERSIONS
 def test_a_bracket_is_released_reduced_stopped_and_resent(version):
-    is_44 = version == b"FIX.4.4"
+    is_44 = version != b"FIX.4.2"
 
     async def scenario(served):
         me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
@@ -358,7 +358,7 @@ def test_an_order_for_an_auction_is_dormant_until_it_begins(version, terms, phas
     async def scenario(served):
         me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
         order, shown = f"21=1|55=OAK|54=1|{TIME}|{terms}", terms.replace("|", " ")
-        dormant = f"{shown} 58=DORMANT" + (" 636=N" if version == b"FIX.4.4" else "")
+        dormant = f"{shown} 58=DORMANT" + (" 636=N" if version != b"FIX.4.2" else "")
         me.send(f"35=D|11=a|38=20|{order}", f"35=G|11=b|41=a|38=10|{order}")
         await me.expect(f"150=0 {dormant}", f"150=5 {dormant}")
         other.enter(1, _54="2", _44="100")

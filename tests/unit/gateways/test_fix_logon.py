@@ -5,6 +5,7 @@ import pytest
 from oms.gateways.fix.inbound import NUMBER_MAX
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.texts import CURRENT
+from oms.gateways.fix.versions import VERSIONS, version_fields
 from oms.messages.enums import FixVersion
 from oms.wire.fix import Field, encode, parse
 from tests.unit.gateways.fix_agreement import agree
@@ -84,12 +85,18 @@ def log_on(line: FixLine, begin_string: bytes) -> None:
     line.begin_string, line.user = begin_string, b"u1"
     in_42: tuple[Field, ...] = ((b"95", b"2"), (b"96", b"p1"))
     proof = in_42 if begin_string == b"FIX.4.2" else ((b"554", b"p1"),)
-    line.send(b"A", *proof, (b"98", b"0"), (b"108", b"0"), (b"141", b"Y"))
+    version = version_fields(VERSIONS[begin_string])
+    line.send(b"A", *proof, (b"98", b"0"), (b"108", b"0"), (b"141", b"Y"), *version)
 
 
 @pytest.mark.parametrize(
     ("agreed", "right", "wrong"),
-    [(FixVersion.FIX44, b"FIX.4.4", b"FIX.4.2"), (FixVersion.FIX42, b"FIX.4.2", b"FIX.4.4")],
+    [
+        (FixVersion.FIX44, b"FIX.4.4", b"FIX.4.2"),
+        (FixVersion.FIX42, b"FIX.4.2", b"FIX.4.4"),
+        (FixVersion.FIX50SP2, b"FIXT.1.1", b"FIX.4.4"),
+        (FixVersion.FIX44, b"FIX.4.4", b"FIXT.1.1"),
+    ],
 )
 def test_a_session_speaks_what_was_agreed(agreed: FixVersion, right: bytes, wrong: bytes) -> None:
     """The other version is refused in its own words, and changes no number."""

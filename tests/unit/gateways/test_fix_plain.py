@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.conversation import Conversation, Now
+from oms.gateways.fix.executions import NO_SECURITY_IDS, SecurityIds
 from oms.gateways.fix.inbound import Inbound
 from oms.gateways.fix.logon import Shared, Terms
 from oms.gateways.fix.outbound import Outbound
@@ -52,11 +53,22 @@ def scaled(scales: tuple[int, int]) -> DirectoryIndex:
 
 
 def outbound(
-    begin_string: bytes, names: DirectoryIndex = NAMES, *, time_digits: int = 0
+    begin_string: bytes,
+    names: DirectoryIndex = NAMES,
+    *,
+    time_digits: int = 0,
+    security_ids: SecurityIds = NO_SECURITY_IDS,
 ) -> Outbound:
     """The messages of a login whose next number is 2."""
     head = begin_string, VENUE, CLIENT
-    return Outbound(LOGIN, names, session_id=SESSION, head=head, time_digits=time_digits)
+    return Outbound(
+        LOGIN,
+        names,
+        session_id=SESSION,
+        head=head,
+        time_digits=time_digits,
+        security_ids=security_ids,
+    )
 
 
 # ---- out
@@ -164,9 +176,14 @@ class NothingIsPlain:
     begin_string=st.sampled_from(list(SHARED.dictionaries)),
     time_digits=st.sampled_from([0, 6, 9]),
     scales=SCALES,
+    security_ids=st.sampled_from([{}, {b"OAK": (b"US0000000001", b"4")}]),
 )
 def test_reports_are_those_of_the_twin(
-    made: list[bytes], begin_string: bytes, time_digits: int, scales: tuple[int, int]
+    made: list[bytes],
+    begin_string: bytes,
+    time_digits: int,
+    scales: tuple[int, int],
+    security_ids: SecurityIds,
 ) -> None:
     data, numbered = bytearray(), []
     for event in made:
@@ -178,7 +195,8 @@ def test_reports_are_those_of_the_twin(
             )
     whole = bytes(data)
     plain, twin = (
-        outbound(begin_string, scaled(scales), time_digits=time_digits) for _ in range(2)
+        outbound(begin_string, scaled(scales), time_digits=time_digits, security_ids=security_ids)
+        for _ in range(2)
     )
     twin._plain._current = twin._plain._earlier = NothingIsPlain()
     expected = [
