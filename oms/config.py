@@ -17,6 +17,7 @@ from msgspec import Meta
 from oms import bounds
 from oms.errors import InvalidConfiguration, QuorateError
 from oms.fix_config import DEFAULT_COMP_ID, FixConfig
+from oms.standing_rules import CounterpartyRule
 from oms.toml_files import convert, parse_toml
 from oms.toml_files import read_utf8 as read_utf8  # noqa: PLC0414 - other packages import it here
 
@@ -316,6 +317,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         robots_trend_bps: How far a trend can move a price in one minute, in basis points. With 0,
             prices move by single ticks.
         fix: The CompIDs, sessions, exchange codes, security IDs and TLS of the FIX gateways.
+        counterparty: The standing rules that fill, cancel or bust orders on a test venue.
     """
 
     instruments: list[InstrumentConfig]
@@ -334,6 +336,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     robots_reach_bps: Reach = ROBOTS_REACH_BPS
     robots_trend_bps: Natural = 0
     fix: FixConfig = msgspec.field(default_factory=FixConfig)
+    counterparty: list[CounterpartyRule] = []
 
 
 class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

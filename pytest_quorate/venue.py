@@ -24,6 +24,7 @@ from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
 if TYPE_CHECKING:
     from oms.client.blocking import Client
     from oms.config import VenueConfig
+    from oms.counterparty import Counterparty
     from oms.local.fix_settings import FixLogin
     from oms.local.venue import LocalVenue
 
@@ -178,6 +179,21 @@ def venue_logins(request: pytest.FixtureRequest) -> dict[str, str]:
         The password of each configured user, by user name in upper case.
     """
     return {user.name.upper(): user.password for user in _read_config(request).users}
+
+
+@pytest.fixture
+def venue_counterparty(venue: "LocalVenue") -> Iterator["Counterparty"]:
+    """The counterparty, as in ``venue_counterparty.next_order("GUEST").fill(20)``.
+
+    Its `next_order` returns only orders that are accepted after the fixture was set up. When the
+    test ends, its bids and offers are canceled.
+
+    Yields:
+        The venue's `oms.counterparty.Counterparty`.
+    """
+    venue.counterparty.skip_orders()
+    yield venue.counterparty
+    venue.counterparty.withdraw()
 
 
 @pytest.fixture

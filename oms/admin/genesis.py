@@ -16,6 +16,7 @@ from typing import Final
 
 import msgspec
 
+from oms.admin import reserved_account
 from oms.admin.decimals import to_currency_rate, to_money
 from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
@@ -102,6 +103,7 @@ def genesis_commands(
         others = sessions_for(gateways, sessions, len(sessions) + 1)
         others += _configured_fix_sessions(config, [*sessions, *others])
         commands += others
+        commands += reserved_account.for_rules(config, commands)
         check_security_ids(config)
     except ValueError as error:
         raise refused_config(str(error)) from error

@@ -92,6 +92,7 @@ class AdminSession:
         self._monotonic_ns = monotonic_ns
         self._sleep = sleep
         self._leader: str | None = None
+        self._session_id = ADMIN_SESSION_ID
         self._epoch = 0
         self._client_seq = 0
         self._log_ahead_ns = 0  # the log's time minus the monotonic clock, found at the login
@@ -101,7 +102,7 @@ class AdminSession:
         """Open a new epoch; an older administrator's connection is void. Raises: as `execute`."""
         nonce = SystemRandom().getrandbits(62) + 1
         request = link.Submit(
-            Login(session_id=ADMIN_SESSION_ID, nonce=nonce, gateway_id=ADMIN_GATEWAY_ID)
+            Login(session_id=self._session_id, nonce=nonce, gateway_id=ADMIN_GATEWAY_ID)
         )
         for attempt_s in self._attempt_limits_s():
             event = self._submit(request, attempt_s)
@@ -126,7 +127,7 @@ class AdminSession:
         for attempt_s in self._attempt_limits_s():
             signed = msgspec.structs.replace(
                 command,
-                session_id=ADMIN_SESSION_ID,
+                session_id=self._session_id,
                 conn_epoch=self._epoch,
                 client_seq=self._client_seq,
                 not_after_ns=self.log_time_ns() + COMMAND_TTL_NS,
@@ -207,7 +208,7 @@ class AdminSession:
     def _outcome(self, event: Event) -> Event | None:
         """The command's outcome: `event` itself, or the one found in the session's stream."""
         number = (event.session_id, event.conn_epoch, event.client_seq)
-        if number != (ADMIN_SESSION_ID, self._epoch, self._client_seq):
+        if number != (self._session_id, self._epoch, self._client_seq):
             return None
         match event.kind:
             case EventKind.ADMIN_APPLIED | EventKind.ADMIN_REJECTED:
@@ -232,7 +233,7 @@ class AdminSession:
             return None
         try:
             directory = self._asks.ask(node_id, link.GetDirectory(), views.Directory, ATTEMPT_MAX_S)
-            session = next(s for s in directory.sessions if s.session_id == ADMIN_SESSION_ID)
+            session = next(s for s in directory.sessions if s.session_id == self._session_id)
             is_superseded = session.conn_epoch > self._epoch
             if session.conn_epoch < self._epoch or (not is_superseded and session.is_logged_in):
                 return None
@@ -257,7 +258,7 @@ class AdminSession:
     def _find_outcome_in_stream(self, node_id: str, min_index: int) -> Event | None:
         from_out_seq = 1
         while True:
-            request = link.ReplaySession(ADMIN_SESSION_ID, from_out_seq)
+            request = link.ReplaySession(self._session_id, from_out_seq)
             records = self._asks.ask(node_id, request, link.Records, ATTEMPT_MAX_S)
             if records.applied_index < min_index:
                 raise NoAnswer(f"{node_id} reported a lower applied index than before")

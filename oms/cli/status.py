@@ -15,13 +15,18 @@ from oms.cli.tables import print_tables, table
 from oms.local import listening, releases
 from oms.local.folder import GatewayAddress
 from oms.local.gateway_kinds import KINDS
-from oms.local.processes import HISTORY, ROBOTS, TIMETABLE, Release
+from oms.local.processes import COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 
 EXIT_NOT_ACCEPTING: Final = 3
 _COLUMNS: Final = 80
-_OTHERS: Final = {TIMETABLE: "schedule", HISTORY: "reporting", ROBOTS: "traders"}
+_OTHERS: Final = {
+    TIMETABLE: "schedule",
+    HISTORY: "reporting",
+    ROBOTS: "traders",
+    COUNTERPARTY: "rules",
+}
 
 app = typer.Typer()
 

@@ -39,7 +39,8 @@ class InMemory:
         return found
 
     def _answer(self, request: link.Request) -> msgspec.Struct:
-        if not isinstance(request, link.Submit):
+        # Nothing can come between a read and a `SubmitOrder`, so its condition always holds.
+        if not isinstance(request, link.Submit | link.SubmitOrder):
             return self._venue.queries.answer(request, Role.ADMIN)
         command = request.command
         if isinstance(command, Login):

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, TypeVar
 from weakref import WeakSet
 
+from oms.admin.reserved_account import check_robots
 from oms.admin.samples import GUEST, GUEST_FIRM, demo_config, with_logins
 from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
@@ -38,6 +39,7 @@ _READ: Final = "docs/lab.md"
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
+    from oms.counterparty import Counterparty
     from oms.lab.day_venue import Tick
     from oms.lab.read_day import Source
     from oms.lab.recorded import RecordedDay
@@ -87,6 +89,7 @@ class Market:
                 raise ValueError(
                     f"robots must be 0, or 1 to {ROBOTS_MAX:,} orders per second, not {robots}"
                 )
+            check_robots(self.config)
             self.config = with_logins(self.config)
         self._latency = read_latency(latency_ms)
         venue = open_venue(self.config)
@@ -99,6 +102,12 @@ class Market:
         self._host = MarketHost(venue, self.config.time_zone)
         self._wires: WeakSet[Wire] = WeakSet()
         self._wishes = Wishes("binary")
+        self._counterparty = self._new_counterparty() if self.config.counterparty else None
+
+    def _new_counterparty(self) -> "Counterparty":
+        from oms.lab.counterparty import counterparty_of  # noqa: PLC0415 - few callers need it
+
+        return counterparty_of(self._venue, self._host, self.provoke, self.config.counterparty)
 
     @property
     def _seen_venue(self) -> Venue:
@@ -227,6 +236,12 @@ class Market:
         from oms.admin.administrator import Administrator  # noqa: PLC0415 - few callers need it
 
         return Administrator(self._host)
+
+    @property
+    def counterparty(self) -> "Counterparty":
+        """The `oms.counterparty.Counterparty`, which decides how orders fill."""
+        self._counterparty = self._counterparty or self._new_counterparty()
+        return self._counterparty
 
     def admin(self, *words: object) -> str:
         """Run an `oms admin` command on this market.

@@ -12,7 +12,8 @@ from oms.lab.venue import Venue
 if TYPE_CHECKING:
     from oms.lab.recorded import RecordedDay
 
-_MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_wishes")  # by `Market._use_venue`
+# `Market._use_venue` sets these attributes.
+_MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_wishes", "_counterparty")
 
 
 class PortableDay(NamedTuple):

@@ -22,7 +22,7 @@ from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages import link
 from oms.messages.admin_commands import AdminCommand
-from oms.messages.commands import Command, Login, Logout
+from oms.messages.commands import Command, Login, Logout, NewOrder
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.messages.packing import pack_batch
@@ -134,6 +134,7 @@ class Venue(Clock):
         self._glances = 0
         self._is_happening = False
         self.before_wait: Callable[[], None] | None = None  # watches a program
+        self.after_events: Callable[[], None] | None = None  # It wakes the standing rules.
         self._waiting: list[Command] = []
         self._is_busy = False
         self._logins: dict[int, Member] = {}  # by number, until the login is in the log
@@ -338,7 +339,7 @@ class Venue(Clock):
         finally:
             self._is_busy = False
 
-    def administer(self, command: Login | AdminCommand) -> bytes:
+    def administer(self, command: Login | AdminCommand | NewOrder) -> bytes:
         before = self.events.event_seq
         if self.tape is not None and isinstance(command, Login):
             self.tape.take_over(command.session_id)
@@ -369,6 +370,8 @@ class Venue(Clock):
             self.tape.notice_entry(self.engine)
         self.keep_moment()
         self._deliver_events(events)
+        if self.after_events is not None:
+            self.after_events()
 
     def _deliver_events(self, events: bytes) -> None:
         for kind, session_id, start, end, _, conn_epoch in event_runs(events, 0):

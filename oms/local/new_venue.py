@@ -14,11 +14,13 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
-from oms.admin import reset
+import msgspec
+
+from oms.admin import reserved_account, reset
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.samples import with_logins
 from oms.admin.trial import try_genesis
-from oms.config import RobotsConfig, VenueConfig, plain_path
+from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
 from oms.errors import InvalidArgument
 from oms.local import administering
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
@@ -41,7 +43,8 @@ from oms.local.listening import split
 from oms.local.past_log import write_past
 from oms.local.ports import free_ports
 from oms.local.process_folders import make_gateway, make_node
-from oms.local.processes import ROBOTS
+from oms.local.processes import COUNTERPARTY, ROBOTS
+from oms.standing_rules import StandingRules
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, PublicKey
@@ -108,7 +111,10 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     """Make a venue of this machine in an empty or new folder. Raises: SettingsError."""
     path, node_count = plain_path(path), wanted.get("node_count", 3)
     if config.robots:
+        reserved_account.check_robots(config)
         config = with_logins(config)
+    if config.counterparty and not (config.test_venue or wanted.get("is_test")):
+        raise refused_config("counterparty: standing rules require `test_venue = true`")
     refuse_content(path)
     binary = ["binary"] * wanted.get("gateway_count", 1)
     kinds = named([*binary, *wanted.get("others", ())])
@@ -146,6 +152,8 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
             config.robots_trend_bps,
         )
         files[f"{ROBOTS}.toml"] = to_toml(known).encode()
+    if config.counterparty:
+        files[f"{COUNTERPARTY}.toml"] = msgspec.toml.encode(StandingRules(config.counterparty))
     finish = None
     if "past" in wanted:
         finish = partial(write_past, entries=wanted["past"](beginning[GENESIS]))

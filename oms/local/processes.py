@@ -30,12 +30,14 @@ from oms.release import installed_version
 TIMETABLE: Final = "timetable"
 HISTORY: Final = "history"
 ROBOTS: Final = "robots"
+COUNTERPARTY: Final = "counterparty"
 CONTROL: Final = "control"  # It runs only on demand: control_on_demand.py.
 # Processes besides nodes and gateways. Each runs if the folder has its settings, NAME.toml.
 COMPANIONS: Final = {
     TIMETABLE: "oms.timetable.main",
     HISTORY: "oms.cli.report_keeper",
     ROBOTS: "oms.cli.up_robots",
+    COUNTERPARTY: "oms.cli.up_counterparty",
 }
 KILL_WAIT_S: Final = 5.0
 LOG_TAIL_LINES: Final = 12

@@ -10,6 +10,7 @@ from pytest_quorate.venue import (
     venue_admin,
     venue_client,
     venue_config,
+    venue_counterparty,
     venue_fix,
     venue_logins,
 )
@@ -24,6 +25,7 @@ __all__ = [
     "venue_admin",
     "venue_client",
     "venue_config",
+    "venue_counterparty",
     "venue_fix",
     "venue_logins",
 ]

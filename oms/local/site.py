@@ -26,7 +26,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.config import SettingsError, VenueConfig, is_name, plain_path
+from oms.config import SettingsError, VenueConfig, is_name, plain_path, refused_config
 from oms.errors import InvalidArgument
 from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.local import listening
@@ -90,6 +90,8 @@ def make_site(
 ) -> ClusterFile:
     hosted, hosted_gateways = checked_places(out, nodes, gateways)
     kinds = [Gateway(one.protocol, one.name) for one in hosted_gateways]
+    if config.counterparty:
+        raise refused_config("counterparty: standing rules require a test venue on one host")
     new = new_venue(config, hosted, kinds)
     new = new._replace(
         cluster=msgspec.structs.replace(new.cluster, gateways=hosted_gateways),

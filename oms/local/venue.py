@@ -7,6 +7,7 @@ temporary venue leaves neither process nor file, even when its maker is killed (
 """
 
 import contextlib
+import functools
 import signal
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -31,6 +32,7 @@ from oms.system import is_listening
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
+    from oms.counterparty import Counterparty
 
 START_TIMEOUT_S: Final = 30.0
 GRACE_S: Final = 10.0
@@ -241,6 +243,13 @@ class LocalVenue(VenueLayout):
         from oms.local.venue_host import VenueHost  # noqa: PLC0415
 
         return Administrator(VenueHost(self))
+
+    @functools.cached_property
+    def counterparty(self) -> "Counterparty":
+        """The `oms.counterparty.Counterparty` of a test venue, which decides how orders fill."""
+        from oms.local.counterparty_host import counterparty_of  # noqa: PLC0415 - few need it
+
+        return counterparty_of(self)
 
     def reset(self) -> None:
         """Reset a test venue to its configuration, so that tests do not affect each other.

@@ -9,7 +9,7 @@ from typing import Annotated, Final
 import msgspec
 
 from oms.messages.admin_commands import AdminCommand
-from oms.messages.commands import Command, Login
+from oms.messages.commands import Command, Login, NewOrder
 from oms.messages.signed import U64
 from oms.messages.views import OrderView, SessionView
 
@@ -18,6 +18,11 @@ ANSWER: Final = b"1"
 REFUSAL: Final = b"0"
 NOT_LEADER: Final = b"L"
 FORBIDDEN: Final = b"F"
+
+# The reasons for which a `SubmitOrder` is refused before it reaches the log.
+BOOK_CHANGED: Final = "the instrument may have changed since that event"
+LEADER_BUSY: Final = "other commands are waiting or in flight"
+NO_TEST_VENUE: Final = "only a test venue accepts orders from an administrator"
 
 
 class Push(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -270,6 +275,17 @@ class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21
     """-> Gateways. Admin only."""
 
 
+class SubmitOrder(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=22):
+    """-> Outcome after the commit, or NotLeader. Only for administrators of a test venue.
+
+    The order is refused unless it is the next command in the log, and its instrument has had no
+    event after `event_seq`.
+    """
+
+    command: NewOrder
+    event_seq: int
+
+
 Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
 
 Request = (
@@ -291,6 +307,7 @@ Request = (
     | ReplaceNode
     | AnnounceGateway
     | GetGateways
+    | SubmitOrder
 )
 
 

@@ -168,6 +168,7 @@ class Node:
             leases=leases,
             not_leader=status.not_leader,
             say=say,
+            is_test_venue=Path(settings.genesis).with_name("reset.bin").exists(),
         )
         replica = Replica(
             engine=engine,

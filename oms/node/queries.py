@@ -131,6 +131,7 @@ class Queries:
                 )
             case (
                 link.Submit()
+                | link.SubmitOrder()
                 | link.CreateSnapshot()
                 | link.TransferLeadership()
                 | link.ReplaceNode()
@@ -161,7 +162,7 @@ class Queries:
     def _replay_events(self, from_event_seq: int) -> link.Records:
         if from_event_seq < 1:
             raise CannotAnswer("event_seq starts at 1")
-        while is_leading(self._read(from_event_seq - 1, 1)):
+        while from_event_seq > 1 and is_leading(self._read(from_event_seq - 1, 1)):
             from_event_seq -= 1  # an event is sent with all records that lead it
         data = self._read(from_event_seq, RECORDS_MAX)
         if not data and from_event_seq <= self.event_log.base:

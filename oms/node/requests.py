@@ -16,9 +16,10 @@ import zmq
 from oms.bounds import EVENT_BYTES, REQUEST_WAIT_NS, REQUESTS_PER_TURN, REQUESTS_WAITING_MAX
 from oms.messages import link
 from oms.messages.admin_commands import AdminCommand
-from oms.messages.commands import Login
+from oms.messages.commands import Login, NewOrder
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event
+from oms.node import conditional_orders
 from oms.node.gateway_list import GatewayList
 from oms.node.leases import Leases
 from oms.node.login_requests import LoginRequests
@@ -33,6 +34,9 @@ from oms.transport.sockets import NOW, Socket
 
 _OUTCOMES: Final = frozenset(
     {
+        EventKind.ORDER_ACCEPTED,
+        EventKind.ORDER_REJECTED,
+        EventKind.COMMAND_IGNORED,
         EventKind.ADMIN_APPLIED,
         EventKind.ADMIN_REJECTED,
         EventKind.ALREADY_APPLIED,
@@ -42,6 +46,7 @@ _OUTCOMES: Final = frozenset(
 )
 _REQUEST_FRAMES: Final = 3  # identity, request_id, body
 
+Submittable = Login | AdminCommand | NewOrder
 _decode = msgspec.msgpack.Decoder(link.Request).decode
 
 
@@ -50,7 +55,7 @@ class _Submitted:
     """A submit whose entry is not applied yet."""
 
     asker: Asker
-    command: Login | AdminCommand
+    command: Submittable
     until_ns: int
 
 
@@ -66,7 +71,10 @@ class Requests:
         leases: Leases,
         not_leader: Callable[[], link.NotLeader],
         say: Log,
+        is_test_venue: bool = False,
     ) -> None:
+        self._queries = queries
+        self._is_test_venue = is_test_venue
         self.socket = socket
         self._replies = Replies(socket, queries)
         self._sequencer = sequencer
@@ -116,6 +124,8 @@ class Requests:
     def _dispatch(self, asker: Asker, request: link.Request, now_ns: int) -> None:
         if isinstance(request, link.Submit):
             self._submit(asker, request.command, now_ns)
+        elif isinstance(request, link.SubmitOrder):
+            self._submit_order(asker, request, now_ns)
         elif isinstance(request, link.CreateSnapshot):
             if self._is_admin(asker, "create snapshots") and self._has_place(asker):
                 self._snapshot_wanted.append(asker)
@@ -164,7 +174,7 @@ class Requests:
 
     # ---- submit
 
-    def _submit(self, asker: Asker, command: Login | AdminCommand, now_ns: int) -> None:
+    def _submit(self, asker: Asker, command: Submittable, now_ns: int) -> None:
         if not self._is_admin(asker, "submit"):
             return
         if not self.is_accepting:
@@ -175,6 +185,18 @@ class Requests:
             token = next(self._tokens)
             self._submitted[token] = _Submitted(asker, command, now_ns + REQUEST_WAIT_NS)
             self._sequencer.offer_submit(command, token)
+
+    def _submit_order(self, asker: Asker, request: link.SubmitOrder, now_ns: int) -> None:
+        if not self._is_admin(asker, "submit"):
+            return
+        why_not = "" if self._is_test_venue else link.NO_TEST_VENUE
+        if not why_not and self.is_accepting:
+            is_idle = self._sequencer.is_idle
+            why_not = conditional_orders.why_not(request, self._queries, is_idle=is_idle)
+        if why_not:
+            self._replies.refuse(asker, why_not)
+        else:
+            self._submit(asker, request.command, now_ns)
 
     def on_submits_applied(self, tokens: list[int], events: bytes) -> None:
         """Answer submits whose entry is applied. A token may also be one that reads wait for."""
@@ -249,7 +271,7 @@ class Requests:
             )
 
 
-def find_outcome(command: Login | AdminCommand, events: bytes) -> bytes:
+def find_outcome(command: Submittable, events: bytes) -> bytes:
     """The record among an entry's events that answers the command; empty: there is none."""
     for offset in range(0, len(events), EVENT_BYTES):
         event = unpack_event(events, offset)
@@ -258,7 +280,7 @@ def find_outcome(command: Login | AdminCommand, events: bytes) -> bytes:
     return b""
 
 
-def _is_outcome(command: Login | AdminCommand, event: Event) -> bool:
+def _is_outcome(command: Submittable, event: Event) -> bool:
     if event.session_id != command.session_id:
         return False
     if isinstance(command, Login):
