@@ -40,8 +40,8 @@ class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             of entering orders.
         keep_user_tags: Whether user-defined tags that `fix.fields` does not declare are accepted.
         time_digits: The number of fractional digits in timestamps: 3, 6 or 9.
-        version: The only FIX version that the session accepts, as `oms admin session add` names it,
-            or "either".
+        version: The only FIX version that the session accepts, which is "4.2", "4.4" or
+            "5.0SP2". With "either", it accepts all of them.
     """
 
     name: str
@@ -145,6 +145,16 @@ def settings_of(config: FixConfig) -> FixSettings:
         reject_unknown_senders=bool(config.sessions),
         without_password=[one.name for one in config.sessions if not one.needs_password],
     )
+
+
+def differing_keys(config: FixConfig, saved: FixSettings) -> list[str]:
+    """Return the keys of `fix.toml` that would be different in a new venue, except for paths."""
+    wanted = settings_of(config)
+    return [
+        key
+        for key in FixSettings.__struct_fields__
+        if not key.startswith("tls_") and getattr(wanted, key) != getattr(saved, key)
+    ]
 
 
 def _check_value(key: str, value: str) -> None:

@@ -37,6 +37,10 @@ def has_test_controls(data: Path) -> bool:
     return (data / "reset.bin").exists()
 
 
+def has_wire_log(data: Path, settings: FixSettings) -> bool:
+    return has_test_controls(data) if settings.wire_log is None else settings.wire_log
+
+
 def with_fix_settings(gateway: GatewaySettings, fix: FixSettings) -> GatewaySettings:
     """Fill in the CompID and certificate that a gateway lacks. Raises: SettingsError."""
     data = Path(gateway.keys).parent

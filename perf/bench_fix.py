@@ -26,9 +26,12 @@ from typing import Final
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+import msgspec
+
 from oms.admin.samples import replay_config
 from oms.client.fix_session import VENUE, FixSession
 from oms.config import UserConfig
+from oms.fix_config import FixConfig
 from oms.local.venue import LocalVenue, VenueError
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
@@ -236,6 +239,7 @@ class Side:
 def measure(rounds: int) -> Figures:
     """One venue, both gateways in turn. Raises: VenueError, OSError."""
     config = replay_config(symbol=SYMBOL.decode(), session_count=SESSIONS)
+    config = msgspec.structs.replace(config, fix=FixConfig(wire_log=False))  # as in production
     progress("starting a venue")
     with LocalVenue.temporary(config, others=("fix",)) as venue:
         pids = venue.pids()

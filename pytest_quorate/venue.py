@@ -13,15 +13,19 @@ test may kill its processes, which are started again when the test ends.
 
 import contextlib
 import signal
-from collections.abc import Iterator, Mapping
+import time
+from collections.abc import Callable, Generator, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
+from urllib.parse import quote
 
 import pytest
 
 from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
 
 if TYPE_CHECKING:
+    from pluggy import Result
+
     from oms.client.blocking import Client
     from oms.config import VenueConfig
     from oms.counterparty import Counterparty
@@ -31,6 +35,8 @@ if TYPE_CHECKING:
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
 _RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
+_DESCRIBE_FIX: pytest.StashKey[Callable[[], str]] = pytest.StashKey()
+_FIX_SECTION = "FIX messages"
 
 
 class ClientMaker(Protocol):
@@ -55,18 +61,23 @@ class ClientMaker(Protocol):
 class FixLoginMaker(Protocol):
     """The type of the fixture `venue_fix`."""
 
-    def __call__(self, user: str = ..., version: str = ...) -> "FixLogin":
+    def __call__(
+        self, user: str = ..., version: str | None = ..., *, reset_on_logon: bool = ...
+    ) -> "FixLogin":
         """Write the settings with which a FIX engine can log on.
 
         Args:
-            user: The user name. The default is GUEST.
-            version: "FIX.4.4" (the default) or "FIX.4.2".
+            user: The name of a user or of a FIX session. The default is GUEST.
+            version: "FIX.4.4", "FIX.4.2" or "FIX.5.0SP2", which is also called "FIXT.1.1". The
+                default is the version to which a named session is restricted, or else "FIX.4.4".
+            reset_on_logon: Whether the engine resets both sequence numbers at each Logon. Pass
+                False to test the recovery of messages after a reconnect. The default is True.
 
         Returns:
             The address, CompIDs and credentials, and the path of a QuickFIX settings file.
 
         Raises:
-            LookupError: The user or the version is unknown.
+            LookupError: The user, the session or the version is unknown.
         """
 
 
@@ -234,27 +245,69 @@ def venue_client(
 
 
 @pytest.fixture
-def venue_fix(venue: "LocalVenue", venue_logins: dict[str, str], tmp_path: Path) -> FixLoginMaker:
+def venue_fix(
+    venue: "LocalVenue",
+    venue_logins: dict[str, str],
+    tmp_path: Path,
+    request: pytest.FixtureRequest,
+) -> FixLoginMaker:
     """A function that provides FIX logon settings, as in ``venue_fix("GUEST", "FIX.4.4")``.
+
+    If the test fails, its report shows the FIX messages and the reason for any refused Logon.
 
     Returns:
         A `FixLoginMaker`, which returns an `oms.local.FixLogin`. Its `settings` attribute is the
         path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
     from oms.admin.samples import GUEST
-    from oms.local.fix_settings import VERSIONS, fix_login
+    from oms.local.fix_failure import describe
+    from oms.local.fix_settings import Sender, begin_string_of, fix_login, named_sessions
 
-    def write_settings(user: str = GUEST, version: str = VERSIONS[0]) -> "FixLogin":
-        name = user.upper()
+    since_ns = time.time_ns()
+    request.node.stash[_DESCRIBE_FIX] = lambda: describe(venue.folder, since_ns)
+    configured = {session.name for session in _read_config(request).fix.sessions}
+
+    def sender_named(name: str) -> Sender:
+        if name.upper() in venue_logins and name not in configured:
+            return Sender(name.upper(), name.upper())  # This works without a leader, too.
+        sessions = named_sessions(venue)
+        if name not in sessions:
+            known = f", and its FIX sessions are {', '.join(sessions)}" if sessions else ""
+            msg = (
+                f"the venue has no user {name!r}; its users are {', '.join(venue_logins) or 'none'}"
+            )
+            raise LookupError(msg + known)
+        return sessions[name]
+
+    def write_settings(
+        user: str = GUEST, version: str | None = None, *, reset_on_logon: bool = True
+    ) -> "FixLogin":
+        sender = sender_named(user)
+        if version is not None:
+            sender = sender._replace(version=version)
         return fix_login(
             venue,
-            user=name,
-            password=_password_of(venue_logins, user),
-            version=version,
-            folder=tmp_path / f"{name}-{version}",
+            sender,
+            password=_password_of(venue_logins, sender.user),
+            folder=tmp_path / f"{quote(sender.comp_id, safe='')}-{begin_string_of(sender.version)}",
+            reset_on_logon=reset_on_logon,
+            since_ns=since_ns,
         )
 
     return write_settings
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item,
+) -> Generator[None, "Result[pytest.TestReport]", None]:
+    """Add the FIX messages to the report of a failed test that used `venue_fix`."""
+    outcome = yield
+    if _DESCRIBE_FIX in item.stash and outcome.excinfo is None:
+        report = outcome.get_result()
+        # The plugin may be loaded under both of its names.
+        if report.failed and _FIX_SECTION not in dict(report.sections):
+            report.sections.append((_FIX_SECTION, item.stash[_DESCRIBE_FIX]()))
 
 
 def _password_of(logins: dict[str, str], user: str) -> str:

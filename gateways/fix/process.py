@@ -4,12 +4,17 @@ The gateways for orders and for market data derive from it. `settings` has the C
 certificate that are in force, and `fix` has the other keys of the file.
 """
 
+import functools
 from pathlib import Path
 
 from oms.config import GatewaySettings
-from oms.fix_file import read_fix_settings, with_fix_settings
+from oms.fix_file import has_wire_log, read_fix_settings, with_fix_settings
+from oms.gateways.fix.wire_log import LoggedConnection, WireLog
 from oms.gateways.process import GatewayProcess
+from oms.gateways.tcp.listener import MakeSession, TcpListener
+from oms.link.directory import DirectoryIndex
 from oms.process_log import Log
+from oms.wire_log import SUFFIX
 
 
 class FixProcess(GatewayProcess):
@@ -18,3 +23,12 @@ class FixProcess(GatewayProcess):
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
         self.fix = read_fix_settings(Path(settings.keys).parent)
         super().__init__(with_fix_settings(settings, self.fix), log)
+
+    def tcp_listener(self, make_session: MakeSession, directory: DirectoryIndex) -> TcpListener:
+        """Without the wire log, the connections have no code for it."""
+        listener = super().tcp_listener(make_session, directory)
+        data = Path(self.settings.keys).parent
+        if has_wire_log(data, self.fix):
+            wire_log = WireLog(data / "logs" / f"{self.settings.name}{SUFFIX}", self.log)
+            listener.make_connection = functools.partial(LoggedConnection, wire_log=wire_log)
+        return listener

@@ -4,15 +4,13 @@ Called by `genesis.py`. Pure. Every mistake raises ValueError with its place in 
 """
 
 from collections.abc import Mapping
-from typing import Final
 
 from oms.admin.instruments import UNSIGNED, known
 from oms.config import UserConfig, VenueConfig
 from oms.fix_config import FixSessionConfig
 from oms.messages import admin_commands as ac
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
-
-_VERSIONS: Final = {"4.4": FixVersion.FIX44, "4.2": FixVersion.FIX42, "either": FixVersion.EITHER}
+from oms.messages.fix_versions import VERSION_NAMES, parse_version
 
 
 def fix_sessions(
@@ -37,7 +35,7 @@ def fix_sessions(
             default_account_id=_default_account(config, session, users[user]),
             protocol=Protocol.FIX,
             options=_options(session),
-            version=known(_VERSIONS, session.version.lower(), f"{what}, version"),
+            version=_version(session),
             time_digits=session.time_digits,
             settings=_settings(session),
             name=session.name.encode(),
@@ -64,6 +62,16 @@ def _default_account(config: VenueConfig, session: FixSessionConfig, user: UserC
         f"{what}, account: {wanted!r} is not one of the accounts of {user.name}, which are"
         f" {', '.join(user.accounts)}"
     )
+
+
+def _version(session: FixSessionConfig) -> FixVersion:
+    version = parse_version(session.version)
+    if version is None:
+        raise ValueError(
+            f"fix, session {session.name}, version: {session.version!r} is not one of"
+            f" {', '.join(VERSION_NAMES)}"
+        )
+    return version
 
 
 def _options(session: FixSessionConfig) -> int:

@@ -18,7 +18,10 @@ from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
-from oms.config import VenueConfig, load
+from oms.config import SettingsError, VenueConfig, load
+from oms.fix_config import FILE_NAME as FIX_FILE
+from oms.fix_config import differing_keys
+from oms.fix_file import read_fix_settings
 from oms.local import administering, history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.local.gateway_kinds import KINDS, new_venues_others
@@ -167,6 +170,7 @@ def _up(
                 f"--config is ignored, because the venue in {data} already exists; change it with"
                 " `oms admin`"
             )
+            _note_other_fix_keys(data, config_file)
         if past_hours:
             print(f"--past is ignored, because the venue in {data} already exists")
         if administers:
@@ -207,6 +211,16 @@ def _up(
         if past_hours and keeps_history:
             _wait_for_tables(data)
         _show(venue)
+
+
+def _note_other_fix_keys(data: Path, config_file: Path) -> None:
+    """`oms admin` cannot change these keys. An invalid file is ignored like any other."""
+    with contextlib.suppress(SettingsError):
+        if keys := differing_keys(load(config_file, VenueConfig).fix, read_fix_settings(data)):
+            print(
+                f"its table [fix] differs from the venue's in {', '.join(keys)}; to apply that,"
+                f" edit {data / FIX_FILE} and restart the FIX gateways"
+            )
 
 
 def _allow_administration(venue: LocalVenue) -> None:

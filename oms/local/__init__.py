@@ -27,16 +27,18 @@ if TYPE_CHECKING:
         VenueConfig,
         venue_config,
     )
+    from oms.fix_config import FixConfig, FixSessionConfig
     from oms.local.fix_settings import FixLogin
     from oms.local.folder import Options
     from oms.local.venue import LocalVenue, StartCanceled, VenueError
     from oms.messages.link import Status
+    from oms.wire_log import FixMessage
 
 __all__ = [
     "AccountConfig", "AccountLimitsConfig", "CapacityConfig", "CurrencyConfig", "FeesConfig",
-    "FixLogin", "InstrumentConfig", "LocalVenue", "NodeAddress", "Options", "RiskConfig",
-    "SessionLimitsConfig", "StartCanceled", "Status", "TickTableConfig", "UserConfig",
-    "VenueConfig", "VenueError", "demo_config", "venue_config",
+    "FixConfig", "FixLogin", "FixMessage", "FixSessionConfig", "InstrumentConfig", "LocalVenue",
+    "NodeAddress", "Options", "RiskConfig", "SessionLimitsConfig", "StartCanceled", "Status",
+    "TickTableConfig", "UserConfig", "VenueConfig", "VenueError", "demo_config", "venue_config",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
@@ -46,6 +48,8 @@ _NAMES_BY_MODULE = {
         "UserConfig", "VenueConfig", "venue_config",
     ),
     "oms.local.fix_settings": ("FixLogin",),
+    "oms.fix_config": ("FixConfig", "FixSessionConfig"),
+    "oms.wire_log": ("FixMessage",),
     "oms.local.folder": ("Options",),
     "oms.admin.samples": ("demo_config",),
     "oms.local.venue": ("LocalVenue", "StartCanceled", "VenueError"),

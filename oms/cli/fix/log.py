@@ -1,7 +1,6 @@
 """`oms fix log`: prints a FIX session's messages of a day from a node's events and log."""
 
 import sys
-from enum import Enum
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -11,8 +10,9 @@ import typer
 from oms.admin.suggestions import there_are
 from oms.cli.dates import trading_date
 from oms.cli.fix.day import Day
+from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
-from oms.cli.fix.names import MEANINGS
+from oms.cli.fix.wire import print_wire_log
 from oms.cli.log.directory import directory_of, newest_event
 from oms.cli.log.events import file_of, no_day, wait_written
 from oms.cli.node_folders import one_node
@@ -20,25 +20,14 @@ from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.errors import InvalidArgument
 from oms.fix_file import read_fix_settings
 from oms.gateways.fix.listing import Listing
-from oms.history.safe_text import date_text, plain, utc_text
+from oms.history.safe_text import date_text, utc_text
 from oms.local.folder import open_folder, settings_in_force
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
 from oms.messages.fix_versions import parse_version
 from oms.node.event_file import EventFile
 
-_TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond
-_SOH: Final = "\x01"
 _READ: Final = "docs/logs.md, FIX messages"
-
-
-class Form(Enum):
-    """How a message is printed."""
-
-    TEXT = "text"
-    JSON = "json"
-    RAW = "raw"  # with | between the fields
-    SOH = "soh"
 
 
 class MessageFilter(msgspec.Struct, frozen=True):
@@ -66,58 +55,69 @@ class MessageFilter(msgspec.Struct, frozen=True):
     ] = None
 
 
-class FieldLine(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One field as an object."""
-
-    tag: int
-    name: str
-    value: str
-    meaning: str = ""
-
-
-class MessageLine(msgspec.Struct, frozen=True):
-    """One message as an object."""
-
-    time: str
-    by: str  # client or venue
-    number: int  # MsgSeqNum
-    type: str
-    name: str
-    fields: list[FieldLine]
-
-
 app = typer.Typer()
 
 
 @app.command("log")
 @with_options
 def log_verb(
-    session: Annotated[str, typer.Argument(help="Name of the FIX session or of its user.")],
     data: Folder,
+    session: Annotated[
+        str | None,
+        typer.Argument(
+            help="Name of the FIX session or of its user. With --wire it is a SenderCompID, and"
+            " optional."
+        ),
+    ] = None,
     *,
     wanted: MessageFilter,
     node: NodeOfOutputs = None,
+    from_wire: Annotated[
+        bool,
+        typer.Option(
+            "--wire",
+            help="Print the gateways' wire logs, which have both sides' messages as they were sent,"
+            " and the reasons for refused Logons.",
+        ),
+    ] = False,
     as_json: Annotated[
         bool, typer.Option("--json", help="Print one JSON object per message.")
     ] = False,
     as_raw: Annotated[
         bool,
-        typer.Option("--raw", help="Print only the venue's messages, as FIX with | separators."),
+        typer.Option(
+            "--raw",
+            help="Print FIX with | separators. Without --wire, only the venue's messages are"
+            " printed.",
+        ),
     ] = False,
     as_soh: Annotated[
         bool,
-        typer.Option("--soh", help="Print only the venue's messages, as FIX with SOH separators."),
+        typer.Option(
+            "--soh",
+            help="Print FIX with SOH separators. Without --wire, only the venue's messages are"
+            " printed.",
+        ),
     ] = False,
 ) -> None:
     """Print a FIX session's messages with tag and value names.
 
     Each message is printed on one line, with its time in UTC. The venue's messages are exact,
     except for SendingTime (52). The client's messages are reconstructed from the commands in the
-    log, so its heartbeats and ResendRequests are missing.
+    log, so its heartbeats and ResendRequests are missing. --wire prints them too.
 
     Example: oms fix log GUEST --day 2026-12-21
     """
     form = Form.SOH if as_soh else Form.RAW if as_raw else Form.JSON if as_json else Form.TEXT
+    if from_wire:
+        if node is not None or wanted != MessageFilter():
+            raise typer.BadParameter(
+                "it cannot be used with --day, --from, --version or --node", param_hint="--wire"
+            )
+        print_wire_log(data, session, form)
+        return
+    if session is None:
+        raise typer.BadParameter("it is required without --wire", param_hint="SESSION")
     raise typer.Exit(log(data, node, session, wanted, form))
 
 
@@ -216,17 +216,10 @@ class _Printer:
     def print(self, message: FixMessage) -> None:
         self.count += 1
         if self._form in {Form.RAW, Form.SOH}:
-            self._print_raw(self._parties.encode(message))
+            print_raw(self._parties.encode(message), self._form)
             return
         line = self._line(message)
-        print(self._encode(line).decode() if self._form is Form.JSON else _line_text(line))
-
-    def _print_raw(self, message: bytes) -> None:
-        if self._form is Form.SOH and not sys.stdout.isatty():
-            sys.stdout.buffer.write(message + b"\n")
-            return
-        between = "|" if self._form is Form.RAW else _SOH
-        print(between.join(map(plain, message.decode("latin-1").split(_SOH))))
+        print(self._encode(line).decode() if self._form is Form.JSON else line_text(line))
 
     def _line(self, message: FixMessage) -> MessageLine:
         kind = message.msg_type.decode("latin-1")
@@ -239,22 +232,7 @@ class _Printer:
             kind,
             names_of_messages.get(kind, ""),
             [
-                FieldLine(int(tag), names_of_fields.get(tag, ""), value, _meaning(tag, value))
+                FieldLine(int(tag), names_of_fields.get(tag, ""), value, meaning(tag, value))
                 for tag, value in fields
             ],
         )
-
-
-def _meaning(tag: str, value: str) -> str:
-    known = MEANINGS.get(tag, {})
-    return ", ".join(known[part] for part in value.split(" ") if part in known)
-
-
-def _line_text(line: MessageLine) -> str:
-    fields = [
-        f"{field.tag} {field.name}={field.value}{f' ({field.meaning})' if field.meaning else ''}"
-        for field in line.fields
-    ]
-    way = "in " if line.by == "client" else "out"
-    head = f"{line.time[_TIME_OF_DAY]} {way} {line.number:>5} {line.name or line.type}"
-    return plain(f"{head}: {', '.join(fields)}" if fields else head)
