@@ -152,7 +152,7 @@ def lose_the_gateway(engine, venue, begins):
 @pytest.fixture
 def quickfixj(venue, new_user, tmp_path):
     """An engine with a session in each version. Its dictionaries check every message of ours."""
-    first, second = new_user(), new_user()
+    first, second, third = new_user(), new_user(), new_user()
     project = PEERS / "quickfixj"
     jars = tmp_path / "jars"
     words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}"]
@@ -166,6 +166,9 @@ def quickfixj(venue, new_user, tmp_path):
              "EnableNextExpectedMsgSeqNum": "Y", "LogonTag": f"554={first.password}"},
             {"BeginString": "FIX.4.2", "SenderCompID": second.user,
              "LogonTag": f"95={len(secret)}", "LogonTag1": f"96={secret}"},
+            {"BeginString": "FIXT.1.1", "SenderCompID": third.user,
+             "DefaultApplVerID": "FIX.5.0SP2", "TransportDataDictionary": "FIXT11.xml",
+             "AppDataDictionary": "FIX50SP2.xml", "LogonTag": f"554={third.password}"},
         ],
     )  # fmt: skip
     command = ["java", "-cp", f"{jars}/*", str(project / "Peer.java"), str(file)]
@@ -174,7 +177,11 @@ def quickfixj(venue, new_user, tmp_path):
     engine.close()
 
 
-BEGINS = {"FIX.4.4": Instrument("ALDER"), "FIX.4.2": Instrument("BIRCH")}
+BEGINS = {
+    "FIX.4.4": Instrument("ALDER"),
+    "FIX.4.2": Instrument("BIRCH"),
+    "FIXT.1.1": Instrument("MAPLE"),
+}
 
 
 @pytest.mark.usefixtures("calls")
@@ -204,7 +211,7 @@ def open_bracket(engine, begin, here):
     )  # fmt: skip
     engine.send(begin, bracket)
     dormant = engine.until(begin, "11=loss", "66=bracket", "150=0")
-    assert dormant.get("636") == ("N" if begin == "FIX.4.4" else None)
+    assert dormant.get("636") == (None if begin == "FIX.4.2" else "N")
     engine.send(begin, here.order("seller", 2, 100, "40=2", f"44={here.at(0)}"))
     engine.until(begin, "11=entry", "66=bracket", "39=2")
     assert engine.until(begin, "11=profit", "66=bracket", "150=D")["58"].startswith("RELEASED")
@@ -243,19 +250,27 @@ def test_quickfixj_sees_lists_through_the_loss_of_the_gateway_and_the_leader(qui
     assert quickfixj.refused() == []
 
 
-def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path):
+@pytest.mark.parametrize("begin", ["FIX.4.4", "FIXT.1.1"])
+def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path, begin):
     user, password, _ = new_user()
     project = PEERS / "quickfixgo"
     fetched(["go", "list", "-deps", "."], project)
     subprocess.run(["go", "build", "-o", str(tmp_path / "peer"), "."], cwd=project, check=True)
     where = ["go", "list", "-m", "-f", "{{.Dir}}", "github.com/quickfixgo/quickfix"]
-    module = Path(fetched(where, project).strip())
+    spec = Path(fetched(where, project).strip()) / "spec"
+    dictionaries = {"DataDictionary": str(spec / "FIX44.xml")}
+    if begin == "FIXT.1.1":
+        dictionaries = {
+            "DefaultApplVerID": "FIX.5.0SP2",
+            "TransportDataDictionary": str(spec / "FIXT11.xml"),
+            "AppDataDictionary": str(spec / "FIX50SP2.xml"),
+        }
     file = settings(
         tmp_path / "quickfixgo.cfg",
-        STRICT | doors(venue) | {"DataDictionary": str(module / "spec" / "FIX44.xml")},
-        [{"BeginString": "FIX.4.4", "SenderCompID": user, "Password": password}],
+        STRICT | doors(venue) | dictionaries,
+        [{"BeginString": begin, "SenderCompID": user, "Password": password}],
     )
-    begin, here = "FIX.4.4", Instrument("CEDAR")
+    here = Instrument("CEDAR")
     engine = Engine([str(tmp_path / "peer"), str(file)], tmp_path / "quickfixgo.log")
     try:
         engine.until(begin, "on")
@@ -263,13 +278,15 @@ def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path):
         engine.until(begin, "11=a", "150=0")
         engine.send(begin, f"35=F|11=b|41=a|54=1|55={here.symbol}|{TIME}")
         engine.until(begin, "11=b", "41=a", "150=4")
+        engine.send(begin, f"35=q|11=all|530=7|{TIME}")
+        engine.until(begin, "35=r", "11=all", "531=7")
         lose_the_gateway(engine, venue, {begin: here})
     finally:
         engine.close()
     assert engine.refused() == []
 
 
-@pytest.mark.parametrize("begin", ["FIX.4.4", "FIX.4.2"])
+@pytest.mark.parametrize("begin", ["FIX.4.4", "FIX.4.2", "FIXT.1.1"])
 def test_an_engine_checks_what_it_hears_by_the_fixtures_settings(
     venue_fix, new_user, tmp_path, begin
 ):

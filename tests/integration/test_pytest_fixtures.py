@@ -65,7 +65,7 @@ def test_an_unknown_user(venue_client, venue_fix):
         with pytest.raises(LookupError, match="no user 'GUEST'; its users are BOT"):
             ask()
 
-@pytest.mark.parametrize("version", ["FIX.4.4", "FIX.4.2"])
+@pytest.mark.parametrize("version", ["FIX.4.4", "FIX.4.2", "FIXT.1.1"])
 def test_a_fix_engine_logs_on_as_its_settings_say(venue_fix, version):
     settings = configparser.ConfigParser()
     settings.optionxform = str  # keys as they are written

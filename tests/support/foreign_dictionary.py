@@ -37,7 +37,7 @@ class ForeignDictionary:
         self._components = {one.get("name"): one for one in parts["components"]}
         self._fields = {one.get("name"): one for one in parts["fields"]}
         around = [*self._members(parts["header"]), *self._members(parts["trailer"])]
-        self._messages = {
+        self.messages = {
             one.get("msgtype").encode(): [*around, *self._members(one)] for one in parts["messages"]
         }
         self._values = {
@@ -63,7 +63,7 @@ class ForeignDictionary:
     def faults(self, fields: list[Field]) -> list[str]:
         """What is wrong with a whole message."""
         said = dict(fields)
-        members = self._messages.get(said[b"35"])
+        members = self.messages.get(said[b"35"])
         if members is None:
             return [f"no message has type {said[b'35'].decode()}"]
         known = {tag for tag, _ in members}

@@ -49,7 +49,8 @@ MEANINGS: Final[dict[str, dict[str, str]]] = {
         "4": "tag specified without a value", "5": "value is out of range",
         "6": "incorrect data format", "9": "CompID problem", "10": "SendingTime accuracy problem",
         "11": "invalid MsgType", "13": "tag appears more than once", "14": "tag out of order",
-        "15": "group fields out of order", "16": "incorrect NumInGroup count", "99": "other",
+        "15": "group fields out of order", "16": "incorrect NumInGroup count",
+        "18": "unsupported application version", "99": "other",
     },
     "378": {"5": "partial decline of the quantity"},
     "380": {

@@ -12,6 +12,7 @@ import java.util.Map;
 import quickfix.Application;
 import quickfix.DefaultMessageFactory;
 import quickfix.FileStoreFactory;
+import quickfix.FixVersions;
 import quickfix.Group;
 import quickfix.MemoryStoreFactory;
 import quickfix.Message;
@@ -63,7 +64,7 @@ public final class Peer implements Application {
             (isOfHeader ? message.getHeader() : message).setString(tag, parts[1]);
         }
         for (int at = 1; at < sections.length; at++) {
-            String version = session.getBeginString();
+            String version = session.isFIXT() ? FixVersions.FIX50SP2 : session.getBeginString();
             Group order = new DefaultMessageFactory().create(version, "E", NoOrders.FIELD);
             for (String field : sections[at].split("\\|")) {
                 String[] parts = field.split("=", 2);

@@ -202,6 +202,14 @@ def test_both_spellings_of_the_session_options_work(
     assert added.settings == SessionSetting.NUMBERS_BEGIN_AT_LOGON
 
 
+@pytest.mark.parametrize("name", ["5.0SP2", "5.0sp2", "FIX.5.0SP2", "FIXT.1.1"])
+def test_a_session_is_bound_to_fix_50_sp2(venue: FakeVenue, name: str) -> None:
+    open_sessions(session(venue), FIX)
+    admin("session", "add", "GUEST", "--name", "new", "--version", name)
+    assert venue.engine.directory().sessions[-1].version == FixVersion.FIX50SP2
+    assert "version 5.0SP2" in admin("show", "directory")
+
+
 def test_a_session_reads_copies_as_it_was_agreed(venue: FakeVenue) -> None:
     open_sessions(session(venue), FIX)
     words = ("--reads-copies", "--keep-user-tags", "--time-digits", "6", "--version", "FIX.4.2")

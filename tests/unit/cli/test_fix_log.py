@@ -191,6 +191,20 @@ def test_each_message_is_in_the_version_of_its_login(
     assert capsys.readouterr().out.startswith("8=FIX.4.2|")
 
 
+def test_reports_are_in_the_assumed_version_and_have_the_configured_identifier(
+    folder: NodeFolder, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (folder.path / "fix.toml").write_text('security_ids = { OAK = { 4 = "US0000000001" } }')
+    try:
+        wanted = MessageFilter(str(TODAY), version="5.0SP2")
+        assert fix_log.log(folder.path, None, "COPIES", wanted, Form.RAW) == 0
+    finally:
+        (folder.path / "fix.toml").unlink()
+    first = next(line for line in capsys.readouterr().out.splitlines() if "|35=8|" in line)
+    assert first.startswith("8=FIXT.1.1|")
+    assert "|55=OAK|48=US0000000001|22=4|" in first
+
+
 @pytest.mark.parametrize("form", [Form.TEXT, Form.RAW, Form.JSON])
 def test_what_a_client_wrote_is_text(
     folder: NodeFolder, capsys: pytest.CaptureFixture[str], form: Form

@@ -6,6 +6,7 @@ Times differ with each run: all are set to one, and length and checksum are thos
 
 import asyncio
 import dataclasses
+import functools
 import re
 from collections.abc import Awaitable, Callable
 from pathlib import Path
@@ -186,6 +187,15 @@ async def _old_version(day: Conversation) -> None:
     await day.show("Logout", 1, day.saying(b"5"))
 
 
+async def _fixt(day: Conversation) -> None:
+    await day.connect()
+    day.line.begin_string = b"FIXT.1.1"
+    await day.show("Logon with FIXT.1.1", 1, functools.partial(day.line.login, heartbeat_s=30))
+    await day.show("", 1, day.saying(b"D", (b"11", b"D-1"), *_ORDER, (b"38", b"10"), *_LIMIT))
+    mass_cancel = day.saying(b"q", (b"11", b"D-2"), (b"530", b"7"), (b"60", _TIME))
+    await day.show("Mass cancel in FIX 5.0 SP2", 2, mass_cancel)
+
+
 async def _lists(day: Conversation) -> None:
     await day.connect()
     await day.show("", 1, day.line.login)
@@ -216,13 +226,18 @@ def examples() -> dict[str, str]:
         await _old_version(day)
         found.update(day.examples)
 
+    async def in_fixt(served: ServedVenue) -> None:
+        day = Conversation(served)
+        await _fixt(day)
+        found.update(day.examples)
+
     async def with_lists(served: ServedVenue) -> None:
         day = Conversation(served)
         await _lists(day)
         found.update(day.examples)
 
     with mock.patch("tests.support.link_venue.VenueLink", FixLink):
-        for one in (scenario, with_lists, in_42):
+        for one in (scenario, with_lists, in_42, in_fixt):
             play(one, dataclasses.replace(FIX, line=TapedLine))
     found.pop("")  # what only leads to the others
     return found
