@@ -300,6 +300,9 @@ class ForgetNames(Signed, frozen=True, tag=64):
     again. Earlier trades can then no longer be busted.
     """
 
+    # From rule version 9 on, this also restarts the numbers of FIX sessions that are logged out.
+    restarts_numbers: U8 = 0
+
 
 class SplitShares(Signed, frozen=True, tag=65):
     """Split an instrument's shares (new for old): positions, orders and prices are converted."""

@@ -70,6 +70,7 @@ RECORDS: Final[dict[str, int]] = {
     "TicksRecord": CommandKind.SET_TICKS,
     "ScalesRecord": CommandKind.SET_SCALES,
     "LastPriceRecord": LaterKind.SET_LAST_PRICE,
+    "ForgetRecord": LaterKind.FORGET_NAMES,
     "SplitRecord": LaterKind.SPLIT_SHARES,
     "RestoreRecord": LaterKind.RESTORE,
     "DayLimitsRecord": LaterKind.SET_DAY_LIMITS,

@@ -100,6 +100,7 @@ cdef object pack_request(OrderRecord* record, request, bint is_named):
     record.policy = request.policy
     record.user_ref_num = request.user_ref_num
     record.order_qty = request.order_qty
+    record.refuse_reason = request.refuse_reason
     if type(request) is cancel_order:
         record.kind = COMMAND_NAMED_CANCEL_ORDER if is_named else COMMAND_CANCEL_ORDER
         return
@@ -120,7 +121,6 @@ cdef object pack_request(OrderRecord* record, request, bint is_named):
     put_text(record.cl_ord_id, sizeof(record.cl_ord_id), request.cl_ord_id)
     record.display = request.display
     record.iso = request.iso
-    record.refuse_reason = request.refuse_reason
     record.min_qty = request.min_qty
     record.self_trade = request.self_trade
     record.post_only = request.post_only

@@ -27,6 +27,7 @@ from oms.reference import (
     postings,
     risk_admin,
     scale_admin,
+    sessions,
     split,
     ticks,
 )  # fmt: skip
@@ -55,6 +56,7 @@ _LIMITS = records.pick(
 )  # fmt: skip
 _SELF_TRADE = records.pick(CommandKind.SET_SELF_TRADE, "account_id", "group", "mode")
 _RULES = records.pick(CommandKind.SET_RULES, "rule_version")
+_FORGET = records.pick(LaterKind.FORGET_NAMES, "restarts_numbers")
 _ABOVE_DATES = 1 << 30
 _SELF_TRADE_MODES = frozenset(int(mode) for mode in SelfTrade)
 _BPS_MAX = 10_000
@@ -223,12 +225,14 @@ def _set_rules(venue: Venue, record: bytes) -> Answer:
     return RejectReason.NONE, rule_version
 
 
-def _forget_names(venue: Venue, _record: bytes) -> Answer:
+def _forget_names(venue: Venue, events: Events, record: bytes) -> Answer:
     numbers = venue.numbers
     numbers.names_forgotten += 1
     numbers.name_date = _ABOVE_DATES + numbers.names_forgotten
     day.forget_trades(venue)
     day_limits.clear_all(venue)
+    if _FORGET.unpack(record)[0] and venue.has_rules_9:
+        sessions.restart_fix_numbers(venue, events)
     return RejectReason.NONE, numbers.names_forgotten
 
 
@@ -257,7 +261,6 @@ _HANDLERS: dict[int, Callable[[Venue, bytes], Answer]] = {
     _K.SET_SCALES: scale_admin.set_scales,
     _K.SET_RULES: _set_rules,
     _K.ADD_CURRENCY: currencies.add_currency,
-    LaterKind.FORGET_NAMES: _forget_names,
     LaterKind.SET_DAY_LIMITS: day_limits.set_day_limits,
 }
 _WITH_SESSION: dict[int, Callable[[Venue, Session | None, bytes], Answer]] = {
@@ -269,6 +272,7 @@ _WITH_EVENTS: dict[int, Callable[[Venue, Events, bytes], Answer]] = {
     LaterKind.ADMIN_CANCEL_ORDER: mass_cancel.admin_cancel_order,
     _K.BUST_TRADE: bust.bust_trade,
     LaterKind.SET_LAST_PRICE: last_price.set_last_price,
+    LaterKind.FORGET_NAMES: _forget_names,
     LaterKind.SPLIT_SHARES: split.split,
 }
 _DAY_HANDLERS: dict[int, Callable[[Venue, Events, Budget, bytes], Answer]] = {

@@ -7,7 +7,14 @@ no answer; each client_seq is processed at most once.
 import msgspec
 
 from oms.messages import records
-from oms.messages.enums import CommandKind, EventKind, LoginFlag, LoginOption, SessionOption
+from oms.messages.enums import (
+    CommandKind,
+    EventKind,
+    LoginFlag,
+    LoginOption,
+    Protocol,
+    SessionOption,
+)
 from oms.messages.event_records import pick_within
 from oms.reference import mass_cancel
 from oms.reference.draft import Draft
@@ -124,6 +131,14 @@ def gateway_lost(venue: Venue, events: Events, record: bytes) -> None:
     for session in venue.sessions:
         if session.is_logged_in and session.gateway_id == gateway_id:
             log_out(venue, events, session)
+
+
+def restart_fix_numbers(venue: Venue, events: Events) -> None:
+    """Restart the sequence numbers of each FIX session that has used them and is logged out."""
+    for session in venue.sessions:
+        if session.protocol == Protocol.FIX and session.out_seq and not session.is_logged_in:
+            session.begin_anew(venue.numbers.last_timestamp)
+            events.emit(Draft(kind=EventKind.SEQUENCE_RESET, session_id=session.session_id))
 
 
 def log_out(venue: Venue, events: Events, session: Session) -> None:

@@ -196,7 +196,8 @@ def cancel(dice: Dice, venue: Venue) -> c.Command:
     order = dice.target(venue)
     sign = dice.sign(venue, order.session_id if order else None)
     ref = order.user_ref_num if order else dice.rng.randint(0, 20)
-    return c.CancelOrder(*sign, dice.rng.choice(POLICIES), ref, 0)
+    refuse_reason = RejectReason.HALTED if ref % 16 == 7 else RejectReason.NONE
+    return c.CancelOrder(*sign, dice.rng.choice(POLICIES), ref, 0, int(refuse_reason))
 
 
 def reduce(dice: Dice, venue: Venue) -> c.Command:

@@ -210,6 +210,8 @@ def _of_venue(words: list[str], sign: Signature, options: dict[str, str]) -> ac.
             return ac.SplitShares(*sign, world.instrument_id(symbol), int(new), int(old))
         case ["forgets", "names"]:
             return ac.ForgetNames(*sign)
+        case ["forgets", "names", "and", "numbers"]:
+            return ac.ForgetNames(*sign, restarts_numbers=1)
         case ["ends", "day"]:
             return ac.EndDay(*sign)
         case ["buy" | "sell", *_] if not any(word.startswith("#") for word in words):

@@ -20,6 +20,7 @@ from oms._core.state.state cimport (
 )
 from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.last_price cimport correct_last_price
+from oms._core.trading.logins cimport restart_fix_numbers
 
 
 cdef inline bint is_within(uint32_t value, uint32_t bound) noexcept nogil:
@@ -137,12 +138,14 @@ cdef inline uint8_t apply_set_last_price(
     return REJECT_NONE
 
 
-cdef inline uint8_t apply_forget_names(State* state) noexcept nogil:
+cdef inline uint8_t apply_forget_names(State* state, const ForgetRecord* record) noexcept nogil:
     """Expire all client order ids; earlier trades can no longer be busted."""
     state.numbers.names_forgotten += 1
     state.numbers.name_date = ABOVE_DATES + state.numbers.names_forgotten
     state.day_match_id = state.numbers.match_id
     clear_day_usage(state)
+    if record.restarts_numbers and state.numbers.rule_version >= RULES_TEST_CONTROLS:
+        restart_fix_numbers(state)
     return REJECT_NONE
 
 

@@ -135,7 +135,7 @@ cdef inline uint8_t apply_admin(
     if kind == LATER_SET_LAST_PRICE:
         return apply_set_last_price(state, <const LastPriceRecord*>command)
     if kind == LATER_FORGET_NAMES:
-        return apply_forget_names(state)
+        return apply_forget_names(state, <const ForgetRecord*>command)
     if kind == LATER_SPLIT_SHARES:
         return apply_split_shares(state, <const SplitRecord*>command)
     if kind == LATER_SET_DAY_LIMITS:

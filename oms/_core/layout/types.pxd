@@ -35,6 +35,7 @@ cdef enum:
     RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
     RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.
     RULES_PLAIN_REFUSALS = 9  # Missing shares come before limits, and collars are valid prices.
+    RULES_TEST_CONTROLS = 9  # A gateway can refuse a cancel, and a reset restarts FIX numbers.
     RULES_ACTS = 9  # ACT, the role RISK and ADMIN_CANCEL_ORDER exist.
     RULES_LINKS = 9  # Orders can be linked and can wait for their call. Accounts have daily limits.
 

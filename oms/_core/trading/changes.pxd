@@ -87,6 +87,9 @@ cdef inline void cancel_live(
     if record.order_qty >= order.cum + order.leaves:
         superfluous(state, record)
         return
+    if UNLIKELY(record.refuse_reason != 0) and state.numbers.rule_version >= RULES_TEST_CONTROLS:
+        change_refused(state, session, slot, record.refuse_reason, NULL, record)
+        return
     if UNLIKELY(instrument.lot_size != 1) and (
         record.order_qty > order.cum and record.order_qty % instrument.lot_size
         and state.numbers.rule_version >= RULES_ODD_LOTS

@@ -91,6 +91,17 @@ cdef inline void apply_gateway_lost(State* state, const CommandRecord* command) 
             log_out(state, i)
 
 
+cdef inline void restart_fix_numbers(State* state) noexcept nogil:
+    """Restart the sequence numbers of each FIX session that has used them and is logged out."""
+    cdef Session* session
+    cdef uint32_t i
+    for i in range(1, state.numbers.session_count + 1):
+        session = &state.sessions[i]
+        if session.protocol == PROTOCOL_FIX and session.out_seq and not session.is_logged_in:
+            begin_stream(session, state.numbers.last_timestamp)
+            add_event(state, EVENT_SEQUENCE_RESET).session_id = i
+
+
 cdef inline void write_session_message(
     State* state, Session* session, const SessionMessageRecord* record
 ) noexcept nogil:

@@ -171,7 +171,7 @@ cdef inline bint cancel_plainly(
     if (
         (order.user_ref_num == 0)  # there is none, or it has none any more
         | (record.order_qty > order.cum) | (not is_order_plain(state, order))
-        | instrument.is_crossable | instrument.followers
+        | instrument.is_crossable | instrument.followers | record.refuse_reason
         | ((session.gate | account.gate) & GATE_RATE)
     ) != 0:
         return False
