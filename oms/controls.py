@@ -36,6 +36,7 @@ class FaultRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_o
     ms: Annotated[int, Meta(ge=1, le=MS_MAX)] | None = None
     reason: _Name | None = None
     gateway: _Name | None = None
+    of: Literal["order", "cancel", "replace"] | None = None
 
 
 class InjectedFault(msgspec.Struct, frozen=True, kw_only=True):

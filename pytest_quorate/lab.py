@@ -18,11 +18,14 @@ if TYPE_CHECKING:
     from oms.config import VenueConfig
     from oms.lab import Market
 
+pytest_plugins = ["pytest_quorate.unused_faults"]
 ROBOTS = 1_000  # orders a second
 
 
 @pytest.fixture
-def market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market":
+def market(
+    venue_config: "VenueConfig | Mapping[str, object] | Path", request: pytest.FixtureRequest
+) -> "Market":
     """A new in-process market for each test, which starts no processes.
 
     Override the `venue_config` fixture to define its instruments, accounts and users.
@@ -33,11 +36,13 @@ def market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market
     fail_if_oms_is_not_quorate()
     from oms.lab import Market
 
-    return Market(venue_config)
+    return _watched(Market(venue_config), request)
 
 
 @pytest.fixture
-def moving_market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> "Market":
+def moving_market(
+    venue_config: "VenueConfig | Mapping[str, object] | Path", request: pytest.FixtureRequest
+) -> "Market":
     """A new in-process market in which simulated traders send 1,000 orders per second.
 
     Override the `venue_config` fixture to define its instruments, accounts and users.
@@ -48,4 +53,11 @@ def moving_market(venue_config: "VenueConfig | Mapping[str, object] | Path") -> 
     fail_if_oms_is_not_quorate()
     from oms.lab import Market
 
-    return Market(venue_config, robots=ROBOTS)
+    return _watched(Market(venue_config, robots=ROBOTS), request)
+
+
+def _watched(made: "Market", request: pytest.FixtureRequest) -> "Market":
+    from pytest_quorate import unused_faults
+
+    unused_faults.watch(request.node, made.waiting_faults)
+    return made

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from oms.local.fix_settings import FixLogin
     from oms.local.venue import LocalVenue
 
+pytest_plugins = ["pytest_quorate.unused_faults"]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
 _RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
@@ -148,15 +149,12 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     if running is None:
         return
     from oms.local import provoke
-    from oms.local.processes import CONTROL
+    from pytest_quorate import unused_faults
 
     are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
+    unused_faults.note(item, provoke.cancel_all(running.folder))
     if not all(are_alive):
         running.start()
-    while running.provoked:
-        running.provoke(running.provoked.pop(), "none")
-    if running.log_file(CONTROL).exists():  # Faults may have been injected by REST.
-        provoke.cancel_all(running.folder)
 
 
 @pytest.fixture(scope="session")

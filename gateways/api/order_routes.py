@@ -110,7 +110,7 @@ async def _change(call: Call) -> Answer:
     Omitted fields keep their values, except for `min_qty`. Set a new `client_order_id` to make
     the request safe to repeat.
     """
-    order = await _order(call, is_target=True)
+    order = await order_to_change(call)
     change = in_time(call, call.expect(c.OrderChange))
     order, is_repeat = await call.venue.change(call.asker, order, change)
     return Answer(order, is_repeat=is_repeat)
@@ -121,7 +121,7 @@ async def _cancel(call: Call) -> Answer:
 
     Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
     """
-    order = await _order(call, is_target=True)
+    order = await order_to_change(call)
     return Answer(await call.venue.cancel(call.asker, order, call.within_ms))
 
 
@@ -131,6 +131,11 @@ async def _cancel_by_name(call: Call) -> Answer:
     Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
     """
     return await _cancel(call)
+
+
+async def order_to_change(call: Call) -> c.Order:
+    """The order that a request to cancel or change names. Raises: Refusal."""
+    return await _order(call, is_target=True)
 
 
 async def _order(call: Call, *, is_target: bool = False) -> c.Order:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from oms.config import GatewaySettings, SettingsError
 from oms.gateways import process
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
 from oms.link.directory import DirectoryIndex
@@ -29,6 +29,8 @@ class ApiProcess(process.GatewayProcess):
         self._secret = keys.load(Path(settings.keys), keys.Role.GATEWAY).secret
         self.data = Path(settings.keys).parent
         super().__init__(settings, log)
+        if self.provoked is not None:
+            self.provoked.reasons = CODES
 
     def secret_of(self, number: bytes, user_id: int, key_id: str) -> str:
         """The secret of an API key. Raises: Refusal, if this machine lacks the file for it."""

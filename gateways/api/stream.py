@@ -50,6 +50,7 @@ class Stream:
         self._shared = shared
         self._states = states
         self.who, self.most = who, SUBSCRIPTIONS_MAX
+        self.peer: tuple[object, ...] = ()  # The host and port of a WebSocket's client.
         self._credentials: set[Credential] = set()
         self._channels: dict[str, _Subscription] = {}
         self._watched: dict[str, None] = {}  # channels that send a latest state
@@ -205,6 +206,9 @@ class Streams:
         self._shared = shared
         self._states = StateChannels(shared.venue)
         self._streams: dict[Stream, None] = {}
+
+    def __iter__(self) -> Iterator[Stream]:
+        return iter(self._streams)
 
     @contextmanager
     def open(self, who: Login) -> Iterator[Stream]:

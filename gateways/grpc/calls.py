@@ -17,9 +17,12 @@ from oms.gateways.api.contract import ENTER_WITHIN_MS
 from oms.gateways.api.limits import Header
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.provoked import with_faults
 from oms.gateways.grpc.messages import read, to_message
 from oms.gateways.grpc.methods import Method
+from oms.gateways.grpc.provoked import disturb_response
 from oms.gateways.grpc.refusals import DETAILS, details_of, shortened, status_of
+from oms.gateways.provoked import Provoked
 
 SEQ: Final = "quorate-seq"
 MIN_SEQ: Final = "quorate-min-seq"
@@ -35,21 +38,31 @@ Trailer = tuple[tuple[str, str | bytes], ...]
 Handle = Callable[[bytes, ServicerContext], Awaitable[bytes]]
 
 
-def make_handler(name: str, method: Method, shared: Shared) -> Handle:
+def make_handler(
+    name: str, method: Method, shared: Shared, provoked: Provoked | None = None
+) -> Handle:
+    if provoked is not None:
+        method = method.with_routes(lambda route: with_faults(route, provoked))
+
     async def handle(body: bytes, context: ServicerContext) -> bytes:
         headers: list[Header] = []  # as HTTP has them
+        answer: bytes | Refusal
         try:
             answer = await _answer(name, method, shared, body, context, headers)
         except Refusal as found:
-            refusal = found
+            answer = found
             if found.code == "UNKNOWN_CREDENTIALS":
                 shared.log.warning("login_refused", peer=context.peer(), reason=found.detail)
         except Exception as error:  # noqa: BLE001 - the edge of one call
-            refusal = fault(shared, name, error)
-        else:
+            answer = fault(shared, name, error)
+        if provoked is not None and provoked.queue:
+            who, _ = _identify(shared, name, body, context)
+            if not isinstance(who, Refusal):
+                await disturb_response(provoked, who.asker.session_id, context)
+        if not isinstance(answer, Refusal):
             context.set_trailing_metadata(_trailer(shared, headers))
             return answer
-        await refuse(context, refusal, _trailer(shared, headers))
+        await refuse(context, answer, _trailer(shared, headers))
         raise AssertionError("`refuse` ends the call")
 
     return handle

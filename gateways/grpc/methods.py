@@ -25,6 +25,15 @@ class Method(NamedTuple):
     route: Route
     parts: Callable[[JsonObject], RequestParts]
 
+    def with_routes(self, change: Callable[[Route], Route]) -> "Method":
+        """The same method, which leads to the changed routes."""
+
+        def parts(said: JsonObject) -> RequestParts:
+            found = self.parts(said)
+            return found._replace(route=change(found.route))
+
+        return self._replace(parts=parts)
+
 
 def _plain(takes: type[Message], name: str) -> Method:
     """A method whose message has the variables of the path, and the fields of the body or query."""

@@ -27,6 +27,7 @@ from oms.gateways.grpc.methods import METHODS
 from oms.gateways.grpc.trade import Trades
 from oms.gateways.grpc.watch import watch
 from oms.gateways.numbers import GatewayLog
+from oms.gateways.provoked import Provoked
 from oms.grpc import quorate_pb2 as pb
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
@@ -63,7 +64,12 @@ class GrpcServer:
     """See the module's header. To be made when the directory is known."""
 
     def __init__(
-        self, api: ApiService, log: Log, link: VenueLink, tls: Certificate | None = None
+        self,
+        api: ApiService,
+        log: Log,
+        link: VenueLink,
+        tls: Certificate | None = None,
+        provoked: Provoked | None = None,
     ) -> None:
         self.port = 0
         self._service = api
@@ -74,13 +80,13 @@ class GrpcServer:
         self._server = grpc.aio.server(options=_OPTIONS, maximum_concurrent_rpcs=CALLS_MAX)
         handlers = {
             name: grpc.unary_unary_rpc_method_handler(
-                calls.make_handler(f"/{SERVICE}/{name}", method, api.shared)
+                calls.make_handler(f"/{SERVICE}/{name}", method, api.shared, provoked)
             )
             for name, method in METHODS.items()
         }
-        serve = partial(watch, api.shared, api.streams)
+        serve = partial(watch, api.shared, api.streams, provoked)
         handlers["Watch"] = grpc.stream_stream_rpc_method_handler(serve)
-        self._trades = Trades(api.shared, link)
+        self._trades = Trades(api.shared, link, provoked)
         handlers["Trade"] = grpc.stream_stream_rpc_method_handler(self._trades.serve)
         methods = grpc.method_handlers_generic_handler(SERVICE, handlers)
         self._server.add_generic_rpc_handlers((methods,))
@@ -151,8 +157,10 @@ def _credentials(certificate: Certificate) -> grpc.ServerCredentials:
 class Gateway(ApiProcess):
     """Runs a `GrpcServer`."""
 
+    provokes = "grpc"
     # With any other key, the library either fails each handshake or silently keeps the old key.
     tls_key_types = ("RSA", "secp256r1", "secp384r1")
 
     def make_server(self, directory: DirectoryIndex) -> GrpcServer:
-        return GrpcServer(self.make_service(directory), self.log, self.link, tls=self.certificate)
+        service = self.make_service(directory)
+        return GrpcServer(service, self.log, self.link, self.certificate, self.provoked)

@@ -22,13 +22,16 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.grpc.calls import caller, refuse, write_until
 from oms.gateways.grpc.messages import read
 from oms.gateways.grpc.methods import part
+from oms.gateways.grpc.provoked import StreamOutlet
 from oms.gateways.grpc.trade_messages import Translator, entered_name, event_of
+from oms.gateways.provoked import Provoked
 from oms.gateways.revocation import REVOKED
 from oms.gateways.session_stream import BrokenStream, SessionStream, is_new_day
 from oms.grpc import quorate_pb2 as pb
 from oms.link.asker import Question
 from oms.link.commands import VenueLink
 from oms.link.window import LoggedIn
+from oms.messages.commands import OrderCommand
 from oms.messages.order import OrderState
 from oms.plane.link import Window
 from oms.transport import topics
@@ -44,7 +47,8 @@ _POLL_S: Final = 0.01
 class Trade:
     """One call. For the link it is the session's connection."""
 
-    def __init__(self, shared: Shared, link: VenueLink, who: Login) -> None:
+    def __init__(self, shared: Shared, link: VenueLink, who: Login, outlet: StreamOutlet) -> None:
+        self._outlet = outlet
         self._shared = shared
         self._link = link
         self._asker = who.asker
@@ -188,12 +192,14 @@ class Trade:
         async for request in requests:
             await self._may_read.wait()
             fields: JsonObject = {}
+            command: OrderCommand
             try:
                 fields = read(pb.TradeRequest, request)
                 if "change" in fields:
                     await self._learn_orders()
                 log_ns, not_after_ns = venue.requests.log_ns(), self._link.not_after_ns()
                 command = translator.command(fields, venue.names, log_ns, not_after_ns)
+                command = self._outlet.with_refusal(command, translator.withdraw)
             except Refusal as refusal:
                 name = entered_name(fields)
                 code, detail = refusal.code, refusal.detail
@@ -203,9 +209,13 @@ class Trade:
                 if self.is_revoked:
                     return
                 self._link.submit(window, [command])
-        while window.in_flight or window.waiting:  # noqa: ASYNC110 - there is no signal for it
+        while self._has_outcomes_due(window):  # noqa: ASYNC110 - there is no signal for it
             await asyncio.sleep(_POLL_S)
         self.end("", StatusCode.OK)
+
+    def _has_outcomes_due(self, window: Window) -> bool:
+        is_delayed = self._outlet.is_holding or (self._out and self._outlet.has_faults)
+        return bool(window.in_flight or window.waiting or is_delayed)
 
     async def _learn_orders(self) -> None:
         """Load the user's orders: a change contains only the fields that are to be different."""
@@ -224,14 +234,14 @@ class Trade:
                 return found
         return None
 
-    async def write(self, context: ServicerContext) -> None:
+    async def write(self) -> None:
         while not self.over.is_set() or self._out or self._refused:
             while self._out or self._refused:
                 count = min(len(self._out), BATCH_MAX)
                 message = pb.TradeMessage(events=[self._out.popleft() for _ in range(count)])
                 if self._refused:
                     message.refused.CopyFrom(self._refused.popleft())
-                await context.write(message.SerializeToString())
+                await self._outlet.write(message.SerializeToString(), is_response=True)
                 self._go_on()
             if not self.over.is_set():
                 self._has_news.clear()
@@ -258,7 +268,8 @@ def _login_of(request: bytes) -> JsonObject:
 class Trades:
     """All open calls of `Trade`."""
 
-    def __init__(self, shared: Shared, link: VenueLink) -> None:
+    def __init__(self, shared: Shared, link: VenueLink, provoked: Provoked | None = None) -> None:
+        self._provoked = provoked
         self._shared = shared
         self._link = link
         self._calls: dict[Trade, None] = {}
@@ -274,14 +285,16 @@ class Trades:
         except Refusal as refusal:
             await refuse(context, refusal)
             return
-        trade = Trade(self._shared, self._link, who)
+        outlet = StreamOutlet(self._provoked, who.asker.session_id, context)
+        trade = Trade(self._shared, self._link, who, outlet)
         self._calls[trade] = None
         reading = None
         try:
             logged_in = await trade.log_in(login)
-            await context.write(pb.TradeMessage(logged_in=logged_in).SerializeToString())
-            reading = asyncio.ensure_future(_read_requests(trade, requests))
-            await write_until(trade.over, trade.write(context))
+            with outlet.connected(lambda: trade.end("", StatusCode.UNAVAILABLE)):
+                await context.write(pb.TradeMessage(logged_in=logged_in).SerializeToString())
+                reading = asyncio.ensure_future(_read_requests(trade, requests))
+                await write_until(trade.over, trade.write())
         except Refusal as refusal:
             await refuse(context, refusal)
         finally:
@@ -289,6 +302,7 @@ class Trades:
                 reading.cancel()
             trade.leave()
             del self._calls[trade]
+        await outlet.abort_if_cut()
         if trade.is_revoked:
             await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
         if trade.status != StatusCode.OK:

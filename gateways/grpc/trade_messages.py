@@ -114,6 +114,10 @@ class Translator:
             enter_before_ns=log_ns + within_ms * _MS, meant=meant, echo=echo,
         )  # fmt: skip
 
+    def withdraw(self) -> None:
+        """Take back the number of the last command, which will not be sent."""
+        self._client_seq -= 1
+
     def _new_link(
         self, request: LinkRequest, names: Names, log_ns: int, not_after_ns: int
     ) -> NewLink:

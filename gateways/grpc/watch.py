@@ -16,6 +16,8 @@ from oms.gateways.api.problems import SEE_LOG, Refusal
 from oms.gateways.api.stream import End, Stream, Streams
 from oms.gateways.grpc.calls import caller, refuse, refuse_stream, write_until
 from oms.gateways.grpc.messages import read, write_stream
+from oms.gateways.grpc.provoked import StreamOutlet
+from oms.gateways.provoked import Provoked
 from oms.gateways.revocation import REVOKED
 from oms.grpc import quorate_pb2 as pb
 
@@ -24,7 +26,11 @@ _encode = msgspec.json.Encoder().encode
 
 
 async def watch(
-    shared: Shared, streams: Streams, requests: AsyncIterator[bytes], context: ServicerContext
+    shared: Shared,
+    streams: Streams,
+    provoked: Provoked | None,
+    requests: AsyncIterator[bytes],
+    context: ServicerContext,
 ) -> None:
     try:
         who = caller(shared, NAME, context)
@@ -32,13 +38,15 @@ async def watch(
     except Refusal as refusal:
         await refuse_stream(requests, context, refusal)
         return
-    with streams.open(who) as stream:
+    outlet = StreamOutlet(provoked, who.asker.session_id, context)
+    with streams.open(who) as stream, outlet.connected(lambda: stream.end(End.GONE)):
         reading = asyncio.ensure_future(_read_requests(stream, requests))
         try:
-            is_read = await write_until(stream.over, _write_messages(stream, context))
+            is_read = await write_until(stream.over, _write_messages(stream, outlet))
         finally:
             reading.cancel()
         last = stream.last_numbers()
+    await outlet.abort_if_cut()
     if stream.why is End.REVOKED:
         await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
     if is_read and stream.why is End.GONE:
@@ -60,6 +68,6 @@ async def _read_requests(stream: Stream, requests: AsyncIterator[bytes]) -> None
             await stream.obey(_encode(fields))
 
 
-async def _write_messages(stream: Stream, context: ServicerContext) -> None:
+async def _write_messages(stream: Stream, outlet: StreamOutlet) -> None:
     async for text in stream.messages():
-        await context.write(write_stream(text))
+        await outlet.write(write_stream(text))

@@ -1,43 +1,33 @@
-"""Faults on demand by HTTP: refuses orders, and finds the user of a connection.
+"""Finds the session of an HTTP connection, so that faults reach it however its client logged in.
 
-Called by the server, only in venues made for tests.
+The server uses it, only in test venues. A WebSocket belongs to the login of its stream. Any other
+connection belongs to the token, signature or API key of its latest request.
 """
 
 from typing import Final
 
-import msgspec
+from oms.gateways.api.calls import Shared, identify
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import Streams
+from oms.gateways.dialects.alpaca import ALPACA
+from oms.gateways.dialects.binance import BINANCE
 
-from oms.gateways.api.calls import Answer, Call, Route, Shared, identify
-from oms.gateways.api.problems import CODES, Refusal
-from oms.gateways.api.text import write_time
-from oms.gateways.provoked import Provoked
-
-_ENTERS: Final = (("POST", "/v1/orders"), ("POST", "/v1/links"))
-
-
-def with_faults(route: Route, provoked: Provoked) -> Route:
-    """The route; if it enters orders, with the faults that tests ask for."""
-    if (route.method, route.path) not in _ENTERS:
-        return route
-    provoked.reasons = CODES
-
-    async def handle(call: Call) -> Answer:
-        wish = provoked.take_order(call.asker.user.name)
-        if wish is not None and wish.fault == "refuse":
-            raise Refusal(wish.reason, "injected fault; nothing was sent")
-        answer = await route.handle(call)
-        if wish is not None:
-            certain_at = write_time(call.venue.requests.log_ns())
-            text = f"injected fault; query the order after {certain_at}"
-            raise Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
-        return answer
-
-    return msgspec.structs.replace(route, handle=handle)
+_KEY_HEADERS: Final = (BINANCE.key_header, ALPACA.key_header)
 
 
-def user_of(shared: Shared, headers: dict[bytes, bytes]) -> str:
-    """The user of a request with these headers. Signatures are not checked."""
+def session_of(
+    shared: Shared, streams: Streams, peer: tuple[object, ...], headers: dict[bytes, bytes]
+) -> int:
+    """The ID of the connection's session, or 0. Signatures and secrets are not checked."""
+    for stream in streams:
+        if stream.peer == peer and stream.who.asker.session_id:
+            return stream.who.asker.session_id
+    names = shared.venue.names
+    for header in _KEY_HEADERS:
+        if found := names.api_keys.get(headers.get(header, b"").decode("latin-1")):
+            return found[0].session_id
     who, _ = identify(shared, headers, "", "", b"", "")
-    if isinstance(who, Refusal):
-        return headers.get(b"quorate-user", b"").decode("latin-1")
-    return who.asker.user.name
+    if not isinstance(who, Refusal):
+        return who.asker.session_id
+    signer = names.asker(headers.get(b"quorate-user", b"").decode("latin-1"))
+    return 0 if signer is None else signer.session_id

@@ -25,6 +25,7 @@ from oms.gateways.api.faults import others_words
 from oms.gateways.api.library_log import LibraryLog
 from oms.gateways.api.limits import Header
 from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.provoked import with_faults
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
@@ -43,7 +44,7 @@ from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, resp
 from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
 from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
-from oms.gateways.http.provoked import user_of, with_faults
+from oms.gateways.http.provoked import session_of
 from oms.gateways.http.reports.routes import report_routes
 from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
 from oms.gateways.provoked import Provoked
@@ -219,8 +220,11 @@ class HttpServer:
         """The transport for answers, which tests may disturb; `headers`: of the last request."""
         if self._provoked is None:
             return transport
-        shared = self._service.shared
-        return self._provoked.outlet(transport, lambda: user_of(shared, headers()))
+        shared, streams = self._service.shared, self._service.streams
+        peer = tuple(transport.get_extra_info("peername") or ())[:2]
+        return self._provoked.outlet(
+            transport, lambda: session_of(shared, streams, peer, headers())
+        )
 
     def _counted(self, scope: Scope, send: Send) -> Send:
         """Count answers by status. A refused WebSocket gets the answer that HTTP has."""

@@ -51,6 +51,7 @@ class StreamRoute:
             await send({"type": "websocket.close", "code": _UNKNOWN, "reason": "unknown"})
             return
         with self._streams.open(who) as stream:
+            stream.peer = tuple(scope.get("client") or ())
             await _talk(stream, stream, receive, send)
 
 
@@ -65,6 +66,7 @@ class DialectStreamRoute:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         await receive()  # websocket.connect
         with self._streams.open(ANYBODY) as stream:
+            stream.peer = tuple(scope.get("client") or ())
             talk = self._talk(self._spoken, stream, asked_of(scope))
             try:
                 await talk.begin()

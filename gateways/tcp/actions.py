@@ -9,6 +9,7 @@ from typing import Protocol
 
 import msgspec
 
+from oms.faults import Wishes
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
@@ -66,6 +67,7 @@ class Close(msgspec.Struct, frozen=True, gc=False):
 
     reason: str
     is_fault: bool = False
+    msg_seq: int = 0  # The log counts the client's messages up to this number.
 
 
 Action = (
@@ -127,9 +129,13 @@ class Session(Protocol):
     def use_directory(self, directory: DirectoryIndex) -> None:
         """The directory changed."""
 
-    def say(self, msg_type: bytes) -> list[Action]:
-        """Send a message that a test asks for (gateways/provoked.py); most protocols have none."""
-        del msg_type
+    def use_faults(self, wishes: Wishes) -> None:
+        """Receive the faults of a test venue. Most protocols need nothing but their transport."""
+        del wishes
+
+    def begin_logout(self, now_ns: int) -> list[Action]:
+        """Carry out the fault `logout`. Returns no action if that is not possible."""
+        del now_ns
         return []
 
     def sent(self, now_ns: int) -> None:

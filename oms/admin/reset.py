@@ -8,7 +8,7 @@ version 6 also the last trade's price, and client order ids.
 
 import time
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -22,11 +22,12 @@ from oms.errors import CommandRejected, VenueUnavailable
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link, views
-from oms.messages.enums import DayLimit, KillScope, Phase, RiskField, RiskScope
+from oms.messages.enums import DayLimit, KillScope, Phase, Protocol, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
 
 TIMEOUT_S: Final = 10.0
 POLL_S: Final = 0.001
+_LOGOUT_POLL_S: Final = 0.02
 _UNSIGNED: Final = (0, 0, 0, 0)
 _VALUES: Final = (  # an instrument's values that SET_INSTRUMENT sets
     "lot_size", "tick_size", "reference_price", "price_collar_bps", "market_collar_bps",
@@ -91,6 +92,26 @@ def read_beginning(path: Path) -> Beginning:
     )
 
 
+def await_logouts(asks: Asks, connected: Callable[[], Collection[int]]) -> None:
+    """Wait until the log has the logout of each FIX session whose connection has ended.
+
+    A test often disconnects just before a reset, which restarts the numbers only of sessions that
+    are logged out. `connected` returns the IDs of the sessions that have a connection. A session of
+    a gateway that cannot be asked keeps its numbers after TIMEOUT_S.
+    """
+    session, deadline = AdminSession(asks), time.monotonic() + TIMEOUT_S
+    while time.monotonic() < deadline:
+        directory = session.read(link.GetDirectory(linearizable=True), views.Directory)
+        logged_in = {
+            one.session_id
+            for one in directory.sessions
+            if one.protocol == Protocol.FIX and one.is_logged_in
+        }
+        if not logged_in or logged_in.issubset(connected()):
+            return
+        time.sleep(_LOGOUT_POLL_S)
+
+
 def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
     """Reset the venue; returns when nothing differs any more. Raises: SettingsError."""
     session = AdminSession(asks)
@@ -117,7 +138,8 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
             )
         directory = session.read(link.GetDirectory(), views.Directory)
     if directory.rule_version >= ac.RULES_OF_LAST_PRICE:
-        session.execute(ac.ForgetNames(*_UNSIGNED))  # It also clears daily usage and trips.
+        # This also clears daily usage and trips. It comes last, after the reports of the cancels.
+        session.execute(ac.ForgetNames(*_UNSIGNED, restarts_numbers=1))
 
 
 def _next_commands(

@@ -13,15 +13,18 @@ app = typer.Typer()
 def provoke(
     data: Folder,
     user: Annotated[
-        str, typer.Argument(metavar="USER", help="The user whose connection is affected.")
+        str,
+        typer.Argument(
+            metavar="USER", help="The user whose connection is affected, or the name of a session."
+        ),
     ],
     fault: Annotated[
         str,
         typer.Argument(
             metavar="FAULT",
-            help="The fault: late, lost, half, cut, stall or refuse. For REST also unknown. For "
-            "FIX also gap, garbled, twice, again, pending or logout. Use none to cancel the "
-            "user's pending faults.",
+            help="The fault: late, lost, half (not for gRPC), cut, stall or refuse. For REST and "
+            "gRPC also unknown. For FIX also gap, garbled, twice, again, pending or logout. Use "
+            "none to cancel the user's pending faults.",
         ),
     ],
     ms: Annotated[
@@ -41,6 +44,13 @@ def provoke(
             "the user is connected)."
         ),
     ] = "",
+    of: Annotated[
+        str,
+        typer.Option(
+            help="The request that a refuse fault rejects: order, cancel or replace (default: "
+            "order)."
+        ),
+    ] = "",
 ) -> None:
     """Inject a fault into one user's connection (test venues only).
 
@@ -52,4 +62,4 @@ def provoke(
     """
     from oms.local.venue import LocalVenue
 
-    typer.echo(LocalVenue.open(data).provoke(user, fault, ms=ms, reason=reason, at=at))
+    typer.echo(LocalVenue.open(data).provoke(user, fault, ms=ms, reason=reason, at=at, of=of))

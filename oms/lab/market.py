@@ -18,7 +18,7 @@ from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
-from oms.faults import Wish, Wishes
+from oms.faults import Target, Wish, Wishes, describe
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
@@ -202,8 +202,11 @@ class Market:
                 read=_READ,
             )
 
-    def provoke(self, user: str, fault: str, *, ms: int = 0, reason: str = "") -> str:
-        """Inject a fault into the connection of one user.
+    def provoke(
+        self, user: str, fault: str, *, ms: int = 0, reason: str = "", of: str = "",
+        order: Target | None = None,
+    ) -> str:  # fmt: skip
+        """Inject a fault into the connection of one user. Faults wait in a queue.
 
         Args:
             user: The user name.
@@ -211,6 +214,8 @@ class Market:
                 withdraws the faults that have not happened yet.
             ms: The duration of a "late" or "stall" fault in milliseconds. 0 means 1,000.
             reason: The reject reason of a "refuse" fault, for example "HALTED".
+            of: The request that a "refuse" fault rejects: "order" (default), "cancel" or "replace".
+            order: The only order whose cancel or replace is rejected. The counterparty sets this.
 
         Returns:
             A sentence that describes the fault.
@@ -220,7 +225,8 @@ class Market:
                 connection and the user has none.
         """
         self._check_user(user)
-        wish = Wish(user, fault, ms, reason)
+        wish = Wish(user, fault, ms, reason, of=of, order=order)
+        self._wishes.use_directory(self._venue.directory.views)
         told = self._wishes.hear(wish, self._wires)
         if told.why_not:
             raise refused(
@@ -229,6 +235,10 @@ class Market:
                 "check the fault and its arguments, and that the user is connected",
             )
         return told.does
+
+    def waiting_faults(self) -> list[str]:
+        """Return a description of each injected fault that has not happened yet, oldest first."""
+        return [f"{one.wish.user}: {describe(one.wish)}" for one in self._wishes.queue]
 
     @property
     def administrator(self) -> "Administrator":

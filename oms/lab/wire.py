@@ -41,8 +41,8 @@ class Wire(Way, Member):
         self._venue = venue
         self._latency = latency
         self._session = Session(self._seen(venue.directory), venue.now_ns)
-        super().__init__()
         self._wishes = wishes or Wishes("binary")
+        self._wishes.use_directory(venue.directory.views)
         self._inbox: list[bytes] = []
         self._is_over = False  # the end of the connection was sent to the client
         self._is_cut = False  # bytes under way never arrive
@@ -97,9 +97,8 @@ class Wire(Way, Member):
         self.voided("the connection was lost")
 
     @property
-    def user(self) -> str:
-        """The logged-in user; empty: none."""
-        return "" if self._session.is_closed else self._session.user.upper()
+    def connected_id(self) -> int:
+        return 0 if self._session.is_closed else self._session.session_id
 
     def do(self, passed: Passed) -> None:
         """Apply a fault on demand to bytes for the client."""
@@ -139,7 +138,7 @@ class Wire(Way, Member):
                 self._venue.leave(self._session.session_id, self)
                 self._send_back(b"")
         if commands:
-            self._wishes.submit(self._session.user, commands)
+            self._wishes.submit(self._session.session_id, commands)
             self._venue.submit(commands)
 
     def _replay(self, wanted: Replay) -> None:
@@ -167,7 +166,10 @@ class Wire(Way, Member):
 
     def _write_to_client(self, data: bytes) -> None:
         self._session.sent(self._venue.now_ns)
-        self.do(self._wishes.pass_on(self, data))
+        while data:
+            passed = self._wishes.pass_on(self._session.session_id, data)
+            self.do(passed)
+            data = passed.rest
 
     def _send_back(self, data: bytes) -> None:
         """Send bytes to the client; without any, close the connection."""
@@ -205,4 +207,5 @@ class Wire(Way, Member):
                 self._carry_out(self._session.deliver(data, offset, out_seq))
 
     def use_directory(self, directory: DirectoryIndex) -> None:
+        self._wishes.use_directory(directory.views)
         self._session.use_directory(self._seen(directory))

@@ -97,7 +97,7 @@ def _provoke(venue: LocalVenue, request: Request) -> Reply:
     assert asked is not None
     wish = Wish(
         asked.user, asked.fault, asked.ms or 0, asked.reason or "",
-        directory_version=request.directory_version,
+        directory_version=request.directory_version, of=asked.of or "",
     )  # fmt: skip
     user = asked.user.strip().upper()
     carrier = request.gateway if user == request.user.upper() else ""

@@ -7,11 +7,13 @@ from typing import Final
 import msgspec
 
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
+from oms.fault_files import FaultFiles, Filed
 from oms.faults import FAULTS, PROTOCOL_NAMES, Reply, Wish
 from oms.local.folder import DataFolder
 from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
+_VAGUE: Final = {"user": 1, "gateway": 2}  # If all gateways reject a fault, these say the least.
 _READ: Final = "docs/fault-injection.md, Inject a fault"
 
 
@@ -44,48 +46,90 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
 
     `carrier` is a gateway at which the same user is waiting for the response to this very request.
     """
-    found = _choose_gateways(folder, wish, at)
-    if carrier in found and wish.fault != "none" and FAULTS[wish.fault].when != "order":
+    found, effect = _choose_gateways(folder, wish, at)
+    when = FAULTS[wish.fault].when
+    if carrier in found and wish.fault != "none" and when != "request":
         why = (
             f"the fault {wish.fault} would affect the response to this request; choose a user other"
             " than the caller, or another gateway"
         )
         raise NotInjected("user", why)
-    replies = [_ask_gateway(folder, name, wish) for name in found]
-    if replies[0].why_not:
-        raise _not_injected(replies[0])
-    return found[0], replies[0].does
+    files = FaultFiles(folder.run)
+    if when != "now":
+        wish = files.add(wish, found, effect)
+    elif wish.fault == "none" and not at:  # A gateway that is down would resume these faults.
+        for filed in files.waiting():
+            if _name_of(filed.wish) == _name_of(wish):
+                files.remove(filed.wish)
+    for reply in [_ask_gateway(folder, name, wish) for name in found]:
+        if reply.why_not:
+            files.remove(wish)
+            raise _not_injected(reply)
+    return found[0], effect
 
 
-def cancel_all(folder: DataFolder) -> None:
-    """Cancel the pending faults of all users. A gateway that is not running has none."""
+def waiting(folder: DataFolder) -> list[str]:
+    """A description of each fault that has not happened yet, oldest first."""
+    return [_describe(filed) for filed in FaultFiles(folder.run).waiting()]
+
+
+def cancel_all(folder: DataFolder) -> list[str]:
+    """Cancel the pending faults of all users, and return their descriptions."""
+    files = FaultFiles(folder.run)
+    canceled = [filed for filed in files.waiting() if files.remove(filed.wish)]
     for gateway in folder.venue.gateways:
-        _ask_gateway(folder, gateway.name, Wish("", "none", is_for_all=True))
+        if any(gateway.name in filed.gateways for filed in canceled):
+            _ask_gateway(folder, gateway.name, Wish("", "none", is_for_all=True))
+    return [_describe(filed) for filed in canceled]
 
 
-def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> list[str]:
-    """The one gateway for a fault, or all gateways for "none". Raises: NotInjected."""
+def fix_sessions(folder: DataFolder) -> set[int]:
+    """The IDs of the sessions that are connected to the FIX gateways."""
+    question = Wish("", "none", is_question=True, is_for_all=True)
+    return {
+        session_id
+        for gateway in folder.venue.gateways
+        if gateway.protocol == "fix"
+        for session_id in _ask_gateway(folder, gateway.name, question).session_ids
+    }
+
+
+def _describe(filed: Filed) -> str:
+    return f"{_name_of(filed.wish)} at {' or '.join(filed.gateways)}: {filed.effect}"
+
+
+def _name_of(wish: Wish) -> str:
+    return wish.user.strip().upper()
+
+
+def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> tuple[list[str], str]:
+    """The gateways for a fault, and its effect. Raises: NotInjected.
+
+    There is one gateway, except for "none" and for a fault that waits for a particular order.
+    """
     gateways, fault = folder.venue.gateways, FAULTS.get(wish.fault)
     if not at and fault is not None:
         gateways = [one for one in gateways if one.protocol in fault.protocols]
-    names = [one.name for one in gateways if at in {"", one.name}]
-    if not names:
+    protocols = {one.name: one.protocol for one in gateways if at in {"", one.name}}
+    if not protocols:
         why = f"the venue has no gateway {at or 'that supports this fault'}"
         do = "`oms status` lists the gateways"
         raise NotInjected("gateway" if at else "fault", why, do, InvalidArgument)
     asked = msgspec.structs.replace(wish, is_question=True)
-    replies = {name: _ask_gateway(folder, name, asked) for name in names}
+    replies = {name: _ask_gateway(folder, name, asked) for name in protocols}
     able = [name for name, reply in replies.items() if not reply.why_not]
     if not able:
-        raise _not_injected(min(replies.values(), key=lambda reply: reply.field == "gateway"))
-    if wish.fault == "none":
-        return able
-    found = [name for name, reply in replies.items() if reply.is_here] or able
+        raise _not_injected(min(replies.values(), key=lambda one: _VAGUE.get(one.field, 0)))
+    if wish.fault == "none" or wish.order is not None:
+        return able, replies[able[0]].does
+    found = [name for name in able if replies[name].is_here] or able
+    # REST and gRPC share a session, so every user of REST would otherwise need to name a gateway.
+    found = [name for name in found if protocols[name] != "grpc"] or found
     if len(found) > 1:
         do = f"select a gateway with --at {found[0]}, or with at={found[0]!r} in Python"
         why = f"the gateway is ambiguous: {' or '.join(found)}"
         raise NotInjected("gateway", why, do, InvalidArgument)
-    return found
+    return found, replies[found[0]].does
 
 
 def _not_injected(reply: Reply) -> NotInjected:

@@ -18,7 +18,8 @@ from typing import TYPE_CHECKING, Final, Self, Unpack
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
-from oms.local import history_on_demand, listening, reset_mark
+from oms.faults import Target, Wish
+from oms.local import history_on_demand, listening, provoke, reset_mark
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
@@ -74,7 +75,6 @@ class LocalVenue(VenueLayout):
         super().__init__(folder)
         self.node_module = ""  # the module that nodes run; "": the product's
         self.enter: dict[str, list[str]] = {}  # by process: a command that runs the process' own
-        self.provoked: set[str] = set()  # logins with a fault that may still be due
         self._requests: NodeRequests | None = None
 
     @classmethod
@@ -255,8 +255,8 @@ class LocalVenue(VenueLayout):
         """Reset a test venue to its configuration, so that tests do not affect each other.
 
         All orders are canceled, and cash, shares, phases and limits return to their initial values.
-        Order IDs, match IDs, realized profits, and users or instruments that were added later are
-        not reset.
+        The sequence numbers of each FIX session that is not logged on restart at 1. Order IDs,
+        match IDs, realized profits, and users or instruments that were added later are not reset.
 
         Raises:
             oms.errors.QuorateError: The venue is not a test venue, or does not accept commands.
@@ -266,6 +266,7 @@ class LocalVenue(VenueLayout):
         beginning = reset.read_beginning(self.folder.reset)
         has_robots = self.kill(ROBOTS, signal.SIGSTOP)
         try:
+            reset.await_logouts(self.requests(), lambda: provoke.fix_sessions(self.folder))
             reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
         finally:
             self.kill(ROBOTS, signal.SIGCONT)
@@ -273,17 +274,22 @@ class LocalVenue(VenueLayout):
         if has_robots:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 
-    def provoke(self, user: str, fault: str, *, ms: int = 0, reason: str = "", at: str = "") -> str:
-        """Inject a fault into one user's connection to a test venue. The fault occurs once.
+    def provoke(
+        self, user: str, fault: str, *, ms: int = 0, reason: str = "", at: str = "", of: str = "",
+        order: Target | None = None,
+    ) -> str:  # fmt: skip
+        """Inject a fault into a test venue. It occurs once, after the faults that already wait.
 
         Args:
-            user: The user whose connection is affected.
-            fault: "late", "lost", "half", "cut", "stall" or "refuse". REST also has "unknown". FIX
-                also has "gap", "garbled", "twice", "again", "pending" and "logout". "none" cancels
-                the user's pending faults.
+            user: The name of a user, which means any of the user's sessions, or of one session.
+            fault: "late", "lost", "half" (not in gRPC), "cut", "stall" or "refuse". REST and gRPC
+                also have "unknown". FIX also has "gap", "garbled", "twice", "again", "pending" and
+                "logout". "none" cancels the user's pending faults.
             ms: The duration of a "late" or "stall" fault, in milliseconds. 0 means 1000.
             reason: The reject reason for a "refuse" fault, such as "HALTED".
             at: The gateway, such as "g1". The default is the one to which the user is connected.
+            of: The request that a "refuse" fault rejects: "order" (default), "cancel" or "replace".
+            order: The only order whose cancel or replace is rejected. The counterparty sets this.
 
         Returns:
             A description of the fault, with the user and the gateway.
@@ -293,12 +299,11 @@ class LocalVenue(VenueLayout):
             oms.errors.CommandRejected: The venue is not a test venue, or the gateway rejected the
             request or did not respond.
         """
-        from oms.faults import Wish  # noqa: PLC0415 - few venues are asked for any
-        from oms.local import provoke  # noqa: PLC0415
+        return provoke.provoke(self.folder, Wish(user, fault, ms, reason, of=of, order=order), at)
 
-        does = provoke.provoke(self.folder, Wish(user, fault, ms, reason), at)
-        (self.provoked.discard if fault == "none" else self.provoked.add)(user)
-        return does
+    def waiting_faults(self) -> list[str]:
+        """Return a description of each injected fault that has not happened yet, oldest first."""
+        return provoke.waiting(self.folder)
 
     def close(self) -> None:
         """Close this object's connections to the nodes. The venue keeps running.

@@ -85,6 +85,7 @@ class Window:
     is_full: bool
     logout_ns: int  # When the Logout was last pushed.
     logout_count: int
+    logout_msg_seq: int  # The client's last message number for the Logout, or 0.
     episode: int  # The client_seq from which the engine last requested a resend.
     def __init__(
         self,

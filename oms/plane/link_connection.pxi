@@ -54,7 +54,7 @@ cdef class ConnectionBase(RunListener):
     cpdef object _submit(self, list commands):
         if commands and self._window is not None:
             if self._provoked is not None:
-                self._provoked.submit(self.session.user, commands)
+                self._provoked.submit(self.session.session_id, commands)
             self._link.submit(self._window, commands)
         del commands[:]
 

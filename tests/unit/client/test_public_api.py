@@ -24,7 +24,7 @@ INTERNAL = {
     "Client": {"outside"},
     "EventOfOrder": {"stood"},
     "ItchBook": {"day_number", "levels_since", "standing", "trades_since", "trades_view"},
-    "LocalVenue": {"enter", "node_module", "provoked"},
+    "LocalVenue": {"enter", "node_module"},
     "Order": {
         "cancel_numbers",
         "fill_prices",
