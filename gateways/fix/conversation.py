@@ -70,6 +70,7 @@ class Conversation:
     ) -> None:
         self.now = now
         self.is_leaving = False  # our Logout is on its way
+        self.awaits_logout = False  # The connection stays open until the client confirms it.
         self.inbound = inbound
         self.outbound = outbound
         self.translator = translator
@@ -98,7 +99,8 @@ class Conversation:
     @property
     def is_over(self) -> bool:
         """Whether our Logout was sent, and no message before the client's Logout is missing."""
-        return self.outbound.has_logged_out and self.inbound.expected >= self._logout_number
+        is_complete = self.inbound.expected >= self._logout_number and not self.awaits_logout
+        return self.outbound.has_logged_out and is_complete
 
     @property
     def is_waiting(self) -> bool:
@@ -111,6 +113,8 @@ class Conversation:
         """Take plain orders that are next. Returns the offset of the first other message."""
         inbound, now = self.inbound, self.now
         if inbound.is_missing or self.is_leaving or self._waiting or self._terms.reads_copies:
+            return at
+        if self.outbound.pending.is_wanted:
             return at
         orders: list[Named] = []
         at = self._orders.read_run(
@@ -241,6 +245,7 @@ class Conversation:
         self, fields: list[Field], message: Fields, parties: bytes, actions: list[Action]
     ) -> None:
         msg_type, not_after_ns = message[b"35"], self.now.not_after_ns
+        self.outbound.pending.reserve(message, self.translator, not_after_ns, actions)
         problem = None
         if msg_type == b"E":
             problem = self._lists.enter(fields, message, not_after_ns, actions)

@@ -14,6 +14,7 @@ from oms.gateways.fix.copies import Originals, read_copies
 from oms.gateways.fix.executions import NO_SECURITY_IDS, SecurityIds
 from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.open_lists import OpenLists
+from oms.gateways.fix.pending import PendingReports
 from oms.gateways.fix.plain import Head, ReportWriters
 from oms.gateways.fix.refused_changes import is_about_refused_change
 from oms.gateways.fix.reports import Message, Reporter
@@ -64,6 +65,9 @@ class Outbound:
         self._plain = ReportWriters(
             session_id, head, time_digits or _TIME_DIGITS, names, security_ids
         )
+        self.pending = PendingReports(
+            self._reporter, session_id=session_id, conn_epoch=login.conn_epoch
+        )
         self._stream = SessionStream(login, 0)
         self._last_ns = login.timestamp_ns  # of the last event given out
         self._sent_up_to = login.out_seq
@@ -93,7 +97,7 @@ class Outbound:
         messages: list[bytes] = []
         stream = self._stream
         writer = self._plain.after(self._last_ns)
-        if writer is None or not stream.is_live:
+        if writer is None or not stream.is_live or self.pending.is_active:
             return messages, at
         stream.next_out_seq, at = writer.write_run(
             data, at, end, stream.next_out_seq, messages, now_ns
@@ -125,12 +129,15 @@ class Outbound:
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
         self._sent_up_to, self._last_ns = number, time_ns
         plain = self._plain.at(time_ns).write(data, offset, now_ns)
-        if plain is not None:
+        if plain is not None and not self.pending.is_active:
             return plain
         self.lists.apply(data, offset)  # No event of a linked order is plain.
         message = self._reporter.report(data, offset) or _gap_fill(number + 1)
         if message[0] == b"5":
             self.has_logged_out = True
+        if self.pending.is_active:
+            ready = self.pending.apply(message, data, offset)
+            return b"".join(self._encode(*one, max(now_ns, time_ns)) for one in ready)
         return self._encode(message, number, max(now_ns, time_ns))
 
     def send_again(self, first: int, last: int) -> bool:

@@ -11,13 +11,15 @@ twice with different messages; whatever a client sends, others are not affected.
     CHECKING     close          held                 password, then Login in the log
     LIVE         with 141=Y:    by number            handled by `conversation.py`
                  CHECKING
-    LEAVING      ignored        ignored              until our Logout is sent
+    LEAVING      ignored        ignored              until our Logout is sent, or confirmed
 """
 
 from enum import IntEnum, unique
 from typing import Final
 
 from oms import bounds
+from oms.faults import Wishes
+from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.head import CLOCKS_APART_NS, is_in_time
 from oms.gateways.fix.inbound import Inbound, read_number
@@ -76,6 +78,8 @@ class Session(tcp.Session):
         self._now = Now(now_ns, 0, 0)
         self._pulse = Pulse(0, now_ns)
         self._terms = Terms()
+        self._wishes: Wishes | None = None  # Only a test venue has faults.
+        self._awaited: AwaitedLogout | None = None
         self.conversation: Conversation | None = None  # from the login on
 
     @property
@@ -114,6 +118,10 @@ class Session(tcp.Session):
         conversation = self.conversation
         if self.state is State.CHECKING or (conversation is not None and conversation.is_waiting):
             self._held.add(message, actions)
+            return
+        if conversation is not None and self._awaited is not None:
+            self._awaited.take(parse(message) or [], actions)
+            self._follow(conversation, actions)
             return
         if conversation is not None and not conversation.listens:
             return
@@ -233,6 +241,7 @@ class Session(tcp.Session):
             time_digits=self._terms.time_digits, unnamed=self._shared.unnamed,
             security_ids=self._shared.listing.reported(self._logon[b"8"]),
         )  # fmt: skip
+        outbound.pending.wishes = self._wishes
         proposal = self._proposal
         expected = login.client_msg_seq + 1
         texts = wording_at(login.timestamp_ns, self._directory.views).logon
@@ -350,10 +359,15 @@ class Session(tcp.Session):
         if self.conversation is not None:
             self.conversation.use_names(directory)
 
-    def say(self, msg_type: bytes) -> list[Action]:
+    def use_faults(self, wishes: Wishes) -> None:
+        self._wishes = wishes
+
+    def begin_logout(self, now_ns: int) -> list[Action]:
         actions: list[Action] = []
         if self.state is State.LIVE and self.conversation is not None:
-            self.conversation.say(actions, msg_type)
+            self._set_time(now_ns, self._now.not_after_ns + now_ns - self._now.now_ns)
+            self._awaited = AwaitedLogout(self.conversation, actions)
+            self._follow(self.conversation, actions)
         return actions
 
     def sent(self, now_ns: int) -> None:
@@ -400,4 +414,5 @@ class Session(tcp.Session):
         if self.state is not State.CLOSED:
             self.state = State.CLOSED
             self._shared.forget(self.session_id, self)
-            actions.append(Close(reason, is_fault))
+            counted = 0 if self._awaited is None else self._awaited.last_counted
+            actions.append(Close(reason, is_fault, counted))

@@ -16,6 +16,7 @@ from oms.messages.enums import (
     Side,
     TimeInForce,
 )
+from oms.messages.reasons import RejectReason
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.state import Venue
