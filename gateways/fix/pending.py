@@ -26,7 +26,7 @@ _STATES: Final = {b"D": b"A", b"E": b"A", b"G": b"E", b"F": b"6"}  # FIX 150 and
 _OPEN: Final = frozenset((b"0", b"1"))  # FIX 39
 _HEARTBEAT: Final[Message] = (b"0", [])
 _COMMAND: Final = pick("session_id", "client_seq", "conn_epoch")
-_NUMBERS: Final = pick("out_seq", "event_seq")
+_NUMBERS: Final = pick("event_seq", "out_seq")
 _ROLE_AT, _NAME_AT = place_of("role"), place_of("client_order_id")
 
 
@@ -73,7 +73,7 @@ class PendingReports:
         session_id, client_seq, conn_epoch = _COMMAND.unpack_from(data, offset)
         if (session_id, conn_epoch) != (self._session_id, self._conn_epoch):
             client_seq = 0
-        number, event_seq = _NUMBERS.unpack_from(data, offset)
+        event_seq, number = _NUMBERS.unpack_from(data, offset)
         exec_id = b"P%d" % event_seq
         ready = self._before_acceptance(message, client_seq, exec_id)
         request = self._requests.get(client_seq)

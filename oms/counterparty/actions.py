@@ -23,6 +23,7 @@ from oms.counterparty.results import READ, Cause, CounterpartyRejected, rejected
 from oms.counterparty.session import CounterpartySession
 from oms.counterparty.tracker import Execution, Tracked, Tracker
 from oms.errors import CommandRejected, OutcomeUnknown
+from oms.faults import Target
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import NewOrder
@@ -50,7 +51,7 @@ class Host(Protocol):
     def locked(self) -> AbstractContextManager[None]:
         """Exclude the actions of other processes, and a reset."""
 
-    def reject_request(self, user: str, order_id: int, *, of: str, reason: str) -> None:
+    def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         """Inject the fault that rejects the next cancel or replace of an order."""
 
     def monotonic_ns(self) -> int:
@@ -168,7 +169,9 @@ class Actions:
         directory, state = self.refresh(), order.state
         checks.check_open(state, f"cannot reject a {of} of order {state.order_id}")
         user = amounts.user_of(state.session_id, directory)
-        self.host.reject_request(user, state.order_id, of=of, reason=reason)
+        name = state.client_order_id if state.is_named else ""
+        target = Target(state.order_id, state.session_id, state.user_ref_num, name)
+        self.host.reject_request(user, target, of=of, reason=reason)
 
     # ---- reading
 

@@ -13,7 +13,7 @@ from oms.messages.reasons import OUCH_REJECT_CODE
 
 MS_MAX: Final = 600_000
 SECOND_MS: Final = 1_000  # The default duration of a delay.
-WAITING_MAX: Final = 64  # The faults that can wait for one user or session at one gateway.
+WAITING_MAX: Final = 1_000  # The faults that can wait for one user or session at one gateway.
 REASONS: Final = {reason.name: int(reason) for reason in OUCH_REJECT_CODE}
 REQUESTS: Final = ("order", "cancel", "replace")  # The values of `Wish.of`.
 PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST", "grpc": "gRPC"}

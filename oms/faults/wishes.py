@@ -6,7 +6,7 @@ most WAITING_MAX faults wait for each name.
 """
 
 import abc
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable
 from typing import NamedTuple
 
 from oms.faults import refusals
@@ -122,9 +122,10 @@ class Wishes:
 
     def add(self, wish: Wish) -> None:
         """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""
-        self.queue = [one for one in self.queue if self._ledger.has(one.wish)]
+        if len(self.queue) >= WAITING_MAX:  # Some may have happened at other gateways.
+            self.queue = [one for one in self.queue if self._ledger.has(one.wish)]
         if sum(one.wish.user == wish.user for one in self.queue) >= WAITING_MAX:
-            text = f"{WAITING_MAX} faults already wait for {wish.user}; cancel them with none"
+            text = f"{WAITING_MAX:,} faults already wait for {wish.user}; cancel them with none"
             raise InvalidWish("fault", text, is_temporary=True)
         order = None if wish.order is None else refusals.OrderNames(wish.order)
         self.queue.append(_Waiting(wish, order))
@@ -136,7 +137,7 @@ class Wishes:
 
     def waiting_for(self, session_id: int) -> list[Wish]:
         """The faults that wait for a session, oldest first."""
-        return [one.wish for one in self._of_session(session_id)]
+        return [one.wish for one in self._of_session(session_id) if self._ledger.has(one.wish)]
 
     def take(self, session_id: int, is_meant: Callable[[Wish], bool]) -> Wish | None:
         """Remove and return the session's oldest fault of a kind. The caller must apply it."""
@@ -178,10 +179,8 @@ class Wishes:
                 one.order.follow(command)
         return None
 
-    def _of_session(self, session_id: int) -> Iterator[_Waiting]:
-        for one in self.queue[:]:
-            if one.wish.user in self._logins.names_of(session_id) and self._ledger.has(one.wish):
-                yield one
+    def _of_session(self, session_id: int) -> list[_Waiting]:
+        return [one for one in self.queue if one.wish.user in self._logins.names_of(session_id)]
 
     def _remove(self, one: _Waiting) -> bool:
         self.queue.remove(one)

@@ -16,6 +16,7 @@ from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.rules import RuleRunner
 from oms.errors import CommandRejected
+from oms.faults import Target
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
 from oms.standing_rules import CounterpartyRule
@@ -24,7 +25,7 @@ from oms.standing_rules import CounterpartyRule
 class Provoke(Protocol):
     """The method `Market.provoke`."""
 
-    def __call__(self, user: str, fault: str, *, reason: str, of: str, order_id: int) -> str:
+    def __call__(self, user: str, fault: str, *, reason: str, of: str, order: Target) -> str:
         """Inject a fault."""
 
 
@@ -64,8 +65,8 @@ class LabHost:
     def locked(self) -> AbstractContextManager[None]:
         return contextlib.nullcontext()
 
-    def reject_request(self, user: str, order_id: int, *, of: str, reason: str) -> None:
-        self._provoke(user, "refuse", reason=reason, of=of, order_id=order_id)
+    def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
+        self._provoke(user, "refuse", reason=reason, of=of, order=order)
 
     def monotonic_ns(self) -> int:
         return self._venue.now_ns

@@ -21,6 +21,7 @@ from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.tracker import Tracker
 from oms.errors import CommandRejected, VenueUnavailable
+from oms.faults import Target
 from oms.local import control_on_demand
 from oms.local.venue_host import check_majority
 from oms.messages import link
@@ -75,8 +76,8 @@ class CounterpartyHost:
     def locked(self) -> AbstractContextManager[None]:
         return locked(self._venue.folder.reset)
 
-    def reject_request(self, user: str, order_id: int, *, of: str, reason: str) -> None:
-        self._venue.provoke(user, "refuse", reason=reason, of=of, order_id=order_id)
+    def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
+        self._venue.provoke(user, "refuse", reason=reason, of=of, order=order)
 
     def monotonic_ns(self) -> int:
         return time.monotonic_ns()

@@ -14,7 +14,7 @@ _RESTORE = "It is written only into a restored log, and every reader then starts
 EXEMPT = {
     "LaterKind.RESTORE": _RESTORE,
     "EventKind.RESTORED": _RESTORE,
-    "EventKind.SEQUENCE_RESET": _RESTORE,
+    "EventKind.SEQUENCE_RESET": "It only restarts the numbers of a session that has no reader.",
     "EventKind.COPIES": "It only reserves sequence numbers of a drop copy session.",
 }
 

@@ -52,3 +52,35 @@ def test_a_market_that_goes_on_elsewhere_has_no_faults_of_the_first():
     market = Market()
     market.provoke("GUEST", "refuse", reason="HALTED")
     enter(market.fork().client("GUEST")).outcome(timeout=1)
+
+
+def test_two_faults_of_one_kind_both_happen():
+    market = Market()
+    client = market.client("GUEST")
+    for reason in ("HALTED", "RATE_LIMIT"):
+        market.provoke("GUEST", "refuse", reason=reason)
+    assert len(market.waiting_faults()) == 2
+    for order, code in [(enter(client), RejectCode.HALTED), (enter(client), RejectCode.RATE_LIMIT)]:
+        with pytest.raises(OrderRejected) as refusal:
+            order.outcome(timeout=1)
+        assert refusal.value.reason == code
+    assert market.waiting_faults() == []
+
+
+def test_an_order_stays_open_when_its_cancel_and_its_replace_are_refused():
+    market = Market()
+    client = market.client("GUEST")
+    order = enter(client)
+    order.outcome(timeout=1)
+    for request in ("cancel", "replace"):
+        market.provoke("GUEST", "refuse", reason="HALTED", of=request)
+    with pytest.raises(OrderRejected):
+        client.replace(order, 20, "89.00").outcome(timeout=1)
+    client.cancel(order)
+    client.settle()
+    assert "CancelRejected" in [type(event).__name__ for event in client.events(timeout=0)]
+    assert client.open_orders() == [order]
+    assert [level.qty for level in market.book("ALDER").bids] == [10]
+    client.cancel(order)
+    order.wait(timeout=1)
+    assert not market.book("ALDER").bids

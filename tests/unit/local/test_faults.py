@@ -1,10 +1,14 @@
 """Faults on demand: what each leaves of an answer's bytes, and wishes that are refused."""
 
+import msgspec
 import pytest
 
 from oms import faults
-from oms.faults import Passed, Wish, Wishes
-from oms.messages.commands import CancelOrder, Named, NewOrder
+from oms.fault_files import FaultFiles
+from oms.faults import Passed, Target, Wish, Wishes
+from oms.lab import Market
+from oms.messages.commands import CancelOrder, Meant, Named, NewOrder, ReplaceOrder
+from oms.messages.enums import Protocol
 from oms.messages.reasons import RejectReason
 from oms.wire import soupbin
 from oms.wire.fix import Framer, encode, parse
@@ -15,6 +19,24 @@ BEAT = soupbin.SERVER_HEARTBEAT_PACKET
 ORDER = NewOrder(
     1, 1, 1, 0, 0, 1, 1, 1, 1, 1, 1, 100, 900_000, b"", b"", ord("Y"), ord("A"), ord("N"), ord("N")
 )  # fmt: skip
+
+DIRECTORY = Market()._venue.directory.views
+GUEST, OTHER = (
+    next(
+        session.session_id
+        for session in DIRECTORY.sessions
+        if session.protocol == Protocol.OUCH and DIRECTORY.users[session.user_id - 1].name == name
+    )
+    for name in ("GUEST", "MAKE1")
+)
+
+
+def wishes_with(*requests, ledger=None):
+    wishes = Wishes("binary", ledger)
+    wishes.use_directory(DIRECTORY)
+    for wish in requests:
+        assert wishes.hear(wish, []).why_not == ""
+    return wishes
 
 
 def fix(msg_type: bytes, number: int, *more: tuple[bytes, bytes]) -> bytes:
@@ -31,7 +53,7 @@ REPORT = fix(b"8", 7, (b"37", b"4"), (b"17", b"75"), (b"150", b"0"), (b"39", b"0
 @pytest.mark.parametrize(
     ("fault", "passed"),
     [
-        ("late", Passed(BEAT + QUERIED, 300, ACCEPTED + BEAT)),
+        ("late", Passed(BEAT + QUERIED, 300, ACCEPTED, rest=BEAT)),
         ("lost", Passed(BEAT + QUERIED, ends=True)),
         ("half", Passed(BEAT + QUERIED + ACCEPTED[:3], ends=True)),
     ],
@@ -69,40 +91,78 @@ def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
     assert repeat == ((b"Y", heard[-1][b"52"]) if fault == "again" else (None, None))
 
 
-@pytest.mark.parametrize(("said", "pending"), [(b"0", b"A"), (b"5", b"E"), (b"4", b"6")])
-def test_a_pending_state_has_the_number_of_a_heartbeat(said, pending):
-    """The heartbeat waits for it; one that answers a TestRequest does not."""
-    asked, beat = fix(b"0", 5, (b"112", b"you?")), fix(b"0", 6)
-    spare, left, is_done = faults.with_pending(b"", asked + beat)
-    assert (spare, left, is_done) == (beat, asked, False)
-    report = fix(b"8", 7, (b"37", b"4"), (b"17", b"75"), (b"150", said), (b"39", said))
-    spare, left, is_done = faults.with_pending(spare, report)
-    first, second = (dict(parse(message)) for message in Framer(1 << 16).receive(left))
-    assert (spare, is_done) == (b"", True)
-    assert (first[b"34"], first[b"150"], first[b"39"]) == (b"6", pending, pending)
-    assert second == dict(parse(report))
-
-
-def test_a_fill_lets_the_heartbeat_go():
-    """The heartbeat is sent before the fill, in the order of their numbers."""
-    beat, fill = fix(b"0", 6), fix(b"8", 7, (b"17", b"1-1"), (b"150", b"F"))
-    assert faults.with_pending(beat, fill) == (b"", beat + fill, False)
+def test_a_pending_report_is_not_a_response():
+    pending = fix(b"8", 6, (b"150", b"A"))
+    assert faults.pass_on(Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
 
 
 def test_the_next_new_order_is_refused_and_nothing_else():
     """This holds for one user's order, with a client order id or without."""
-    wishes = Wishes("binary")
-    wishes.hear(Wish("GUEST", "refuse", reason="HALTED"), [])
+    wishes = wishes_with(Wish("guest", "refuse", reason="HALTED"))
     cancel, named = CancelOrder(1, 1, 1, 0, 0, 1, 0), Named(1, 1, 2, 0, ORDER, b"mine")
     commands = [cancel]
-    wishes.submit("GUEST", commands)
-    wishes.submit("OTHER", commands := [*commands, named, ORDER])
+    wishes.submit(GUEST, commands)
+    wishes.submit(OTHER, commands := [*commands, named, ORDER])
     assert commands == [cancel, named, ORDER]
-    wishes.submit("guest", commands)
+    wishes.submit(GUEST, commands)
     assert commands[1].request.refuse_reason == RejectReason.HALTED
     assert (commands[0], commands[2]) == (cancel, ORDER)
-    wishes.submit("GUEST", commands := [ORDER])
+    wishes.submit(GUEST, commands := [ORDER])
     assert commands == [ORDER]
+
+
+def test_faults_happen_in_the_order_of_their_requests():
+    reasons = ["HALTED", "RATE_LIMIT"]
+    wishes = wishes_with(
+        Wish("GUEST", "late", 5),
+        *(Wish("GUEST", "refuse", reason=reason) for reason in reasons),
+        Wish("GUEST", "lost"),
+    )
+    wishes.submit(GUEST, commands := [ORDER] * 3)
+    assert [RejectReason(one.refuse_reason).name for one in commands] == [*reasons, "NONE"]
+    assert wishes.pass_on(GUEST, ACCEPTED * 3) == Passed(b"", 5, ACCEPTED, rest=ACCEPTED * 2)
+    assert wishes.pass_on(GUEST, ACCEPTED * 2) == Passed(ends=True)
+    assert wishes.pass_on(GUEST, ACCEPTED) == Passed(ACCEPTED)
+
+
+def test_the_queue_is_bounded_for_each_name():
+    wishes = wishes_with(*[Wish("GUEST", "lost")] * faults.WAITING_MAX)
+    assert "1,000 faults already wait for GUEST" in wishes.hear(Wish("GUEST", "lost"), []).why_not
+    assert len(wishes.waiting_for(GUEST)) == faults.WAITING_MAX
+    assert not wishes.hear(Wish("MAKE1", "lost"), []).why_not
+    wishes.hear(Wish("GUEST", "none"), [])
+    assert [len(wishes.waiting_for(one)) for one in (GUEST, OTHER)] == [0, 1]
+
+
+def test_a_refusal_follows_its_order_through_a_replace():
+    order = Target(7, GUEST, 3, "a")
+    wishes = wishes_with(Wish("GUEST", "refuse", reason="HALTED", of="cancel", order=order))
+    cancel = CancelOrder(0, 0, 0, 0, 0, 0, 0)
+    change = ReplaceOrder(0, 0, 0, 0, 0, 0, 0, 1, 10, 900_000, b"", ord("Y"), ord("N"))
+    commands = [
+        Named(GUEST, 1, 1, 0, request, name, meant=Meant(meant))
+        for request, name, meant in (
+            (cancel, b"x", b"other"), (change, b"b", b"a"), (cancel, b"y", b"b"), (cancel, b"z", b"b"),
+        )
+    ]  # fmt: skip
+    wishes.submit(GUEST, commands)
+    assert [one.request.refuse_reason for one in commands] == [0, 0, RejectReason.HALTED, 0]
+
+
+def test_a_fault_that_waits_at_two_gateways_happens_once(tmp_path):
+    files = FaultFiles(tmp_path)
+    wish = files.add(Wish("GUEST", "lost"), ["g1", "g2"], "it is lost")
+    gateways = [wishes_with(wish, ledger=files) for _ in range(2)]
+    assert [one.wish for one in files.waiting()] == [wish]
+    assert [one.pass_on(GUEST, ACCEPTED).ends for one in gateways] == [True, False]
+    assert files.waiting() == []
+
+
+def test_a_cancel_cannot_be_refused_before_rule_version_9():
+    wishes = Wishes("binary")
+    wishes.use_directory(msgspec.structs.replace(DIRECTORY, rule_version=8))
+    reply = wishes.hear(Wish("GUEST", "refuse", reason="HALTED", of="cancel"), [])
+    assert reply.why_not == "the rejection of a cancel requires rule version 9"
 
 
 @pytest.mark.parametrize(
@@ -117,6 +177,9 @@ def test_the_next_new_order_is_refused_and_nothing_else():
         (Wish("GUEST", "late", reason="HALTED"), "reason applies only to the fault refuse"),
         (Wish("GUEST", "late", reason="TIRED"), "reason applies only to the fault refuse"),
         (Wish("GUEST", "refuse", reason="TIRED"), "not 'TIRED'"),
+        (Wish("GUEST", "late", of="cancel"), "of applies only to the fault refuse"),
+        (Wish("GUEST", "refuse", reason="HALTED", of="fill"), "of must be one of order, cancel"),
+        (Wish("GUEST", "refuse", reason="HALTED", order=Target(1, 1, 1)), "order applies only"),
     ],
 )
 def test_a_wish_without_sense_is_told_what_there_is(wish, words):
@@ -126,7 +189,7 @@ def test_a_wish_without_sense_is_told_what_there_is(wish, words):
 
 def test_a_wish_may_be_typed_small_and_without_a_time():
     def told(*words, **more):
-        return Wishes("binary").hear(Wish(*words, **more), []).does
+        return wishes_with().hear(Wish(*words, **more), []).does
 
     assert (
         told("guest", "refuse", reason="halted")

@@ -1,0 +1,303 @@
+"""One small client for each protocol and credential, with the same methods, to test faults.
+
+A request returns "ok", "rejected: TEXT", "unknown" or "closed". No client retries or reconnects by
+itself, so the result shows whether a fault has happened.
+"""
+
+import base64
+import hmac
+import http.client
+import itertools
+import json
+import queue
+import socket
+import time
+from urllib.parse import urlencode
+
+import grpc
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from oms.gateways.api.identity import signed_text
+from oms.grpc import quorate_pb2 as pb
+from oms.grpc.quorate_pb2_grpc import QuorateStub
+from oms.wire import ouch, soupbin
+from oms.wire import ouch_messages as m
+from oms.wire.fix_values import write_time
+from tests.support.fix_client import FixClient
+
+NAMES = (f"fault-{number}" for number in itertools.count())
+NUMBERS = itertools.count(1)
+ORDER = {"symbol": "ALDER", "side": "BUY", "price": "90", "order_qty": "10"}
+WITHIN_S = 30
+
+
+class Person:
+    """A new user with every kind of credential, and with a named session for OUCH and for FIX."""
+
+    def __init__(self, venue, login):
+        self.venue, self.user, self.password = venue, login.user, login.password
+        self.fix_session, self.ouch_session = f"F{login.account}", f"O{login.account}"
+        admin, self._key = venue.administrator, Ed25519PrivateKey.generate()
+        admin.add_session(self.user, name=self.fix_session)
+        admin.add_session(self.user, name=self.ouch_session, protocol="ouch")
+        public = self._key.public_key().public_bytes_raw().hex()
+        admin.add_public_key(self.user, public=public)
+        self.api_key = admin.add_api_key(self.user)
+        self.account = login.account
+        rest = Rest(self, lambda *_: {})
+        self._venue_id = rest.ask("GET", "/v1/cluster")[1]["venue_id"]
+        self.token = rest.ask("POST", "/v1/tokens", user=self.user, password=self.password)[1][
+            "token"
+        ]
+        rest.close()
+
+    def bearer(self, *_request):
+        return {"authorization": f"Bearer {self.token}"}
+
+    def signature(self, method, target, body):
+        now_ms = str(time.time_ns() // 1_000_000)
+        signed = self._key.sign(signed_text(self._venue_id, now_ms, method, target, body))
+        return {
+            "quorate-user": self.user.lower(),
+            "quorate-timestamp": now_ms,
+            "quorate-signature": base64.b64encode(signed).decode(),
+        }
+
+
+class Ouch:
+    gateway = "g1"
+
+    def __init__(self, person, name):
+        self._socket = socket.create_connection(person.venue.gateway_addresses[0], WITHIN_S)
+        self._frames, self._ready = soupbin.FrameSplitter(soupbin.FRAME_BYTES_MAX), []
+        self._number = 0  # The UserRefNum of the last accepted order.
+        login = soupbin.LoginRequest(name.encode(), person.password.encode(), b"", 0)
+        self._socket.sendall(soupbin.login_request(login))
+        assert self._next()[:1] == b"A"
+
+    def _next(self):
+        while not self._ready:
+            data = self._socket.recv(1 << 16)
+            if not data:
+                raise ConnectionResetError("the gateway closed the connection")
+            self._ready += [one for one in self._frames.feed(data) if one[:1] in b"AS"]
+        return self._ready.pop(0)
+
+    def _ask(self, request):
+        try:
+            self._socket.sendall(soupbin.unsequenced(ouch.encode(request)))
+            response = ouch.decode_outbound(self._next(), 1)
+        except OSError:
+            return "closed"
+        if isinstance(response, m.Rejected | m.CancelReject):
+            return f"rejected: {response}"
+        is_canceled = isinstance(response, m.Canceled)
+        assert is_canceled == isinstance(request, m.CancelRequest), response
+        self._number = request.user_ref_num
+        return "ok"
+
+    def enter(self):
+        return self._ask(m.EnterOrder(next(NUMBERS), ord("B"), 10, b"ALDER", 900_000))
+
+    def replace(self):
+        return self._ask(m.ReplaceRequest(self._number, next(NUMBERS), 20, 890_000))
+
+    def cancel(self):
+        return self._ask(m.CancelRequest(self._number))
+
+    def close(self):
+        self._socket.close()
+
+
+class Fix(FixClient):
+    gateway = "f1"
+
+    def __init__(self, person, sender, *logon, version="FIX.4.4", resets=True):
+        super().__init__(person.venue.addresses_of("fix")[0], sender, version=version)
+        proof = (b"554", person.password.encode())
+        self.proof = (
+            [(b"95", b"%d" % len(proof[1])), (b"96", proof[1])] if version == "FIX.4.2" else [proof]
+        )
+        self.logon = self.log_on(*self.proof, *logon, *([(b"141", b"Y")] if resets else []))
+        self.name = b""
+
+    def request(self, msg_type, *fields):
+        """Send a request about the last accepted order, and return its new ClOrdID."""
+        name = next(NAMES).encode()
+        about = [] if msg_type == b"D" else [(b"41", self.name)]
+        handling = [] if msg_type == b"F" else [(b"21", b"1"), (b"40", b"2")]
+        self.send(
+            msg_type, (b"11", name), *about, (b"55", b"ALDER"), (b"54", b"1"),
+            (b"60", write_time(time.time_ns())), *handling, *fields,
+        )  # fmt: skip
+        return name
+
+    def _ask(self, msg_type, *fields):
+        try:
+            name = self.request(msg_type, *fields)
+            response = self.next()
+        except OSError:
+            return "closed"
+        if response[b"35"] != b"8" or response[b"150"] == b"8":
+            return f"rejected: {response[b'58'].decode()}"
+        self.name = name
+        return "ok"
+
+    def enter(self):
+        return self._ask(b"D", (b"38", b"10"), (b"44", b"90"))
+
+    def replace(self):
+        return self._ask(b"G", (b"38", b"20"), (b"44", b"89"))
+
+    def cancel(self):
+        return self._ask(b"F", (b"38", b"10"))
+
+
+class Rest:
+    gateway = "h1"
+
+    def __init__(self, person, authenticate):
+        self._person, self._authenticate, self._order_id = person, authenticate, ""
+        address = person.venue.addresses_of("http")[0]
+        self._connection = http.client.HTTPConnection(*address, timeout=WITHIN_S)
+
+    def ask(self, method, path, **body):
+        """The status and the body. The status is 0 if the connection was closed."""
+        text = json.dumps(body).encode() if body else b""
+        try:
+            self._connection.request(method, path, text, self._authenticate(method, path, text))
+            response = self._connection.getresponse()
+            return response.status, json.loads(response.read() or b"{}")
+        except (OSError, http.client.HTTPException):
+            return 0, {}
+
+    def _result(self, status, body, id_field="order_id"):
+        if status in {0, 504}:
+            return "unknown" if status else "closed"
+        if status >= 400:
+            return f"rejected: {body}"
+        self._order_id = body.get(id_field, self._order_id)
+        return "ok"
+
+    def enter(self):
+        return self._result(*self.ask("POST", "/v1/orders", client_order_id=next(NAMES), **ORDER))
+
+    def replace(self):
+        return self._result(*self.ask("PATCH", f"/v1/orders/{self._order_id}", order_qty="20"))
+
+    def cancel(self):
+        return self._result(*self.ask("DELETE", f"/v1/orders/{self._order_id}"))
+
+    def close(self):
+        self._connection.close()
+
+
+class Alpaca(Rest):
+    def __init__(self, person):
+        key = {
+            "apca-api-key-id": person.api_key.key_id,
+            "apca-api-secret-key": person.api_key.secret,
+        }
+        super().__init__(person, lambda *_: key)
+
+    def enter(self):
+        order = {"symbol": "ALDER", "side": "buy", "type": "limit", "time_in_force": "day"}
+        return self._result(
+            *self.ask("POST", "/alpaca/v2/orders", qty="10", limit_price="90", **order), "id"
+        )
+
+    def replace(self):
+        return self._result(
+            *self.ask("PATCH", f"/alpaca/v2/orders/{self._order_id}", qty="20"), "id"
+        )
+
+    def cancel(self):
+        return self._result(*self.ask("DELETE", f"/alpaca/v2/orders/{self._order_id}"), "id")
+
+
+class Binance(Rest):
+    replace = None  # The dialect has no such request.
+
+    def __init__(self, person):
+        super().__init__(person, lambda *_: {"x-mbx-apikey": person.api_key.key_id})
+
+    def _signed(self, method, **fields):
+        query = urlencode({"symbol": "ALDER", "timestamp": time.time_ns() // 1_000_000} | fields)
+        signature = hmac.new(self._person.api_key.secret.encode(), query.encode(), "sha256")
+        path = f"/binance/api/v3/order?{query}&signature={signature.hexdigest()}"
+        return self._result(*self.ask(method, path), "orderId")
+
+    def enter(self):
+        return self._signed(
+            "POST", side="BUY", type="LIMIT", timeInForce="GTC", quantity=10, price=90
+        )
+
+    def cancel(self):
+        return self._signed("DELETE", orderId=self._order_id)
+
+
+class Grpc:
+    gateway = "r1"
+
+    def __init__(self, person, authenticate):
+        host, port = person.venue.addresses_of("grpc")[0]
+        self._channel = grpc.insecure_channel(f"{host}:{port}", [("grpc.enable_http_proxy", 0)])
+        self._stub, self._authenticate, self._name = QuorateStub(self._channel), authenticate, ""
+
+    def _metadata(self, method, body):
+        path = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/{method}"
+        return tuple(self._authenticate("POST", path, body).items())
+
+    def _ask(self, method, _field, request):
+        metadata = self._metadata(method, request.SerializeToString())
+        try:
+            getattr(self._stub, method)(request, timeout=WITHIN_S, metadata=metadata)
+        except grpc.RpcError as error:
+            return _result_of(error)
+        return "ok"
+
+    def enter(self):
+        self._name = next(NAMES)
+        return self._ask("EnterOrder", "enter", pb.OrderEntry(client_order_id=self._name, **ORDER))
+
+    def replace(self):
+        order, change = pb.OrderWanted(client_order_id=self._name), pb.OrderChange(order_qty="20")
+        return self._ask("ChangeOrder", "change", pb.ChangeOrderRequest(order=order, change=change))
+
+    def cancel(self):
+        return self._ask("CancelOrder", "cancel", pb.OrderWanted(client_order_id=self._name))
+
+    def close(self):
+        self._channel.close()
+
+
+class GrpcStream(Grpc):
+    def __init__(self, person, authenticate):
+        super().__init__(person, authenticate)
+        self._requests = queue.SimpleQueue()
+        self._requests.put(pb.TradeRequest(login=pb.TradeLogin()))
+        requests, metadata = iter(self._requests.get, None), self._metadata("Trade", b"")
+        self._call = self._stub.Trade(requests, timeout=WITHIN_S, metadata=metadata)
+        assert next(self._call).HasField("logged_in")
+
+    def _ask(self, _method, field, request):
+        self._requests.put(pb.TradeRequest(**{field: request}))
+        try:
+            message = next(self._call)
+        except grpc.RpcError as error:
+            return _result_of(error)
+        is_rejected = message.HasField("refused") or "REJECTED" in message.events[0].event
+        return f"rejected: {message}" if is_rejected else "ok"
+
+    def close(self):
+        self._requests.put(None)
+        self._call.cancel()
+        super().close()
+
+
+def _result_of(error):
+    trailer = dict(iter(error.trailing_metadata() or ()))
+    details = trailer.get("grpc-status-details-bin", b"")
+    if error.code() == grpc.StatusCode.UNAVAILABLE and not details:
+        return "closed"
+    return "unknown" if b"OUTCOME_UNKNOWN" in details else f"rejected: {details}"

@@ -1,0 +1,45 @@
+"""pytest's summary lists the faults that never happened, without a failure or a warning."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from pytest_quorate.unused_faults import TITLE
+
+ROOT = Path(__file__).resolve().parents[3]
+TESTS = """
+def test_forgets_its_order(market):
+    market.provoke("GUEST", "refuse", reason="HALTED", of="cancel")
+
+def test_meets_its_fault(market):
+    client = market.client("GUEST")
+    market.provoke("GUEST", "lost")
+    client.enter("ALDER", "BUY", 10, "90.00").outcome(timeout=20)
+
+def test_withdraws_its_fault(market):
+    market.provoke("GUEST", "lost")
+    market.provoke("GUEST", "none")
+"""
+
+
+@pytest.mark.parametrize(
+    "options", [(), pytest.param(("-p", "xdist", "-n", "1"), marks=pytest.mark.before_merge)]
+)
+def test_the_summary_lists_only_the_faults_that_never_happened(tmp_path, options):
+    (tmp_path / "test_mine.py").write_text(TESTS)
+    plugins = ["-p", "pytest_quorate.venue", "-p", "pytest_quorate.lab"]
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", "-W", "error", *plugins, *options],
+        cwd=tmp_path, capture_output=True, text=True, check=False,
+        env=os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": str(ROOT)},
+    )  # fmt: skip
+    assert done.returncode == 0, done.stdout + done.stderr
+    _, listed, result = done.stdout.partition(TITLE)[2].splitlines()
+    assert listed == (
+        "test_mine.py::test_forgets_its_order: "
+        "GUEST: the next cancel will be rejected with reason HALTED"
+    )
+    assert result.startswith("3 passed in")
