@@ -36,7 +36,10 @@ _SEQ: Final = pick("event_seq")
 class Day:
     """The packets of a day, from place 1 on."""
 
-    def __init__(self, stream: ItchStream, session: int, *, has_file: bool) -> None:
+    def __init__(
+        self, stream: ItchStream, session: int, *, midnight_ns: int, has_file: bool
+    ) -> None:
+        self.midnight_ns = midnight_ns
         self.books = ItchBooks(next_number=session * PLACES + 1)
         self._stream = stream
         self._unshown = b""  # packets that cannot be read yet
@@ -121,7 +124,9 @@ class Days:
             date, midnight_ns = _STARTED.unpack_from(events, started * EVENT_BYTES)
             session = date * 100 + (self.history or VERSION)
             stream = ItchStream(self._symbol_of, midnight_ns, True)
-            self._coming[session] = Day(stream, session, has_file=self._has_file)
+            self._coming[session] = Day(
+                stream, session, midnight_ns=midnight_ns, has_file=self._has_file
+            )
             self._coming[session].take(events[entry_start(events, started) :])
         while self._coming and (not self.days or self.days[self.newest].is_over):
             session = min(self._coming)

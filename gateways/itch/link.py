@@ -4,6 +4,7 @@ Called by the gateway's process, its connections and `zmq_feed.py`. It sends no 
 """
 
 from collections.abc import Callable
+from typing import ClassVar
 
 from oms.gateways.itch.days import Days
 from oms.link.asker import Question
@@ -15,9 +16,11 @@ from oms.messages.link import ReplaySession
 class PublisherLink(VenueLink):
     """See the module's header."""
 
+    keeps_packets: ClassVar[bool] = True  # Without the packets, a day has only its books.
+
     def open(self, gateway: Gateway) -> None:
         """See VenueLink. Clients can connect once the present day is complete."""
-        self.market = Days(self._symbol_of)
+        self.market = Days(self._symbol_of, has_file=self.keeps_packets)
         self.on_news: Callable[[], None] = lambda: None
         self._readers: dict[Question, Callable[[bytes], None]] = {}
         self._is_known = False

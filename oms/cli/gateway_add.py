@@ -40,7 +40,11 @@ app.add_typer(gateway_administration.app)
 def add(
     data: Data,
     protocol: Annotated[
-        str, typer.Option(help="The gateway's protocol: binary (OUCH), fix, grpc, http or itch.")
+        str,
+        typer.Option(
+            help="The gateway's protocol: binary (OUCH), fix, fix-md (FIX market data), grpc, http"
+            " or itch."
+        ),
     ] = "fix",
     at: Annotated[
         str | None,

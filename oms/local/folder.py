@@ -66,7 +66,8 @@ class Options(TypedDict, total=False):
     Attributes:
         node_count: The number of nodes. The default is 3.
         gateway_count: The number of OUCH gateways. The default is 1.
-        others: The protocols of further gateways, out of "fix", "http", "grpc" and "itch".
+        others: The protocols of further gateways, out of "fix", "fix-md", "http", "grpc" and
+            "itch".
         listen: The "host:port" of each protocol's first gateway, by protocol. The default is a free
             port on 127.0.0.1.
         administers: Whether users with a role may administer the venue through its HTTP gateways.

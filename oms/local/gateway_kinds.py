@@ -74,6 +74,17 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
         protocol=Protocol.OUCH,
         is_in_new_venues=False,
     ),
+    "fix-md": GatewayKind(
+        letter="m",
+        module="oms.gateways.fix_md.main",
+        spoken="FIX market data",
+        log_on=(
+            "set SenderCompID to a user name, TargetCompID to {venue}, Password (554),"
+            " and ResetOnLogon=Y"
+        ),
+        protocol=Protocol.FIX,
+        is_in_new_venues=False,
+    ),
 }
 
 

@@ -47,8 +47,9 @@ from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey
 
 OPERATOR: Final = "operator"
-# Default ports of gateways: for OUCH 9000, for FIX 9001.
-GATEWAY_PORTS: Final = {protocol: 9000 + at for at, protocol in enumerate(KINDS)}
+# Default ports of gateways: for OUCH 9000, for FIX 9001. An ITCH gateway has 9004 and 9005.
+_DEFAULT_PORTS: Final = itertools.chain(range(9000, 9005), itertools.count(9006))
+GATEWAY_PORTS: Final = dict(zip(KINDS, _DEFAULT_PORTS, strict=False))
 _NOT_MADE: Final = "no venue was created"
 NODE_NAME: Final = re.compile(r"[a-z][a-z0-9]{0,11}")
 _GATEWAY_NAME: Final = re.compile(r"([a-z])[1-9][0-9]{0,3}")

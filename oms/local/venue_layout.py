@@ -35,7 +35,7 @@ class VenueLayout:
         """List the addresses of one protocol's gateways, for a client on this host.
 
         Args:
-            protocol: "binary" (OUCH), "fix", "http", "grpc" or "itch".
+            protocol: "binary" (OUCH), "fix", "fix-md", "http", "grpc" or "itch".
 
         Returns:
             The host and port of each gateway. The list is empty if the venue has no such gateway.

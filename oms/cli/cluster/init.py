@@ -43,8 +43,8 @@ def init(
         typer.Option(
             metavar="NAME=HOST",
             help="A gateway and its host. Repeat the option for each gateway. The first letter of"
-            " the name selects the protocol: g (OUCH), f (FIX), h (HTTP), r (gRPC) or i"
-            " (ITCH).",
+            " the name selects the protocol: g (OUCH), f (FIX), h (HTTP), r (gRPC), i (ITCH) or m"
+            " (FIX market data).",
         ),
     ] = None,
     out: Annotated[
