@@ -63,8 +63,9 @@ class FixLoginMaker(Protocol):
     """The type of the fixture `venue_fix`."""
 
     def __call__(
-        self, user: str = ..., version: str | None = ..., *, reset_on_logon: bool = ...
-    ) -> "FixLogin":
+        self, user: str = ..., version: str | None = ..., *, reset_on_logon: bool = ...,
+        market_data: bool = ...,
+    ) -> "FixLogin":  # fmt: skip
         """Write the settings with which a FIX engine can log on.
 
         Args:
@@ -73,12 +74,15 @@ class FixLoginMaker(Protocol):
                 default is the version to which a named session is restricted, or else "FIX.4.4".
             reset_on_logon: Whether the engine resets both sequence numbers at each Logon. Pass
                 False to test the recovery of messages after a reconnect. The default is True.
+            market_data: Whether the settings are for the FIX market data gateway, which is started
+                on first use. The default is the gateway for orders.
 
         Returns:
             The address, CompIDs and credentials, and the path of a QuickFIX settings file.
 
         Raises:
             LookupError: The user, the session or the version is unknown.
+            ValueError: `reset_on_logon` is False for market data, whose numbers always restart.
         """
 
 
@@ -278,18 +282,21 @@ def venue_fix(
         return sessions[name]
 
     def write_settings(
-        user: str = GUEST, version: str | None = None, *, reset_on_logon: bool = True
-    ) -> "FixLogin":
+        user: str = GUEST, version: str | None = None, *, reset_on_logon: bool = True,
+        market_data: bool = False,
+    ) -> "FixLogin":  # fmt: skip
         sender = sender_named(user)
         if version is not None:
             sender = sender._replace(version=version)
+        name = f"{quote(sender.comp_id, safe='')}-{begin_string_of(sender.version)}"
         return fix_login(
             venue,
             sender,
             password=_password_of(venue_logins, sender.user),
-            folder=tmp_path / f"{quote(sender.comp_id, safe='')}-{begin_string_of(sender.version)}",
+            folder=tmp_path / (f"{name}-MD" if market_data else name),
             reset_on_logon=reset_on_logon,
             since_ns=since_ns,
+            protocol="fix-md" if market_data else "fix",
         )
 
     return write_settings

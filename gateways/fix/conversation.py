@@ -209,7 +209,10 @@ class Conversation:
         if msg_type in _SESSION_LEVEL and _is_old(message):
             return
         if not self._dictionary.is_taken(msg_type):
-            if self._dictionary.is_known(msg_type):
+            if self._dictionary.is_market_data(msg_type):
+                text = b"market data is served by the FIX market data gateway (fix-md)"
+                self._decline(message, _NOT_SUPPORTED, text, actions)
+            elif self._dictionary.is_known(msg_type):
                 text = b"unsupported message type"
                 self._decline(message, _NOT_SUPPORTED, text, actions)
             else:

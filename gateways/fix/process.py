@@ -6,6 +6,7 @@ certificate that are in force, and `fix` has the other keys of the file.
 
 import functools
 from pathlib import Path
+from typing import ClassVar
 
 from oms.config import GatewaySettings
 from oms.fix_file import has_wire_log, read_fix_settings, with_fix_settings
@@ -20,6 +21,8 @@ from oms.wire_log import SUFFIX
 class FixProcess(GatewayProcess):
     """See the module's header. Raises: SettingsError if `fix.toml` cannot be used."""
 
+    logged_type: ClassVar[type[LoggedConnection]] = LoggedConnection  # used with the wire log
+
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
         self.fix = read_fix_settings(Path(settings.keys).parent)
         super().__init__(with_fix_settings(settings, self.fix), log)
@@ -30,5 +33,5 @@ class FixProcess(GatewayProcess):
         data = Path(self.settings.keys).parent
         if has_wire_log(data, self.fix):
             wire_log = WireLog(data / "logs" / f"{self.settings.name}{SUFFIX}", self.log)
-            listener.make_connection = functools.partial(LoggedConnection, wire_log=wire_log)
+            listener.make_connection = functools.partial(self.logged_type, wire_log=wire_log)
         return listener

@@ -21,8 +21,8 @@ from oms import bounds
 from oms.faults import Wishes
 from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
-from oms.gateways.fix.head import CLOCKS_APART_NS, is_in_time
-from oms.gateways.fix.inbound import Inbound, read_number
+from oms.gateways.fix.first_logon import logon_problem
+from oms.gateways.fix.inbound import Inbound
 from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.proposal import Proposal, refuse_version
@@ -39,7 +39,6 @@ from oms.link.window import LoggedIn
 from oms.messages.link import Orders
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
-from oms.wire.fix_values import NS
 
 MESSAGE_BYTES_MAX: Final = 8192
 LOGON_BEFORE_NS: Final = 10_000_000_000  # from connecting to a complete Logon
@@ -166,23 +165,8 @@ class Session(tcp.Session):
             return
         credentials = self._shared.senders.credentials(logon, self._directory)
         terms = terms_of(credentials.session_id, self._directory)
-        fault = dictionary.check(b"A", fields, keeps_user_tags=terms.keeps_user_tags)
-        if fault is not None:
-            tag = (
-                fault.tag.decode() if fault.tag.isdigit() else "with a non-numeric tag"
-            )  # may be any text
-            self._close(actions, f"{fault.text} in the Logon: field {tag}")
-            return
-        if read_number(logon[b"34"]) < 1:
-            self._close(actions, "MsgSeqNum (34) of the Logon must be 1 or more")
-            return
-        if logon[b"56"] != self._comp_id:
-            self._close(actions, f"TargetCompID (56) of the Logon must be {self._comp_id.decode()}")
-            return
-        if not is_in_time(logon, self._now.log_ns):
-            apart_s = CLOCKS_APART_NS // NS
-            reason = f"SendingTime (52) of the Logon is more than {apart_s} s from the venue's time"
-            self._close(actions, reason)
+        if problem := logon_problem(fields, dictionary, terms, self._comp_id, self._now.log_ns):
+            self._close(actions, problem)
             return
         self._logon = logon
         self.user = self._shared.senders.user(logon, self._directory)

@@ -9,7 +9,7 @@ import sys
 from oms.gateways import process
 from oms.gateways.fix.process import FixProcess
 from oms.gateways.fix_md.market import Market
-from oms.gateways.fix_md.server import Server
+from oms.gateways.fix_md.server import LoggedSubscriber, Server
 from oms.gateways.fix_md.session import Session, Shared
 from oms.gateways.itch.link import PublisherLink
 from oms.link.directory import DirectoryIndex
@@ -26,6 +26,7 @@ class Gateway(FixProcess):
 
     link_type = BooksLink
     listener_type = Server
+    logged_type = LoggedSubscriber
 
     def make_server(self, directory: DirectoryIndex) -> Server:
         link = self.link

@@ -8,6 +8,7 @@ of a turn of the event loop, so a large response or a slow client does not hold 
 import asyncio
 from typing import cast
 
+from oms.gateways.fix.wire_log import LoggedConnection
 from oms.gateways.fix_md.market import Market
 from oms.gateways.fix_md.session import Session
 from oms.gateways.tcp.connection import Connection
@@ -19,23 +20,20 @@ class Subscriber(Connection):
     """The connection of a market data client."""
 
     session: Session
-
-    def __init__(self, shared: TcpListener) -> None:
-        super().__init__(shared)
-        self._server = cast("Server", shared)
-        self._is_login_logged = False
+    _shared: "Server"
+    _is_login_logged = False
 
     def buffer_updated(self, nbytes: int) -> None:
         super().buffer_updated(nbytes)
-        self._server.wake()
+        self._shared.wake()
 
     def password_checked(self, *, is_right: bool) -> None:
         super().password_checked(is_right=is_right)
-        self._server.wake()
+        self._shared.wake()
 
     def resume_writing(self) -> None:
         super().resume_writing()
-        self._server.wake()
+        self._shared.wake()
 
     def publish(self, now_ns: int) -> bool:
         """Send the next messages, if the client keeps up. Returns whether more can follow now."""
@@ -50,6 +48,10 @@ class Subscriber(Connection):
                 self._carry_out(session.publish(now_ns))
             self.write(now_ns)
         return session.has_work and not self._is_write_paused
+
+
+class LoggedSubscriber(Subscriber, LoggedConnection):
+    """A `Subscriber` whose messages are written to the wire log."""
 
 
 class Server(TcpListener):

@@ -17,6 +17,7 @@ from oms.local.fix_trust import CERTIFICATE, write_trust
 from oms.local.fix_xml import write_dictionaries
 from oms.local.folder import settings_in_force
 from oms.local.gateway_kinds import KINDS
+from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import FixVersion, Protocol
@@ -27,6 +28,7 @@ VERSIONS: Final = {
     "FIX.4.4": "FIX.4.4", "FIX.4.2": "FIX.4.2", "FIX.5.0SP2": "FIXT.1.1", "FIXT.1.1": "FIXT.1.1",
 }  # fmt: skip
 _DEFAULT_VERSIONS: Final = {FixVersion.FIX42: "FIX.4.2", FixVersion.FIX50SP2: "FIX.5.0SP2"}
+_MARKET_DATA: Final = "fix-md"
 _SOURCE_FILE: Final = "wire-log.json"
 _BLANKS: Final = " \0"
 
@@ -170,6 +172,10 @@ def fix_login(
 
     `FixLogin.messages` returns the messages from `since_ns` on.
     """
+    if protocol == _MARKET_DATA:
+        if not reset_on_logon:
+            raise ValueError("a market data session requires reset_on_logon=True")
+        _start_market_data_gateway(venue)
     gateway = next(one for one in venue.folder.venue.gateways if one.protocol == protocol)
     in_force = settings_in_force(venue.folder, gateway.name)
     login = FixLogin(
@@ -190,12 +196,22 @@ def fix_login(
         dictionaries=write_dictionaries(folder, login.begin_string, own_fields),
         logon_tags=_logon_tags(login),
     )
+    if protocol == _MARKET_DATA:  # An engine may also have an order session with these CompIDs.
+        text += "SessionQualifier=MD\n"
     text += write_trust(folder, in_force.tls_certificate)
     login.settings.write_text(text, encoding="utf-8")
     pattern = f"{venue.folder.logs.name}/{KINDS[protocol].letter}*{SUFFIX}"
     source = _WireLogSource(str(venue.folder.path), pattern, since_ns)
     (folder / _SOURCE_FILE).write_bytes(msgspec.json.encode(source))
     return login
+
+
+def _start_market_data_gateway(venue: LocalVenue) -> None:
+    """Add the gateway unless the venue has one. It uses the sessions of the gateway for orders."""
+    if not venue.addresses_of(_MARKET_DATA):
+        gateway = next_gateway(venue.folder, _MARKET_DATA)
+        add_gateway(venue.folder, gateway, venue.nodes)
+        venue.restart(gateway.name)
 
 
 def _logon_tags(login: FixLogin) -> str:

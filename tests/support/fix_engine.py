@@ -52,6 +52,7 @@ class Engine:
             )
         self._said: dict[str, queue.Queue[str]] = {}
         self.messages: list[tuple[str, str, Message]] = []  # BeginString, in or out
+        self.received: list[tuple[str, str]] = []  # BeginString and text, which keeps the groups
         self._reader = threading.Thread(target=self._read)
         self._reader.start()
 
@@ -63,6 +64,8 @@ class Engine:
             if text:
                 fields = [field.partition("=") for field in text.rstrip("|").split("|")]
                 self.messages.append((begin, way, {tag: value for tag, _, value in fields}))
+            if way == "in":
+                self.received.append((begin, text))
             if way != "out":
                 self._said.setdefault(begin, queue.Queue()).put(said)
 

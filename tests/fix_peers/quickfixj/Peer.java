@@ -3,7 +3,8 @@
 // Its argument is a settings file. Each line of standard input is a session's BeginString and a
 // message, `FIX.4.4 35=D|11=a|...`, which the engine sends under its next number. It prints what
 // happens: `FIX.4.4 on`, `off`, `in MESSAGE`, `out MESSAGE`. The end of the input ends it.
-// Each order of a NewOrderList follows after ` + `.
+// Each order of a NewOrderList follows after ` + `, and so does each group entry of a
+// MarketDataRequest.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -21,7 +22,9 @@ import quickfix.Session;
 import quickfix.SessionID;
 import quickfix.SessionSettings;
 import quickfix.SocketInitiator;
+import quickfix.field.NoMDEntryTypes;
 import quickfix.field.NoOrders;
+import quickfix.field.NoRelatedSym;
 
 public final class Peer implements Application {
     private static synchronized void say(SessionID session, String what) {
@@ -65,12 +68,15 @@ public final class Peer implements Application {
         }
         for (int at = 1; at < sections.length; at++) {
             String version = session.isFIXT() ? FixVersions.FIX50SP2 : session.getBeginString();
-            Group order = new DefaultMessageFactory().create(version, "E", NoOrders.FIELD);
+            String type = sections[0].startsWith("35=V") ? "V" : "E";
+            int count = type.equals("E") ? NoOrders.FIELD
+                : sections[at].startsWith("269=") ? NoMDEntryTypes.FIELD : NoRelatedSym.FIELD;
+            Group entry = new DefaultMessageFactory().create(version, type, count);
             for (String field : sections[at].split("\\|")) {
                 String[] parts = field.split("=", 2);
-                order.setString(Integer.parseInt(parts[0]), parts[1]);
+                entry.setString(Integer.parseInt(parts[0]), parts[1]);
             }
-            message.addGroup(order);
+            message.addGroup(entry);
         }
         return message;
     }

@@ -90,7 +90,7 @@ class Rig:
         return tuple(
             [
                 (Decimal(one.price).scaleb(-price_scale), Decimal(one.qty).scaleb(-qty_scale),
-                 one.orders)
+                 one.order_count)
                 for one in side
             ]
             for side in (book.bids, book.asks)

@@ -131,8 +131,8 @@ def test_busts_correct_the_published_trades_also_of_an_auction(rig, begin):
 def test_fractional_quantities_and_a_split(rig):
     client = rig.client()
     books = subscribe(client, "GOLD", "OAK")
-    rig.enter("GOLD", "BUY", 125, "2499.50")
-    rig.enter("GOLD", "SELL", 5, "2499.50")
+    rig.enter("GOLD", "BUY", 125, 249_950)
+    rig.enter("GOLD", "SELL", 5, 249_950)
     rig.enter("OAK", "BUY", 10, "99.00", terms=OVERNIGHT)
     client.read(books)
     assert books.levels("GOLD") == ([(Decimal("2499.5"), Decimal("1.2"), 1)], [])
@@ -206,7 +206,7 @@ def test_random_trading_gives_every_subscriber_the_book_of_the_engine(rig):
             rig.admin.set_phase("OAK", dice.choice(("OPENING_AUCTION", "CONTINUOUS", "CONTINUOUS")))
         elif chance < 0.25 and orders:
             order = orders.pop(dice.randrange(len(orders)))
-            if not order.is_done:
+            if order.leaves_qty:
                 rig.admin.cancel_order(order.order_id)
         else:
             terms = dice.choice((Terms(), Terms(), Terms(display_qty=10), Terms(is_hidden=True)))
