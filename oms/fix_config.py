@@ -6,7 +6,7 @@ and raise ValueError with the name of the wrong key.
 """
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Final, Literal
 
 import msgspec
@@ -22,7 +22,6 @@ ID_SOURCES: Final = tuple("123456789ABCDEFGHIJKLM")  # SecurityIDSource (22) in 
 VALUE_BYTES_MAX: Final = 32  # of a CompID, an exchange code or a security ID
 _VALUE: Final = re.compile(rf"[!-~]{{1,{VALUE_BYTES_MAX}}}")
 _TAG: Final = re.compile(r"[1-9][0-9]{0,8}")
-_FIELD_NAME: Final = re.compile(r"[A-Za-z][A-Za-z0-9_]*")
 
 
 class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -105,10 +104,6 @@ class FixConfig(_FixKeys, frozen=True, forbid_unknown_fields=True, kw_only=True)
     """
 
     sessions: list[FixSessionConfig] = []
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        _check_names(self.fields)
 
 
 class FixSettings(_FixKeys, frozen=True, forbid_unknown_fields=True, kw_only=True):
@@ -194,25 +189,3 @@ def _check_field(tag: str, words: str) -> None:
         raise ValueError(
             f'fields: {tag} = "{words}" must be a name followed by one of the types {types}'
         )
-
-
-def _check_names(fields: Mapping[str, str]) -> None:
-    """Check the names of user-defined fields, which go into the dictionaries of FIX engines."""
-    names = [words.partition(" ")[0] for words in fields.values()]
-    for tag, name in zip(fields, names, strict=True):
-        if not _FIELD_NAME.fullmatch(name):
-            raise ValueError(
-                f"fields: the name {name!r} of {tag} must be a letter followed by letters, digits"
-                " or underscores"
-            )
-    if repeated := _first_repeated(names):
-        raise ValueError(f"fields: two tags have the name {repeated}")
-
-
-def _first_repeated(names: Iterable[str]) -> str:
-    seen: set[str] = set()
-    for name in names:
-        if name in seen:
-            return name
-        seen.add(name)
-    return ""

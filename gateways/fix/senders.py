@@ -35,10 +35,12 @@ class Senders:
 
     def credentials(self, logon: Logon, directory: DirectoryIndex) -> Credentials:
         """Return the session and its password's hash, or NOBODY."""
+        sender = _text(logon, b"49")
+        if not self.needs_password(logon, directory):
+            return directory.credentials("", Protocol.FIX, sender)
         if self._why_unknown(logon, directory):
             return NOBODY
-        user = _text(logon, b"553") if self.needs_password(logon, directory) else ""
-        return directory.credentials(user, Protocol.FIX, _text(logon, b"49"))
+        return directory.credentials(_text(logon, b"553"), Protocol.FIX, sender)
 
     def why_refused(self, logon: Logon, directory: DirectoryIndex) -> str:
         """Return the reason for a Logon that has no session, or has a wrong password."""

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms.admin.default_limits import ALL_SIZES, SIZES, UNSET_SIZES, default_sizes
+from oms.admin.reset_sessions import is_configured, reset_sessions
 from oms.admin.reset_units import restore_units, with_other_units
 from oms.admin.session import AdminRejected, AdminSession, Asks
 from oms.admin.trading_day import next_trading_day
@@ -63,6 +64,7 @@ _Kept = (
     | ac.SetRisk
     | ac.SetFees
     | ac.SetDayLimits
+    | ac.OpenSession
 )
 
 
@@ -74,6 +76,7 @@ class Beginning(msgspec.Struct, frozen=True, array_like=True):
 
 def encode_beginning(commands: Iterable[c.Command]) -> bytes:
     kept = [command for command in commands if isinstance(command, _Kept)]
+    kept = [one for one in kept if not isinstance(one, ac.OpenSession) or is_configured(one)]
     return msgspec.msgpack.encode(Beginning(kept))
 
 
@@ -170,6 +173,7 @@ def differences(
         *_reset_limits(commands, directory, accounts),
         *_reset_day_limits(commands, directory, accounts),
         *_grants(commands, directory),
+        *reset_sessions(commands, directory),
         *_reset_fees(commands, directory, accounts),
         *_reset_holdings(commands, accounts),
         *_phases(commands, directory),

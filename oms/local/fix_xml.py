@@ -55,6 +55,10 @@ class _Writer:
         self._fields = {
             int(tag): words.split(" ") for tag, words in (table.fields | dict(own_fields)).items()
         }
+        names = [words[0] for words in self._fields.values()]
+        for tag in self._own_tags:  # The XML refers to fields by name, so names must be unique.
+            if names.count(self._fields[tag][0]) > 1:
+                self._fields[tag][0] += f"_{tag}"
 
     def write(self, version: str, msg_types: Collection[str]) -> bytes:
         """One dictionary. `version` has its type, major, minor and service pack, with dots."""
