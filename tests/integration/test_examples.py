@@ -13,6 +13,7 @@ from oms.config import VenueConfig, load
 from oms.local.processes import CONTROL
 from oms.local.venue import LocalVenue
 from tests.support import go_example
+from tests.support.foreign_dictionary import JARS
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -35,6 +36,30 @@ def test_the_workflow_of_the_bot_passes(tmp_path):
         capture_output=True, text=True, timeout=100, check=False,
     )  # fmt: skip
     assert "3 passed" in run.stdout, run.stdout + run.stderr
+
+
+@pytest.mark.before_merge
+@pytest.mark.timeout(400)
+def test_the_fix_certification_suite_passes(tmp_path):
+    if not shutil.which("java") or not any(JARS.glob("quickfixj-core*.jar")):
+        pytest.skip("Java or QuickFIX/J is not installed; `scripts/test --all` fetches QuickFIX/J")
+    project = tmp_path / "fix_certification"
+    shutil.copytree(ROOT / "examples" / "fix_certification", project)
+    artifacts = re.findall(r"<artifactId>(quickfixj-.*)<", (project / "pom.xml").read_text())
+    assert sorted(artifacts) == sorted(
+        jar.name.rpartition("-")[0] for jar in JARS.glob("quickfixj-*.jar")
+    )
+    (command,) = re.findall(r"^pytest .*$", (project / "README.md").read_text(), re.MULTILINE)
+    environment = dict(
+        os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
+        PYTEST_ADDOPTS="-q -p oms.local.pytest_plugin --rootdir .", QUICKFIXJ_JARS=str(JARS),
+    )  # fmt: skip
+    run = subprocess.run(
+        [sys.executable, "-m", *command.split()], env=environment, cwd=project,
+        capture_output=True, text=True, timeout=380, check=False,
+    )  # fmt: skip
+    assert "\n24 passed in " in run.stdout, run.stdout + run.stderr
+    assert (project / "certification.xml").exists()
 
 
 @pytest.mark.before_merge
