@@ -153,7 +153,7 @@ def test_a_gateway_that_is_added_has_a_status_and_metrics(venue, venue_fix, caps
         for metric in ("ready", "sessions", "logins_total"):
             assert metrics[f"quorate_gateway_{metric}"] == 1
         status = oms_here("status", environment={"OMS_DATA": str(venue.folder.path)}).stdout
-        assert re.search(rf"(?m)^{name} .*FIX market data", status), status
+        assert re.search(rf"(?m)^{name} +gateway +{venue.pids()[name]}\b", status), status
 
 
 @pytest.mark.before_merge

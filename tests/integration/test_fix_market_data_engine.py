@@ -123,7 +123,7 @@ def test_quickfixj_has_the_books_after_trading_and_a_killed_leader(
     for _ in range(2):
         sold = seller.enter("GOLD", "SELL", 50, 25_000_000)
         sold.wait()
-    venue.administrator.bust(sold.fills[0].match_id)
+    venue.administrator.bust(min(sold.fills))
     ask_for_every_other_message(quickfixj)
 
     def compare():

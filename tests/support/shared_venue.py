@@ -92,7 +92,8 @@ def more_gateways(venue: LocalVenue, protocol: str, count: int) -> Iterator[list
         yield venue.addresses_of(protocol)
     finally:
         added = [one.name for one in venue.folder.venue.gateways if one not in before.gateways]
-        venue.stop(names=added)
+        if added:  # Without names, `stop` would stop the whole venue.
+            venue.stop(names=added)
         keep(venue.folder, before)
         venue.reopen()
 
