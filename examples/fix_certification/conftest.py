@@ -28,14 +28,15 @@ def jvm():
 def start_engine(venue, venue_fix, jvm):
     """A function that starts an engine, and returns it when it has logged on.
 
-    The engines keep their sequence numbers across reconnects, as in production. The reset makes
-    the venue begin each test at 1.
+    Order sessions keep their sequence numbers across reconnects, as in production. The reset makes
+    the venue begin each test at 1. Market data sessions begin at 1 with each Logon.
     """
     venue.reset()
     engines = []
 
-    def start(session="FIRM_OE1", version="FIX.4.4", **options):
-        engines.append(Engine(jvm, venue_fix(session, version, reset_on_logon=False, **options)))
+    def start(session="FIRM_OE1", version="FIX.4.4", *, market_data=False):
+        login = venue_fix(session, version, reset_on_logon=market_data, market_data=market_data)
+        engines.append(Engine(jvm, login))
         engines[-1].wait_for_logon()
         return engines[-1]
 

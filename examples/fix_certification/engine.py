@@ -25,12 +25,10 @@ class Message:
         pairs = (field.split("=", 1) for field in text.strip("|").split("|"))
         self.fields = [(int(tag), value) for tag, value in pairs]
 
-    def all(self, tag):
-        return [value for one, value in self.fields if one == tag]
-
     def __getitem__(self, tag):
-        assert self.all(tag), f"{tag} is missing in {self.text}"
-        return self.all(tag)[0]
+        values = [value for one, value in self.fields if one == tag]
+        assert values, f"{tag} is missing in {self.text}"
+        return values[0]
 
     def check(self, expected):
         """Assert that the message has fields such as "150=0|39=0", and return the message."""
@@ -86,12 +84,11 @@ class Engine:
 
     _numbers = itertools.count(1)
 
-    def __init__(self, jvm, login, **settings):
+    def __init__(self, jvm, login):
         self.login = login
         self._jvm, self._name = jvm, f"engine{next(self._numbers)}"
         with login.settings.open("a") as file:  # Later lines override earlier ones.
             file.write(DICTIONARIES[login.begin_string])
-            file.writelines(f"{key}={value}\n" for key, value in settings.items())
         jvm.command(self._name, "start", login.settings)
 
     def send(self, fields):
