@@ -86,6 +86,8 @@ cdef OrderRecord* pack_named(OrderRecord* first, named) except NULL:
         record.side = meant.side
         record.account_id = meant.account_id
         record.instrument_id = meant.instrument_id
+        if record.kind == COMMAND_NAMED_REPLACE_ORDER:
+            record.capacity = meant.capacity
     return record
 
 

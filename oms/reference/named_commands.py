@@ -157,6 +157,7 @@ class Request:
         is_of_many = self._kind == CommandKind.NAMED_MASS_CANCEL
         self._known = _NO_ORDER if is_of_many else _NEVER_WAS  # the state of the order meant
         self._meant_id = self._other_id = names.meant.client_order_id  # its older, its present
+        self._stated_id = names.meant.order_id
         self._last: Name | None = None  # of an order that has ended
         self._is_in_force = True
         if not is_of_many:
@@ -357,6 +358,10 @@ class Request:
             return RejectReason.UNKNOWN_INSTRUMENT
         if record.side not in (0, order.side):
             return RejectReason.BAD_SIDE
+        if self._venue.has_rules_9 and self._stated_id not in (0, order.known_id):
+            return RejectReason.UNKNOWN_ID
+        if self._venue.has_rules_9 and is_replace and record.capacity not in (0, order.capacity):
+            return RejectReason.NOT_OFFERED
         return RejectReason.NOT_OFFERED if is_replace and not order.name_slot else RejectReason.NONE
 
 

@@ -195,9 +195,12 @@ class Naming:
                 "account_id": rng.choice((0, order.account_id, order.account_id, 1)),
                 "instrument_id": rng.choice((0, order.instrument_id, order.instrument_id, 1)),
                 "side": rng.choice((0, order.side, order.side, 1)),
+                "capacity": rng.choice((0, order.capacity, order.capacity, ord("R"))),
             }
         if by_number:
             order_id = rng.choice((*(order.known_id,) * 9, order.order_id, 1))
             numbers = (order_id, order.session_id, order.user_ref_num)
             return c.Meant(b"", 0, *numbers, **must_have)
-        return c.Meant(order.client_order_id, rng.choice((0, NameOption.ANY_NAME)), **must_have)
+        stated_id = rng.choice((0, order.known_id, order.order_id, 1)) if must_have else 0
+        options = rng.choice((0, NameOption.ANY_NAME))
+        return c.Meant(order.client_order_id, options, stated_id, **must_have)

@@ -76,16 +76,18 @@ def _query(options: dict[str, str]) -> c.OrderStatusQuery:
 
 def _meant(target: str, options: dict[str, str]) -> c.Meant:
     """The order meant: `x-1`, with `any=1` also by an id no longer in force; or `bob:3:17`, bob's
-    #3, that is order 17. `of_account=bob of_symbol=AAPL of_side=sell`: what the order must have.
+    #3, that is order 17. `of_account=bob of_symbol=AAPL of_side=sell`: what the order must have,
+    like `of_order=17` and `of_capacity=A`.
     """
     must_have = {
         "account_id": world.account_id(options.pop("of_account", "0")),
         "instrument_id": world.instrument_id(options.pop("of_symbol", "0")),
         "side": int(SIDES[options.pop("of_side")]) if "of_side" in options else 0,
+        "capacity": ord(options.pop("of_capacity", "\0")),
     }
     flags = NameOption.ANY_NAME if options.pop("any", "") else 0
     if ":" not in target:
-        return c.Meant(_id(target), flags, **must_have)
+        return c.Meant(_id(target), flags, int(options.pop("of_order", "0")), **must_have)
     name, number, order_id = target.split(":")
     return c.Meant(b"", flags, int(order_id), _session(name), int(number), **must_have)
 

@@ -265,6 +265,11 @@ cdef inline uint8_t why_not(const State* state, const Request* request) noexcept
         return REJECT_UNKNOWN_INSTRUMENT
     if record.side and record.side != order.side:
         return REJECT_BAD_SIDE
+    if state.numbers.rule_version >= RULES_LINKS:
+        if request.meant.order_id and request.meant.order_id != request.known.order_id:
+            return REJECT_UNKNOWN_ID
+        if is_replace and record.capacity and record.capacity != order.capacity:
+            return REJECT_NOT_OFFERED
     return REJECT_NOT_OFFERED if is_replace and not order.flags & ORDER_NAMED else REJECT_NONE
 
 
