@@ -9,12 +9,13 @@ from typing import Final
 
 import msgspec
 
+from oms.gateways.fix import business_rejects
+from oms.gateways.fix.business_rejects import Declined, pack_business_reject
 from oms.gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
 from oms.gateways.fix.head import SENDING_TIME, check_head, check_ids, check_repeat
 from oms.gateways.fix.inbound import Inbound, Taken, read_number
 from oms.gateways.fix.list_requests import LIST_REQUESTS, NEEDS_RULES, ListRequests
 from oms.gateways.fix.logon import Terms
-from oms.gateways.fix.order_lists import Declined
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.parties import WITH_PARTIES, check_parties, parties_of
 from oms.gateways.fix.plain import order_reader
@@ -30,11 +31,10 @@ from oms.messages.views import OrderView
 from oms.wire.fix import Field
 
 ASK_AGAIN_NS: Final = 10_000_000_000  # until missing messages are requested again
-_NOT_SUPPORTED: Final = 3  # FIX 380
-_NOT_AUTHORIZED: Final = 6
 _MSG_TYPE_BYTES_MAX: Final = 4  # FIX has no longer ones: a refusal leaves them out
 _ADMINISTRATIVE: Final = frozenset((b"0", b"3", b"4"))
 _SESSION_LEVEL: Final = _ADMINISTRATIVE | {b"1", b"2", b"5", b"A"}
+_UNANSWERED: Final = _ADMINISTRATIVE | {b"j"}  # Two sides that answer rejects would never stop.
 _ALL_REQUESTS: Final = LIST_REQUESTS | REQUESTS.keys()
 
 
@@ -210,16 +210,14 @@ class Conversation:
             return
         if not self._dictionary.is_taken(msg_type):
             if self._dictionary.is_market_data(msg_type):
-                text = b"market data is served by the FIX market data gateway (fix-md)"
-                self._decline(message, _NOT_SUPPORTED, text, actions)
+                self._decline(message, business_rejects.OF_MARKET_DATA, actions)
             elif self._dictionary.is_known(msg_type):
-                text = b"unsupported message type"
-                self._decline(message, _NOT_SUPPORTED, text, actions)
+                self._decline(message, business_rejects.UNSUPPORTED_TYPE, actions)
             else:
                 self._refuse(message, fault_of(WRONG_TYPE, b""), actions)
             return
         if msg_type in LIST_REQUESTS and not self._lists.are_offered:
-            self._decline(message, _NOT_SUPPORTED, NEEDS_RULES, actions)
+            self._decline(message, NEEDS_RULES, actions)
             return
         parties = parties_of(fields) if msg_type in WITH_PARTIES else b""
         if msg_type == b"G":
@@ -228,8 +226,7 @@ class Conversation:
         if fault is not None:
             self._refuse(message, fault, actions)
         elif msg_type in _ALL_REQUESTS and self._terms.reads_copies:
-            text = b"a drop copy session cannot send requests"
-            self._decline(message, _NOT_AUTHORIZED, text, actions)
+            self._decline(message, business_rejects.OF_DROP_COPY, actions)
         elif msg_type in _ALL_REQUESTS:
             self._request(fields, message, parties, actions)
         elif msg_type == b"1":
@@ -240,9 +237,8 @@ class Conversation:
             self.leave(actions, "")
         elif msg_type == b"A":
             self.leave(actions, "Logon received while the session is already logged on")
-        elif msg_type not in _ADMINISTRATIVE:
-            text = b"this message type is sent only by the venue"
-            self._decline(message, _NOT_SUPPORTED, text, actions)
+        elif msg_type not in _UNANSWERED:
+            self._decline(message, business_rejects.OF_THE_VENUE, actions)
 
     def _request(
         self, fields: list[Field], message: Fields, parties: bytes, actions: list[Action]
@@ -254,12 +250,18 @@ class Conversation:
             problem = self._lists.enter(fields, message, not_after_ns, actions)
         elif msg_type == b"K":
             problem = self._lists.cancel(message, not_after_ns, actions)
+        elif msg_type in {b"F", b"G"} and b"41" not in message:
+            problem = business_rejects.NEEDS_ORIG_CL_ORD_ID
+        elif msg_type == b"H" and b"11" not in message:
+            problem = business_rejects.NEEDS_CL_ORD_ID
         else:
-            actions.append(self.translator.request(msg_type, message, not_after_ns, parties))
+            objection = self._lists.check_list_id(message)
+            command = self.translator.request(msg_type, message, not_after_ns, parties, objection)
+            actions.append(command)
             if msg_type == b"G":
                 self._lists.note_replace(message)
         if isinstance(problem, Declined):
-            self._decline(message, problem.reason, problem.text.encode(), actions)
+            self._decline(message, problem, actions)
         elif problem is not None:
             self._refuse(message, problem, actions)
 
@@ -291,9 +293,12 @@ class Conversation:
         tag, text = pack_reject(fault, message)
         self.say(actions, b"3", reason=fault.reason, ref_tag=tag, message=message, text=text)
 
-    def _decline(self, message: Fields, reason: int, text: bytes, actions: list[Action]) -> None:
+    def _decline(self, message: Fields, why: Declined, actions: list[Action]) -> None:
         """Send a BusinessMessageReject (35=j)."""
-        self.say(actions, b"j", reason=reason, message=message, text=text)
+        text = why.text.encode()
+        if self.translator.has_rules_9:
+            text = pack_business_reject(text, message)
+        self.say(actions, b"j", reason=why.reason, message=message, text=text)
 
     def ask_for_missing(self, actions: list[Action]) -> None:
         self._asked_for, self._asked_ns = self.inbound.expected, self.now.now_ns

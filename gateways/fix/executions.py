@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.gateways.fix import reasons
 from oms.gateways.fix.order_terms import TermsWriter, terms_at
-from oms.gateways.fix.parties import as_sent, list_id_in, read_parties
+from oms.gateways.fix.parties import as_sent, list_id_in, read_parties, read_security_id
 from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.versions import has_value
@@ -121,7 +121,7 @@ class ExecutionWriter:
             fields.append((b"103", b"%d" % reasons.ord_rej_reason(reason, is_42=self._is_42)))
         if not self._is_42:
             fields += [*subject.more, *self._parties(echo_of(data, offset))]
-        fields += self._whose(account_id, instrument_id, side)
+        fields += self._whose(account_id, instrument_id, side, echo_of(data, offset))
         fields.append((b"38", write_decimal(own.order_qty, quantity_scale)))
         fields += self._terms.fields(
             own, side, terms_at(data, offset), price_scale=price_scale,
@@ -141,8 +141,7 @@ class ExecutionWriter:
         fields.append((b"60", self.time(timestamp_ns)))
         scales = self.names.scales.get(instrument_id)
         if is_refused:
-            text = reasons.measured_text(wording, data, offset, scales)
-            text = text or reasons.text_of(wording, reason, scales)
+            text = reasons.text_of_rejection(wording, data, offset, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]
         return fields + self._explanation(wording, data, offset, own, scales)
 
@@ -188,13 +187,15 @@ class ExecutionWriter:
         """The order's parties, without the roles and types that only a later version has."""
         return [field for field in read_parties(echo) if has_value(self._version, *field)]
 
-    def _whose(self, account_id: int, instrument_id: int, side: int) -> list[Field]:
+    def _whose(self, account_id: int, instrument_id: int, side: int, echo: bytes) -> list[Field]:
         """Account, instrument and side, as far as they are known: a refused order may lack them."""
         account = self.names.account_names.get(account_id)
         symbol = self.names.symbols.get(instrument_id)
         fields = [] if account is None else [(b"1", account)]
         fields.append((b"55", b"[N/A]" if symbol is None else symbol.rstrip(b" ")))
-        if symbol is not None and symbol.rstrip(b" ") in self._security_ids:
+        if sent := read_security_id(echo, is_42=self._is_42):
+            fields += sent
+        elif symbol is not None and symbol.rstrip(b" ") in self._security_ids:
             value, source = self._security_ids[symbol.rstrip(b" ")]
             fields += [(b"48", value), (b"22", source)]
         code = b"%d" % side if side else _UNDISCLOSED

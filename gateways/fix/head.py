@@ -6,7 +6,8 @@ Called by the FIX session. Pure. Missing and empty fields are refused later, by 
 from typing import Final
 
 from oms.gateways.fix.dictionary import REQUIRED_MISSING, WRONG_VALUE, Fault, fault_of
-from oms.gateways.fix.translate import QUESTION_MARK, TEXT_BYTES_MAX, Fields
+from oms.gateways.fix.translate import ASKED_MARK, QUESTION_MARK, TEXT_BYTES_MAX, Fields
+from oms.wire.fix import SOH
 from oms.wire.fix_values import read_time
 
 CLOCKS_APART_NS: Final = 120_000_000_000  # at most, between 52 and the log's time
@@ -17,6 +18,7 @@ SENDING_TIME: Final = 10
 _IDS: Final = {
     b"11": TEXT_BYTES_MAX, b"41": TEXT_BYTES_MAX, b"112": TEXT_BYTES_MAX,
     b"584": TEXT_BYTES_MAX - len(QUESTION_MARK),
+    b"790": TEXT_BYTES_MAX - len(ASKED_MARK + SOH),
 }  # fmt: skip
 _BAD_SENDING_TIME: Final = Fault(SENDING_TIME, b"", "SendingTime accuracy problem")
 

@@ -1,25 +1,29 @@
 """Turns the requests that concern a list of orders into commands.
 
 Called by `conversation.py`. Pure. A ListCancelRequest needs the orders of its ListID. A replace
-with Parties needs its order's ListID, because both share the echo text. Such a request waits until
-`OpenLists` is up to date. The first one of a login also loads the lists of earlier logins: a node
-lists the session's open orders, and a status query for each linked order returns its echo text.
+with Parties needs its order's ListID, because both share the echo text. The ListID of a
+replace or cancel is compared with its order's ListID. Such a request waits until `OpenLists` is up
+to date. The first one of a login also loads the lists of earlier logins: a node lists the
+session's open orders, and a status query for each linked order returns its echo text.
 """
 
 from typing import Final
 
+from oms.gateways.fix.business_rejects import NO_OPEN_LIST, NOT_SUPPORTED, Declined
 from oms.gateways.fix.dictionary import Dictionary, Fault
+from oms.gateways.fix.objections import Objection
 from oms.gateways.fix.open_lists import OpenLists
-from oms.gateways.fix.order_lists import UNKNOWN_ID, Declined, OrderList, check_cancel, read_list
+from oms.gateways.fix.order_lists import OrderList, check_cancel, read_list
 from oms.gateways.fix.parties import with_list_id
 from oms.gateways.fix.translate import LOOKUP_NAME, Fields, Translator
 from oms.gateways.tcp.actions import Action, ListOrders
+from oms.messages.reasons import RejectReason
 from oms.messages.records import RULES_OF_LINKS
 from oms.messages.views import OrderView
 from oms.wire.fix import Field
 
 LIST_REQUESTS: Final = frozenset((b"E", b"K"))
-NEEDS_RULES: Final = f"order lists require rule version {RULES_OF_LINKS}".encode()
+NEEDS_RULES: Final = Declined(NOT_SUPPORTED, f"order lists require rule version {RULES_OF_LINKS}")
 
 
 class ListRequests:
@@ -41,9 +45,10 @@ class ListRequests:
     def must_wait(self, message: Fields, actions: list[Action]) -> bool:
         """Whether the message needs an index that is not up to date. Starts loading the index."""
         msg_type = message[b"35"]
-        if msg_type not in {b"G", b"K"} or not self.are_offered:
+        names_list = msg_type in {b"F", b"G", b"K"} and b"66" in message
+        if not (names_list or msg_type == b"G") or not self.are_offered:
             return False
-        if (msg_type == b"K" or b"453" in message) and not self._has_listing:
+        if (names_list or b"453" in message) and not self._has_listing:
             if not self._has_asked_node:
                 self._has_asked_node = True
                 session_id, conn_epoch = self._translator.session_id, self._translator.conn_epoch
@@ -76,11 +81,11 @@ class ListRequests:
         self, message: Fields, not_after_ns: int, actions: list[Action]
     ) -> Fault | Declined | None:
         """Handle a ListCancelRequest. Returns the problem if the gateway rejects it."""
-        if problem := check_cancel(message, self._dictionary):
+        if problem := check_cancel(message, self._dictionary, self._translator.listing):
             return problem
         legs = self._lists.legs_to_cancel(message[b"66"])
         if not legs:
-            return Declined(UNKNOWN_ID, "this session has no open list with this ListID (66)")
+            return NO_OPEN_LIST
         actions += self._translator.cancel_legs(message, legs, not_after_ns)
         return None
 
@@ -90,6 +95,13 @@ class ListRequests:
             return parties
         list_id = self._lists.list_id_of(message.get(b"41", b"")) or message.get(b"66", b"")
         return with_list_id(list_id, parties) if list_id else parties
+
+    def check_list_id(self, message: Fields) -> Objection | None:
+        """Compare the ListID of a replace or cancel with the list that contains its order."""
+        stated, actual = message.get(b"66"), self._lists.list_id_of(message.get(b"41", b""))
+        if stated is None or actual in {b"", stated}:
+            return None
+        return Objection(RejectReason.UNKNOWN_ID, b"66", stated, conflicts_with=b"41")
 
     def note_replace(self, message: Fields) -> None:
         self._lists.note_replace(old=message[b"41"], new=message[b"11"])

@@ -4,6 +4,7 @@ Made once from `fix.toml`, and shared by all sessions of a gateway. Pure. Symbol
 """
 
 from collections.abc import Mapping
+from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 
 from oms.fix_config import FixSettings
@@ -20,9 +21,13 @@ class SecurityId(NamedTuple):
 
 
 class Listing:
-    """`exchanges` has the values that are accepted in ExDestination and SecurityExchange."""
+    """`exchanges` has the values that are accepted in ExDestination and SecurityExchange.
 
-    def __init__(self, settings: FixSettings) -> None:
+    `time_zone` is the venue's time zone, in which an ExpireDate (432) ends.
+    """
+
+    def __init__(self, settings: FixSettings, time_zone: tzinfo = UTC) -> None:
+        self.time_zone = time_zone
         self.exchanges = tuple(exchange.encode() for exchange in settings.exchanges)
         self._ids = {
             symbol.encode(): tuple(

@@ -4,6 +4,7 @@ Called by the FIX session. Pure. Promises: nobody takes over a session whose cli
 """
 
 from collections.abc import Mapping
+from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 from typing import Protocol as Interface
 
@@ -78,9 +79,9 @@ class UnnamedOrders:
 class Shared:
     """What all connections of a gateway share. `settings` is the venue's `fix.toml`."""
 
-    def __init__(self, settings: FixSettings | None = None) -> None:
+    def __init__(self, settings: FixSettings | None = None, time_zone: tzinfo = UTC) -> None:
         self.settings = settings or FixSettings()
-        self.listing = Listing(self.settings)
+        self.listing = Listing(self.settings, time_zone)
         self.senders = Senders(self.settings)
         self.dictionaries = {
             begin_string: load(version.name.lower(), self.settings.fields)

@@ -5,7 +5,9 @@ Run as `python -m oms.gateways.fix.main --settings <gateway.toml>`.
 
 import functools
 import sys
+from pathlib import Path
 
+from oms.admin.trading_day import zone
 from oms.gateways import process
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.process import FixProcess
@@ -13,6 +15,7 @@ from oms.gateways.fix.session import Session
 from oms.gateways.fix.venue_link import FixLink
 from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
+from oms.local.folder import VENUE_FILE, read_venue
 
 
 class Gateway(FixProcess):
@@ -22,8 +25,10 @@ class Gateway(FixProcess):
     link_type = FixLink
 
     def make_server(self, directory: DirectoryIndex) -> TcpListener:
+        venue = read_venue(Path(self.settings.keys).parent / VENUE_FILE)
+        shared = Shared(self.fix, zone(venue.time_zone))
         make_session = functools.partial(
-            Session, comp_id=self.settings.comp_id.encode(), shared=Shared(self.fix)
+            Session, comp_id=self.settings.comp_id.encode(), shared=shared
         )
         return self.tcp_listener(make_session, directory)
 

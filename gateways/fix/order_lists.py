@@ -8,17 +8,15 @@ causes a rejection that names the field. The engine checks whether the orders ca
 from typing import Final, NamedTuple
 
 from oms.bounds import LINK_ORDERS_MAX
-from oms.gateways.fix import other_orders
+from oms.gateways.fix.business_rejects import FIELD_MISSING, OTHER, Declined
 from oms.gateways.fix.dictionary import WRONG_VALUE, Dictionary, Fault
-from oms.gateways.fix.parties import PARTY_TAGS, check_parties, parties_of, with_list_id
+from oms.gateways.fix.listing import Listing
+from oms.gateways.fix.parties import check_parties, parties_of, with_list_id, with_security_id
+from oms.gateways.fix.screening import screen, with_symbol
 from oms.gateways.fix.translate import TEXT_BYTES_MAX, Fields, ListedOrder, Translator
 from oms.messages.links import link_policy
 from oms.wire.fix import Field
 from oms.wire.fix_values import read_decimal
-
-OTHER: Final = 0  # This and the next two are values of BusinessRejectReason (380).
-UNKNOWN_ID: Final = 1
-FIELD_MISSING: Final = 5
 
 POLICIES: Final = {  # The keys are the values of ContingencyType (1385).
     b"1": link_policy(has_entry=False, reduces=False),
@@ -28,42 +26,8 @@ POLICIES: Final = {  # The keys are the values of ContingencyType (1385).
 }
 _PROPORTIONAL: Final = b"4"
 _NO_ORDERS: Final = b"73"
-_REQUIRED_IN_ORDER: Final = (b"11", b"67", b"55", b"54")
+_REQUIRED_IN_ORDER: Final = (b"11", b"67", b"54")
 _QUANTITY_DIGITS: Final = 18  # No instrument's quantities have more decimal places.
-
-# These tables have the only supported value of a field, or None if any value is supported.
-_DESCRIPTIVE: Final[dict[bytes, bytes | None]] = dict.fromkeys((b"58", b"354", b"355", b"60"))
-LIST_FIELDS: Final[dict[bytes, bytes | None]] = {
-    **dict.fromkeys((b"66", b"68", _NO_ORDERS, b"1385")), b"394": b"3", b"433": b"1", b"893": b"Y",
-}  # fmt: skip
-ORDER_FIELDS: Final[dict[bytes, bytes | None]] = {
-    **dict.fromkeys((
-        b"11", b"67", b"1", b"55", b"48", b"461", b"54", b"38", b"40", b"44", b"99", b"211", b"59",
-        b"126", b"18", b"110", b"111", b"15", b"120", b"47", b"528", b"21", *sorted(PARTY_TAGS),
-    )),
-    **_DESCRIPTIVE,
-    b"22": b"8",
-    **{
-        tag: value
-        for tag, value in (other_orders.OTHER_SECURITY | other_orders.OTHER_TERMS).items()
-        if value
-    },
-}  # fmt: skip
-CANCEL_FIELDS: Final = {b"66": None, **_DESCRIPTIVE}
-# Each of these fields has an effect only if another field has one of the given values.
-_DEPENDENT: Final = {
-    b"44": (b"40", frozenset((b"2", b"4", b"B", b"P"))),
-    b"99": (b"40", frozenset((b"3", b"4", b"P"))),
-    b"211": (b"40", frozenset((b"P",))),
-    b"126": (b"59", frozenset((b"6",))),
-}
-
-
-class Declined(NamedTuple):
-    """The BusinessRejectReason (380) and Text (58) of a BusinessMessageReject."""
-
-    reason: int
-    text: str
 
 
 class OrderList(NamedTuple):
@@ -79,13 +43,20 @@ def read_list(
     """Return the list, or the reason for a Reject or a BusinessMessageReject."""
     outside, entries = dictionary.split_group(fields, _NO_ORDERS)
     message = dict(outside)
-    problem = _check_list_id(message[b"66"]) or _check_list(message, len(entries), dictionary)
+    problem = (
+        _check_list_id(message[b"66"])
+        or _check_list(message, len(entries))
+        or _check_fields(message, dictionary, translator.listing)
+    )
     if problem is not None:
         return problem
     orders = []
     for number, entry in enumerate(entries, 1):
-        order = ListedOrder(dict(entry), with_list_id(message[b"66"], parties_of(entry)))
-        fault = dictionary.check_entry(_NO_ORDERS, entry, _REQUIRED_IN_ORDER)
+        named = with_symbol(dict(entry), translator.listing)
+        echo = with_security_id(with_list_id(message[b"66"], parties_of(entry)), named)
+        order = ListedOrder(named, echo)
+        required = _REQUIRED_IN_ORDER if b"48" in named else (*_REQUIRED_IN_ORDER, b"55")
+        fault = dictionary.check_entry(_NO_ORDERS, entry, required)
         problem = (
             fault
             or _check_sizes(order)
@@ -100,9 +71,11 @@ def read_list(
     return OrderList(POLICIES[message[b"1385"]], orders)
 
 
-def check_cancel(message: Fields, dictionary: Dictionary) -> Fault | Declined | None:
+def check_cancel(
+    message: Fields, dictionary: Dictionary, listing: Listing
+) -> Fault | Declined | None:
     """Check a ListCancelRequest."""
-    return _check_list_id(message[b"66"]) or _check_supported(message, CANCEL_FIELDS, dictionary)
+    return _check_list_id(message[b"66"]) or _check_fields(message, dictionary, listing)
 
 
 def _check_list_id(list_id: bytes) -> Fault | None:
@@ -112,14 +85,14 @@ def _check_list_id(list_id: bytes) -> Fault | None:
     return Fault(WRONG_VALUE, b"66", text)
 
 
-def _check_list(message: Fields, count: int, dictionary: Dictionary) -> Declined | None:
+def _check_list(message: Fields, count: int) -> Declined | None:
     if b"1385" not in message:
         return Declined(FIELD_MISSING, "ContingencyType (1385) is required")
     if int(message[b"68"]) != count:
         return Declined(OTHER, "TotNoOrders (68) must equal NoOrders (73)")
     if not 0 < count <= LINK_ORDERS_MAX:
         return Declined(OTHER, f"NoOrders (73) must be 2 or {LINK_ORDERS_MAX}")
-    return _check_supported(message, LIST_FIELDS, dictionary)
+    return None
 
 
 def _check_sizes(order: ListedOrder) -> Fault | None:
@@ -135,24 +108,12 @@ def _check_order(
         return Declined(OTHER, f"ListSeqNo (67) must be {number}")
     if b"40" not in order:
         return Declined(FIELD_MISSING, "OrdType (40) is required")
-    if declined := _check_supported(order, ORDER_FIELDS, dictionary):
-        return declined
-    if tag := translator.unsupported_tag(order):
-        return Declined(OTHER, f"this value of {dictionary.label(tag)} is not supported")
-    for tag, (other, values) in _DEPENDENT.items():
-        is_given = tag in order and read_decimal(order[tag], 0) != 0  # Many engines send 44=0.
-        if is_given and order.get(other) not in values:
-            text = f"{dictionary.label(tag)} conflicts with {dictionary.label(other)}"
-            return Declined(OTHER, text)
-    return None
+    objection = translator.objection_to(order)
+    if objection is None or not objection.tag:  # The engine rejects a number that is out of range.
+        return None
+    return Declined(OTHER, objection.text(dictionary.label))
 
 
-def _check_supported(
-    fields: Fields, supported: dict[bytes, bytes | None], dictionary: Dictionary
-) -> Declined | None:
-    for tag, value in fields.items():
-        if tag not in supported and dictionary.is_of_body(tag):
-            return Declined(OTHER, f"{dictionary.label(tag)} is not supported")
-        if (only := supported.get(tag)) not in {None, value}:
-            return Declined(OTHER, f"{dictionary.label(tag)} must be {(only or b'').decode()}")
-    return None
+def _check_fields(message: Fields, dictionary: Dictionary, listing: Listing) -> Declined | None:
+    objection = screen(message[b"35"], message, listing)
+    return None if objection is None else Declined(OTHER, objection.text(dictionary.label))

@@ -8,10 +8,11 @@ from typing import Final
 from oms.gateways.fix.executions import LIQUIDITY, OVER, SecurityIds
 from oms.gateways.fix.head import CLOCKS_APART_NS
 from oms.gateways.fix.order_terms import ORD_TYPES_42, TIMES_42, WITH_LIMIT
+from oms.gateways.fix.request_terms import ORD_TYPE_OF, TIME_OF
 from oms.gateways.fix.subjects import EXPIRED
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
-from oms.gateways.fix.translate import ORD_TYPE_OF, POLICY, TIME_OF, Translator
+from oms.gateways.fix.translate import POLICY, Translator
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import OrdType, TimeInForce

@@ -13,8 +13,9 @@ from typing import Final
 import msgspec
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.gateways.fix.objections import noted_text
 from oms.gateways.fix.wording import Wording
-from oms.messages.event_records import figures_of
+from oms.messages.event_records import echo_of, figures_of
 from oms.messages.reasons import NameReject, RejectReason, earlier
 from oms.messages.refusals import refusal_at, refusal_of
 from oms.wire.fix_values import write_decimal
@@ -47,6 +48,17 @@ def text_of_change(wording: Wording, code: int, *, lives_as: bytes, is_unnamed: 
     if lives_as and reason == _R.ORDER_NOT_CANCELABLE:
         words = wording.other_cl_ord_id.format(cl_ord_id=lives_as.decode("latin-1"))
     return text_of(wording, code) if words is None else f"{reason.name}: {words}".encode()
+
+
+def text_of_rejection(
+    wording: Wording, data: bytes, offset: int, code: int, scales: tuple[int, int] | None
+) -> bytes:
+    """FIX 58 of the rejected order at `offset`, as specific as the log allows."""
+    return (
+        noted_text(echo_of(data, offset), code)
+        or measured_text(wording, data, offset, scales)
+        or text_of(wording, code, scales)
+    )
 
 
 def measured_text(

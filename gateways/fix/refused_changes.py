@@ -9,9 +9,10 @@ answer are searched, the newest first; an order without any among them is report
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.objections import has_note
 from oms.gateways.fix.order_terms import copy_terms
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus
-from oms.messages.event_records import lead_of, pick, place_of
+from oms.messages.event_records import echo_of, lead_of, pick, place_of
 
 EVENTS_MAX: Final = 1 << 18
 _ECHOES: Final = frozenset((int(NameRole.ECHO), int(NameRole.ECHO_MORE)))
@@ -91,7 +92,13 @@ class LastEventSearch:
         leads = [records[at : at + EVENT_BYTES] for at in range(0, len(records), EVENT_BYTES)][:-1]
         asked = [lead for lead in leads if lead[_ROLE_AT] not in _ECHOES][-1]
         asked = asked[:_ROLE_AT] + bytes((NameRole.ASKED,)) + asked[_ROLE_AT + 1 :]
-        added, event = name + asked + self._texts, bytearray(records[-EVENT_BYTES:])
+        texts = self._texts
+        if has_note(echo_of(records, len(records) - EVENT_BYTES)):  # It names the rejected field.
+            echoes = [
+                lead for lead in leads if lead[0] == _ORDER_NAME and lead[_ROLE_AT] in _ECHOES
+            ]
+            texts = b"".join(echoes) + texts[-EVENT_BYTES:]
+        added, event = name + asked + texts, bytearray(records[-EVENT_BYTES:])
         event[_LEAD_COUNT_AT] = 1 + len(added) // EVENT_BYTES
         event[_FLAGS_AT] |= EventFlag.HAS_TERMS
         return records[:EVENT_BYTES] + added + bytes(event)

@@ -7,6 +7,7 @@ Promises: every numbered event has a message, or None: then a SequenceReset fill
 
 from typing import Final
 
+from oms.gateways.fix.business_rejects import unpack_business_reject
 from oms.gateways.fix.executions import (
     NO_SECURITY_IDS,
     NOTHING_KNOWN,
@@ -16,6 +17,7 @@ from oms.gateways.fix.executions import (
     fill_id,
 )
 from oms.gateways.fix.logon import UnnamedOrders
+from oms.gateways.fix.objections import noted_text
 from oms.gateways.fix.parties import list_id_in
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
 from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
@@ -155,7 +157,9 @@ class Reporter:
         _, instrument_id, order_id, *_ = ORDER.unpack_from(data, offset)
         wording = wording_at(timestamp_ns, self._names.views)
         scales = self._names.scales.get(instrument_id)
-        text = measured_text(wording, data, offset, scales) or text_of_change(
+        text = noted_text(echo_of(data, offset), reason)
+        text = text or measured_text(wording, data, offset, scales)
+        text = text or text_of_change(
             wording,
             reason,
             lives_as=meant.client_order_id if meant.ord_status in _LIVE else b"",
@@ -192,7 +196,8 @@ class Reporter:
         if data[offset] == EventKind.ORDER_REJECTED:
             is_unknown = reason == RejectReason.UNKNOWN_INSTRUMENT
             why = b"1" if is_unknown else b"0"  # 99, for others, is no character, as 532 has to be
-            text = text_of(wording_at(timestamp_ns, self._names.views), reason)
+            text = noted_text(echo_of(data, offset), reason)
+            text = text or text_of(wording_at(timestamp_ns, self._names.views), reason)
             fields += [(b"531", b"0"), (b"532", why), (b"58", text)]
         else:
             fields += [(b"531", scope), (b"533", b"%d" % read_total(data, offset)[0])]
@@ -213,6 +218,8 @@ class Reporter:
             if ref_type:
                 fields.append((b"372", ref_type))
             if msg_type == b"j":
+                ref_id, text = unpack_business_reject(text)
+                fields += [(b"379", ref_id)] if ref_id else []
                 is_known = not self._is_42 or reason <= _BUSINESS_REASON_MAX_42
                 fields.append((b"380", b"%d" % reason if is_known else b"0"))
             elif has_value(self._version, b"373", b"%d" % reason):  # Otherwise 58 has the reason.

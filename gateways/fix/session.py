@@ -260,6 +260,8 @@ class Session(tcp.Session):
                 # Numbers may have restarted since midnight; a day may begin the evening before.
                 day_began_ns=min(login.midnight_ns, login.began_ns or login.midnight_ns),
                 unnamed=self._shared.unnamed,
+                listing=self._shared.listing,
+                label=self._shared.dictionaries[self._logon[b"8"]].label,
             ),
             inbound=Inbound(expected, proposal.number) if is_ahead else Inbound(expected + 1),
             outbound=outbound,

@@ -12,7 +12,7 @@ from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, QUESTION_MARK, U
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
 from oms.messages.reasons import CancelReason, RejectReason
-from oms.wire.fix import Field
+from oms.wire.fix import SOH, Field
 
 EXPIRED: Final = frozenset((CancelReason.CLOSED, CancelReason.TIMEOUT))
 _EVENT: Final = pick(
@@ -107,12 +107,13 @@ def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subj
     status, name = int(EventKind.ORDER_STATUS), own.client_order_id
     own = _without_trade(own)
     if name.startswith(ASKED_MARK):
-        asked = name.removeprefix(ASKED_MARK)
+        asked, _, request_id = name.removeprefix(ASKED_MARK).partition(SOH)
         in_force = other.client_order_id if other else asked
         if other is not None and other.ord_status != OrdStatus.REJECTED:
             own = other  # also where the id asked for was that of a refused replace or cancel
         order = own._replace(client_order_id=in_force)
-        return Subject(status, order, b"" if asked == in_force else asked)
+        more = ((b"790", request_id),) if request_id else ()
+        return Subject(status, order, b"" if asked == in_force else asked, more)
     if other is None or other.client_order_id == name:
         return Subject(status, own)
     if not is_repeat:

@@ -55,6 +55,11 @@ CURRENT: Final = Wording(
         ),
         "UNKNOWN_INSTRUMENT": "Symbol (55) or another security identifier does not match the order",
         "BAD_SIDE": "Side (54) does not match the order",
+        "UNKNOWN_ID": "OrderID (37) does not match the order that OrigClOrdID (41) identifies",
+        "NOT_OFFERED": (
+            "the venue does not support this change, for example of OrderCapacity (528) or Rule80A"
+            " (47)"
+        ),
     },
     unknown_maximum="the venue's maximum",
     ouch_order=(

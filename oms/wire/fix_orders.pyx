@@ -155,9 +155,9 @@ cdef class OrderReader:
             price = units_of(&fields[44], price_scale)
         if qty < 0 or qty > ORDER_QTY_MAX or price < 0:
             return None
+        if price and fields[40].at[0] == c'1':  # A market order with a price is rejected.
+            return None
         if fields[35].at[0] == c'G':
-            if price and fields[40].at[0] == c'1':  # A market order with a price is rejected.
-                return None
             return ReplaceOrder(
                 0, 0, 0, 0, self.policy, 0, 0, time_in_force, qty, price, b"", c'Y', c'N',
                 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, ord_type,

@@ -18,8 +18,9 @@ from oms.gateways.fix.parties import WITH_PARTIES, list_id_in, read_parties
 from oms.gateways.fix.pieces import Piece, Totals
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.reports import Message, Reporter
+from oms.gateways.fix.request_terms import ON_CLOSE_42, ORD_TYPE_OF, TIME_OF
 from oms.gateways.fix.texts import wording_at
-from oms.gateways.fix.translate import LOOKUP_NAME, ON_CLOSE_42, ORD_TYPE_OF, QUESTION_MARK, TIME_OF
+from oms.gateways.fix.translate import LOOKUP_NAME, QUESTION_MARK
 from oms.gateways.fix.versions import BEGIN_STRINGS, VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion

@@ -74,6 +74,8 @@ class FixLine(Line):
             "60": "20260921-12:00:00",
             **{k[1:]: v for k, v in fields.items()},
         }
+        if order["40"] in {"1", "3", "5", "K"} and "_44" not in fields:
+            del order["44"]
         repeat = [(b"97", b"Y")] if is_repeat else []
         self.send(b"D", *repeat, *((tag.encode(), value.encode()) for tag, value in order.items()))
 

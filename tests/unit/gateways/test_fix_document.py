@@ -3,9 +3,6 @@
 import re
 from pathlib import Path
 
-from oms.gateways.fix.order_lists import CANCEL_FIELDS, LIST_FIELDS, ORDER_FIELDS
-from oms.gateways.fix.other_orders import OTHER_SECURITY, OTHER_TERMS
-from oms.gateways.fix.parties import PARTY_TAGS
 from oms.gateways.fix.reasons import ord_rej_reason, text_of
 from oms.gateways.fix.texts import CURRENT
 from oms.messages.reasons import NameReject, RejectReason
@@ -29,17 +26,3 @@ def test_each_reason_stands_behind_the_codes_that_are_sent() -> None:
     }
     assert len(shown) == len(sent)
     assert set(shown) == sent
-
-
-def test_the_page_lists_the_fields_for_other_securities_and_terms():
-    section = PAGE.read_text(encoding="utf-8").partition("### Identifying an instrument\n")[2]
-    lists = re.findall(r"(?m)(?:^\* .*\n)+", section.partition("\n#")[0])
-    shown = [dict(re.findall(rb"\((\d+)\)(?: = `(\w+)`)?", text.encode())) for text in lists]
-    assert shown == [OTHER_SECURITY, OTHER_TERMS]
-
-
-def test_the_page_names_every_supported_field_of_a_list():
-    section = PAGE.read_text(encoding="utf-8").partition("### Fields of a list\n")[2]
-    shown = set(re.findall(rb"\b\d+\b", section.partition("\n#")[0].encode()))
-    described_elsewhere = OTHER_SECURITY.keys() | OTHER_TERMS.keys() | PARTY_TAGS
-    assert shown >= (LIST_FIELDS | ORDER_FIELDS | CANCEL_FIELDS).keys() - described_elsewhere

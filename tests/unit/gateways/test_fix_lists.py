@@ -268,10 +268,10 @@ def changed(old, new):
 MISTAKES = [
     (changed("1385=2|", ""), "35=j 380=5", "ContingencyType (1385) is required"),
     (changed("1385=2", "1385=5"), "35=3 371=1385 373=5", None),
-    (changed("394=3", "394=1"), "35=j 380=0", "BidType (394) must be 3"),
-    (changed("394=3", "394=3|433=2"), "35=j", "ListExecInstType (433) must be 1"),
-    (changed("394=3", "394=3|893=N"), "35=j", "LastFragment (893) must be Y"),
-    (changed("394=3", "394=3|69=slowly"), "35=j", "ListExecInst (69) is not supported"),
+    (changed("394=3", "394=1"), "35=j 380=0", "BidType (394) is 1, but must be 3"),
+    (changed("394=3", "394=3|433=2"), "35=j", "ListExecInstType (433) is 2, but must be 1"),
+    (changed("394=3", "394=3|893=N"), "35=j", "LastFragment (893) is N, but must be Y"),
+    (changed("394=3", "394=3|69=slowly"), "35=j", "ListExecInst (69) is slowly"),
     (changed("68=3", "68=4"), "35=j", "TotNoOrders (68) must equal NoOrders (73)"),
     (order_list(*[ENTRY] * 4), "35=j", "NoOrders (73) must be 2 or 3"),
     (order_list(), "35=j", "NoOrders (73) must be 2 or 3"),
@@ -286,17 +286,20 @@ MISTAKES = [
         "order 2: ListID and Parties must not exceed 128 bytes",
     ),
     (changed("40=3|", ""), "35=j 380=5", "order 3: OrdType (40) is required"),
-    (changed("40=3", "40=7"), "35=j", "order 3: this value of OrdType (40) is not supported"),
-    (changed("59=1", "59=5"), "35=j", "order 2: this value of TimeInForce (59) is not supported"),
-    (changed("59=1", "18=G"), "35=j", "order 2: this value of ExecInst (18) is not supported"),
-    (changed("59=1", "100=N"), "35=j", "order 2: ExDestination (100) is not supported"),
-    (changed("59=1", "167=OPT"), "35=j", "order 2: SecurityType (167) must be CS"),
-    (changed("99=97", "99=97|44=96"), "35=j", "order 3: Price (44) conflicts with OrdType (40)"),
+    (changed("40=3", "40=7"), "35=j", "order 3: OrdType (40) is 7"),
+    (changed("59=1", "59=5"), "35=j", "order 2: TimeInForce (59) is 5"),
+    (changed("59=1", "18=G"), "35=j", "order 2: ExecInst (18) is G"),
+    (changed("59=1", "100=N"), "35=j", "order 2: ExDestination (100) is N"),
+    (changed("59=1", "167=OPT"), "35=j", "order 2: SecurityType (167) is OPT, but must be CS"),
+    (
+        changed("99=97", "99=97|44=96"), "35=j 379=L",
+        "order 3: Price (44) is 96, which conflicts with OrdType (40)",
+    ),
     (
         order_list(PROFIT, STOP.replace("100", "50"), contingency=4), "35=j",
         "ContingencyType (1385) 4 requires equal values of OrderQty (38)",
     ),
-    (f"{CANCEL}|75=20260921", "35=j 372=K", "TradeDate (75) is not supported"),
+    (CANCEL.replace("66=", "128=FAR|66="), "35=j 372=K 379=L", "DeliverToCompID (128) is FAR"),
 ]  # fmt: skip
 
 

@@ -1,36 +1,10 @@
 """What asks for another order than the venue would enter is refused."""
 
-import tomllib
-from pathlib import Path
-
 import pytest
 
-from oms.gateways.fix import other_orders
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on
-
-FIX_FOLDER = Path(other_orders.__file__).parent
-# Read elsewhere: the order itself.
-TERMS = {1, 11, 15, 18, 22, 38, 40, 44, 47, 48, 54, 55, 59, 60, 99, 110, 111, 120, 126, 211, 432,
-         453, 461, 528}  # fmt: skip
-# Fields that do not change the order: its parties, notes, fees between others, what holds for every
-# order here, and details of terms that are refused because of another field.
-HARMLESS = {
-    12, 13, 21, 23, 58, 70, 75, 76, 77, 78, 81, 106, 107, 109, 114, 117, 140, 204, 220, 221, 222,
-    229, 255, 348, 349, 350, 351, 354, 355, 376, 377, 427, 439, 440, 468, 469, 470, 471, 472, 479,
-    480, 481, 494, 497, 513, 526, 529, 543, 581, 582, 583, 589, 590, 591, 635, 660, 662, 663, 696,
-    697, 698, 699, 701, 761, 838, 841, 842, 843, 844, 846,
-}  # fmt: skip
-
-
-@pytest.mark.parametrize("version", ["fix42", "fix44"])
-def test_every_field_of_an_order_has_been_thought_of(version: str) -> None:
-    """One that nobody reads could make another order of it, and be entered all the same."""
-    order = tomllib.loads((FIX_FOLDER / f"{version}.toml").read_text())["messages"]["D"]
-    read = {int(tag) for tag in other_orders.OTHER_SECURITY | other_orders.OTHER_TERMS}
-    assert not {*order["required"], *order["optional"]} - read - TERMS - HARMLESS
-    assert not read & (TERMS | HARMLESS)
 
 
 @pytest.mark.parametrize(
