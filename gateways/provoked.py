@@ -17,7 +17,9 @@ import msgspec
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.fault_files import FaultFiles
-from oms.faults import FAULTS, Passed, Reply, Way, Wish, Wishes, read_wish
+from oms.faults.kinds import FAULTS, Reply, Wish, read_wish
+from oms.faults.responses import Passed
+from oms.faults.wishes import Way, Wishes
 from oms.messages.views import Directory
 from oms.process_log import Log
 from oms.system import short_socket_path

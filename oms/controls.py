@@ -11,7 +11,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
-from oms.faults import MS_MAX
+from oms.faults.kinds import MS_MAX
 
 SOCKET: Final = "control.sock"  # in the directory of the pid files
 GREETING: Final = b"ready\n"

@@ -12,7 +12,8 @@ from pathlib import Path
 
 import msgspec
 
-from oms.faults import Ledger, Wish
+from oms.faults.kinds import Wish
+from oms.faults.wishes import Ledger
 
 
 class Filed(msgspec.Struct, frozen=True):

@@ -8,7 +8,8 @@ from typing import Final
 
 import msgspec
 
-from oms.faults import Wish, Wishes
+from oms.faults.kinds import Wish
+from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route
 from oms.gateways.api.order_routes import order_to_change
 from oms.gateways.api.problems import Refusal

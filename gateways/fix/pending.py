@@ -10,7 +10,8 @@ Heartbeat and the fault keeps waiting. The module is pure.
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.faults import Wish, Wishes
+from oms.faults.kinds import Wish
+from oms.faults.wishes import Wishes
 from oms.gateways.fix.rejects import NO_TAG
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, Fields, Translator

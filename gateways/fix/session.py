@@ -18,7 +18,7 @@ from enum import IntEnum, unique
 from typing import Final
 
 from oms import bounds
-from oms.faults import Wishes
+from oms.faults.wishes import Wishes
 from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem

@@ -13,8 +13,10 @@ from typing import Final
 from grpc import StatusCode
 from grpc.aio import ServicerContext
 
-from oms.faults import FAULTS, REASONS, Passed, Way, Wish
+from oms.faults.kinds import FAULTS, REASONS, Wish
 from oms.faults.refusals import refused
+from oms.faults.responses import Passed
+from oms.faults.wishes import Way
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.provoked import INJECTED
 from oms.gateways.provoked import Provoked

@@ -9,7 +9,7 @@ from typing import Protocol
 
 import msgspec
 
-from oms.faults import Wishes
+from oms.faults.wishes import Wishes
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand

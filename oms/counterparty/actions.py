@@ -23,7 +23,7 @@ from oms.counterparty.results import READ, Cause, CounterpartyRejected, rejected
 from oms.counterparty.session import CounterpartySession
 from oms.counterparty.tracker import Execution, Tracked, Tracker
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.faults import Target
+from oms.faults.kinds import Target
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import NewOrder

@@ -16,7 +16,7 @@ from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.rules import RuleRunner
 from oms.errors import CommandRejected
-from oms.faults import Target
+from oms.faults.kinds import Target
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
 from oms.standing_rules import CounterpartyRule

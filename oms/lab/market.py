@@ -18,7 +18,8 @@ from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
-from oms.faults import Target, Wish, Wishes, describe
+from oms.faults.kinds import Target, Wish, describe
+from oms.faults.wishes import Wishes
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop

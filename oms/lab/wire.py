@@ -10,7 +10,8 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import COMMAND_TTL_NS
-from oms.faults import Passed, Way, Wishes
+from oms.faults.responses import Passed
+from oms.faults.wishes import Way, Wishes
 from oms.gateways.binary.session import Session
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ListOrders, Replay, StartLogin
 from oms.lab.venue import Member, Venue

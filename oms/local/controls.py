@@ -17,7 +17,7 @@ import msgspec
 from oms.admin.session import AdminSession
 from oms.controls import LEADER, InjectedFault, Process, Processes, Reply, Request
 from oms.errors import QuorateError
-from oms.faults import Wish
+from oms.faults.kinds import Wish
 from oms.local import provoke
 from oms.local.venue import POLL_S, LocalVenue
 from oms.messages.link import GetDirectory

@@ -21,7 +21,7 @@ from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.tracker import Tracker
 from oms.errors import CommandRejected, VenueUnavailable
-from oms.faults import Target
+from oms.faults.kinds import Target
 from oms.local import control_on_demand
 from oms.local.venue_host import check_majority
 from oms.messages import link

@@ -8,7 +8,7 @@ import msgspec
 
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.fault_files import FaultFiles, Filed
-from oms.faults import FAULTS, PROTOCOL_NAMES, Reply, Wish
+from oms.faults.kinds import FAULTS, PROTOCOL_NAMES, Reply, Wish
 from oms.local.folder import DataFolder
 from oms.system import short_socket_path
 

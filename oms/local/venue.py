@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final, Self, Unpack
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
-from oms.faults import Target, Wish
+from oms.faults.kinds import Target, Wish
 from oms.local import history_on_demand, listening, provoke, reset_mark
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS

@@ -12,7 +12,7 @@ import pytest
 from oms.admin.samples import GUEST
 from oms.client import OrderRejected, RejectCode
 from oms.controls import FaultName
-from oms.faults import FAULTS
+from oms.faults.kinds import FAULTS
 from oms.gateways.http.control_routes import ControlRoutes
 from oms.local import administering
 from oms.local.processes import CONTROL, Processes
@@ -299,7 +299,8 @@ def test_an_invalid_request_names_its_field_and_changes_nothing(venue, root, gue
         ("provoke", late | {"fault": "refuse"}, "reason"),
         ("provoke", REFUSE | {"reason": "BORED"}, "reason"),
         ("provoke", late | {"gateway": "h9"}, "gateway"),
-        ("provoke", late | {"gateway": "r1"}, "gateway"),
+        ("provoke", late | {"fault": "half", "gateway": "r1"}, "fault"),
+        ("provoke", late | {"of": "cancel"}, "of"),
         ("provoke", {"user": "EVA", "fault": "late"}, "gateway"),
         ("provoke", late | {"at": "h1"}, "at"),
         ("kill", {}, "process"),

@@ -12,7 +12,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from oms.errors import QuorateError
-from oms.faults import FAULTS, Target
+from oms.faults.kinds import FAULTS, Target
 from oms.local import provoke
 from oms.wire.fix import parse
 from tests.support.fault_clients import Alpaca, Binance, Fix, Grpc, GrpcStream, Ouch, Person, Rest
@@ -23,6 +23,7 @@ DELAY_MS = 60
 GENERAL = {"late", "lost", "half", "cut", "stall", "refuse"}
 OF_FIX = GENERAL | {"gap", "twice", "again", "garbled", "pending", "logout"}
 OF_REST = GENERAL | {"unknown"}
+OF_UNARY = {"late", "lost", "refuse", "unknown"}
 # For each way to log in: how to connect, the attribute with the fault's target, and the faults.
 LOGINS = {
     "ouch-user": (lambda p: Ouch(p, p.user.lower()), "user", GENERAL),
@@ -38,8 +39,8 @@ LOGINS = {
     "rest-signature": (lambda p: Rest(p, p.signature), "user", OF_REST),
     "alpaca-key": (Alpaca, "user", OF_REST),
     "binance-key": (Binance, "user", OF_REST),
-    "grpc-token": (lambda p: Grpc(p, p.bearer), "user", {"late", "lost", "refuse", "unknown"}),
-    "grpc-signature": (lambda p: Grpc(p, p.signature), "user", {"late", "lost", "refuse", "unknown"}),
+    "grpc-token": (lambda p: Grpc(p, p.bearer), "user", OF_UNARY),
+    "grpc-signature": (lambda p: Grpc(p, p.signature), "user", OF_UNARY),
     "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", GENERAL - {"half"}),
 }  # fmt: skip
 
@@ -129,7 +130,7 @@ def test_a_fault_happens_or_is_rejected(venue, person, login):
     log_in, target, possible = LOGINS[login]
     assert SHOWS.keys() == FAULTS.keys() - {"none"}
     for fault, shows in SHOWS.items():
-        print(f"the fault is {fault}")  # noqa: T201 - A failed test shows its output.
+        print(f"the fault is {fault}")  # A failed test shows its output.
         with contextlib.closing(log_in(person)) as client:
 
             def inject(fault=fault, client=client, **more):
@@ -139,7 +140,7 @@ def test_a_fault_happens_or_is_rejected(venue, person, login):
             if fault in possible:
                 shows(client, inject)
             elif (login, fault) != ("grpc-stream", "unknown"):  # That waits for a unary call.
-                with pytest.raises(QuorateError, match="available only for|is not connected"):
+                with pytest.raises(QuorateError, match=r"available only for|is not connected"):
                     inject()
         assert venue.waiting_faults() == []
 
@@ -258,6 +259,25 @@ def test_a_pending_report_answers_only_a_request(venue, venue_admin, person, eng
     assert [values(engine.next(), 150) for _ in range(2)] == [["A"], ["0"]]
     numbers = [int(dict(parse(one))[b"34"]) for one in engine.heard]
     assert numbers == list(range(1, len(numbers) + 1))
+
+
+def test_a_list_is_pending_once(venue, person, engine):
+    venue.provoke(person.user, "pending")
+    legs = []
+    for number, terms in enumerate(
+        ([(b"40", b"2"), (b"44", b"90")], [(b"40", b"3"), (b"99", b"900")])
+    ):
+        legs += [
+            (b"11", b"leg-%d" % number), (b"67", b"%d" % (number + 1)), (b"55", b"ALDER"),
+            (b"54", b"1"), (b"38", b"10"), *terms,
+        ]  # fmt: skip
+    head = [(b"66", b"pair"), (b"394", b"3"), (b"1385", b"1"), (b"68", b"2"), (b"73", b"2")]
+    engine.send(b"E", *head, *legs)
+    assert [values(engine.next(), 150, 11, 66) for _ in range(3)] == [
+        ["A", "leg-0", "pair"],
+        ["0", "leg-0", "pair"],
+        ["0", "leg-1", "pair"],
+    ]
 
 
 def test_a_pending_cancel_can_be_followed_by_a_late_rejection(venue, person, engine):

@@ -3,9 +3,10 @@
 import msgspec
 import pytest
 
-from oms import faults
 from oms.fault_files import FaultFiles
-from oms.faults import Passed, Target, Wish, Wishes
+from oms.faults.kinds import MS_MAX, REASONS, WAITING_MAX, Target, Wish, read_wish
+from oms.faults.responses import Passed, pass_on
+from oms.faults.wishes import Wishes
 from oms.lab import Market
 from oms.messages.commands import CancelOrder, Meant, Named, NewOrder, ReplaceOrder
 from oms.messages.enums import Protocol
@@ -61,7 +62,7 @@ REPORT = fix(b"8", 7, (b"37", b"4"), (b"17", b"75"), (b"150", b"0"), (b"39", b"0
 def test_a_fault_begins_with_the_answer_and_ends_behind_it(fault, passed):
     """What goes before is untouched, also in the same write."""
     wish = Wish("GUEST", fault, 300 if fault == "late" else 0)
-    assert faults.pass_on(wish, "binary", BEAT + QUERIED + ACCEPTED + BEAT) == passed
+    assert pass_on(wish, "binary", BEAT + QUERIED + ACCEPTED + BEAT) == passed
 
 
 @pytest.mark.parametrize("protocol", ["binary", "fix", "http"])
@@ -72,7 +73,7 @@ def test_what_answers_nothing_is_left_alone(protocol):
         "fix": fix(b"A", 1) + fix(b"0", 2),
         "http": b"HTTP/1.1 101 Switching Protocols\r\n\r\n",
     }
-    assert faults.pass_on(Wish("GUEST", "lost"), protocol, data[protocol]) is None
+    assert pass_on(Wish("GUEST", "lost"), protocol, data[protocol]) is None
 
 
 @pytest.mark.parametrize(
@@ -81,7 +82,7 @@ def test_what_answers_nothing_is_left_alone(protocol):
 )
 def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
     """Whole messages, but for the one with a wrong checksum."""
-    passed = faults.pass_on(Wish("GUEST", fault), "fix", fix(b"0", 6) + REPORT)
+    passed = pass_on(Wish("GUEST", fault), "fix", fix(b"0", 6) + REPORT)
     assert passed is not None
     framer = Framer(1 << 16)
     heard = [dict(parse(message)) for message in framer.receive(passed.now)]
@@ -93,7 +94,7 @@ def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
 
 def test_a_pending_report_is_not_a_response():
     pending = fix(b"8", 6, (b"150", b"A"))
-    assert faults.pass_on(Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
+    assert pass_on(Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
 
 
 def test_the_next_new_order_is_refused_and_nothing_else():
@@ -126,9 +127,9 @@ def test_faults_happen_in_the_order_of_their_requests():
 
 
 def test_the_queue_is_bounded_for_each_name():
-    wishes = wishes_with(*[Wish("GUEST", "lost")] * faults.WAITING_MAX)
+    wishes = wishes_with(*[Wish("GUEST", "lost")] * WAITING_MAX)
     assert "1,000 faults already wait for GUEST" in wishes.hear(Wish("GUEST", "lost"), []).why_not
-    assert len(wishes.waiting_for(GUEST)) == faults.WAITING_MAX
+    assert len(wishes.waiting_for(GUEST)) == WAITING_MAX
     assert not wishes.hear(Wish("MAKE1", "lost"), []).why_not
     wishes.hear(Wish("GUEST", "none"), [])
     assert [len(wishes.waiting_for(one)) for one in (GUEST, OTHER)] == [0, 1]
@@ -142,7 +143,8 @@ def test_a_refusal_follows_its_order_through_a_replace():
     commands = [
         Named(GUEST, 1, 1, 0, request, name, meant=Meant(meant))
         for request, name, meant in (
-            (cancel, b"x", b"other"), (change, b"b", b"a"), (cancel, b"y", b"b"), (cancel, b"z", b"b"),
+            (cancel, b"x", b"other"), (change, b"b", b"a"), (cancel, b"y", b"b"),
+            (cancel, b"z", b"b"),
         )
     ]  # fmt: skip
     wishes.submit(GUEST, commands)
@@ -171,7 +173,7 @@ def test_a_cancel_cannot_be_refused_before_rule_version_9():
         (Wish("GUEST", "latte"), "the faults are late, lost, half"),
         (Wish("GUEST", "gap"), "gap is available only for FIX"),
         (Wish("GUEST", "late", -1), "ms must be from 1 to 600,000"),
-        (Wish("GUEST", "late", faults.MS_MAX + 1), "ms must be from 1 to 600,000"),
+        (Wish("GUEST", "late", MS_MAX + 1), "ms must be from 1 to 600,000"),
         (Wish("GUEST", "lost", 5), "ms applies only to the faults late and stall"),
         (Wish("GUEST", "refuse"), "reason must be one of NOT_OFFERED"),
         (Wish("GUEST", "late", reason="HALTED"), "reason applies only to the fault refuse"),
@@ -184,7 +186,7 @@ def test_a_cancel_cannot_be_refused_before_rule_version_9():
 )
 def test_a_wish_without_sense_is_told_what_there_is(wish, words):
     with pytest.raises(ValueError, match=words):
-        faults.read_wish(wish, "binary", faults.REASONS)
+        read_wish(wish, "binary", REASONS)
 
 
 def test_a_wish_may_be_typed_small_and_without_a_time():
@@ -195,5 +197,5 @@ def test_a_wish_may_be_typed_small_and_without_a_time():
         told("guest", "refuse", reason="halted")
         == "the next order will be rejected with reason HALTED"
     )
-    assert told(" guest", "late", faults.MS_MAX).endswith("will be delayed by 600,000 ms")
+    assert told(" guest", "late", MS_MAX).endswith("will be delayed by 600,000 ms")
     assert told("GUEST", "late").endswith("will be delayed by 1,000 ms")
