@@ -38,6 +38,7 @@ INBOX_BYTES_MAX: Final = 1 << 16  # With more unhandled messages, the socket is 
 TURN_BYTES: Final = 1 << 15  # `publish` returns after this many bytes,
 TURN_STEPS: Final = 256  # or after this many messages, requests and feeds.
 CHECK_BEFORE_NS: Final = 15_000_000_000  # from the Logon to the result of the password check
+_TIME_DIGITS: Final = 3  # unless the session has its own setting
 TOO_SLOW: Final = "the client is reading too slowly, so it would miss trades"
 
 
@@ -159,6 +160,7 @@ class Session(tcp.Session):
     def _begin(self, now_ns: int, actions: list[Action]) -> None:
         shared = self._shared
         terms = terms_of(self._credentials.session_id, self._directory)
+        terms = terms._replace(time_digits=terms.time_digits or _TIME_DIGITS)
         dictionary = shared.dictionaries[self._logon[b"8"]]
         requests = Requests(dictionary, shared.listing, shared.market, terms.time_digits)
         wall_ns = now_ns + self._wall_offset_ns

@@ -113,6 +113,16 @@ def test_messages_after_a_fault(venue, venue_fix):
     line.socket.close()
 
 
+def test_market_data(venue_fix):
+    login = venue_fix("OPEN/1", market_data=True)
+    line = Line(login)
+    status = line.ask("e", _324="a", _55="ACME", _263=0, _9001="VWAP")
+    line.socket.close()
+    assert (status[b"35"], status[b"49"]) == (b"f", b"XNAS_UAT")
+    assert [one[35] for one in login.messages()] == ["A", "A", "e", "f"]
+    assert not logs_on(login._replace(sender_comp_id="UNLISTED"), _553="GW", _554="HUNTER2")
+
+
 def test_that_fails(venue_fix):
     login = venue_fix("GW")
     with socket.create_connection(login.address, timeout=60) as plain:
@@ -139,7 +149,7 @@ def test_a_firms_project(tmp_path):
         [sys.executable, "-m", "pytest", "-q", "-p", "oms.local.pytest_plugin", "--rootdir", "."],
         env=environment, cwd=tmp_path, capture_output=True, text=True, timeout=220, check=False,
     )  # fmt: skip
-    assert "1 failed, 4 passed" in run.stdout, run.stdout + run.stderr
+    assert "1 failed, 5 passed" in run.stdout, run.stdout + run.stderr
     _, section = run.stdout.split("- FIX messages -")
     assert "f1 NOSUCH > 8=FIX.4.4|" in section
     assert f"f1 NOSUCH Logon refused: {UNKNOWN}" in section

@@ -152,7 +152,8 @@ def test_quickfixj_has_the_books_after_trading_and_a_killed_leader(
 
     asyncio.run(trade())
     assert quickfixj.refused() == []
-    assert not [one for _, _, one in quickfixj.messages if one["35"] in {"2", "5"}]
+    types = {one["35"] for _, way, one in quickfixj.messages if way in {"in", "out"}}
+    assert not types & {"2", "5"}, "there was no gap, and no session ended"
     for books in subscriptions.books.values():
         assert books.refreshes > 10
         assert books.volume("GOLD") == Decimal("0.5")

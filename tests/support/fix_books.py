@@ -56,7 +56,7 @@ class FixBooks:
             return
         assert message["35"] in {"W", "X"}, fields
         entries = entries_of(fields, "269" if message["35"] == "W" else "279")
-        assert len(entries) == int(message["268"])
+        assert len(entries) == int(message.get("268", 0))  # QuickFIX/J does not print 268=0.
         if message["35"] == "W":
             self._sides |= {(message["55"], side): {} for side in (BID, OFFER)}
             for entry in entries:

@@ -79,6 +79,7 @@ def test_the_settings_of_the_venue_and_of_the_session_apply():
     assert len(bound.one("A", "98=0|108=30")["52"].partition(".")[2]) == 6
     assert bound.one("V", f"{SNAPSHOT}|9002=x")["35"] == "W"
     strict = rig.client()
+    assert len(strict.one("1", "112=a")["52"].partition(".")[2]) == 3
     assert strict.one("V", f"{SNAPSHOT}|9001=x")["35"] == "W"
     assert strict.one("V", f"{SNAPSHOT}|9002=x")["35"] == "3"
 
