@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.fix import conversation, head
+from oms.gateways.fix import business_rejects, head
 from oms.gateways.fix.dictionary import TEXTS, load
 from oms.gateways.fix.executions import EXEC_TYPES
 from oms.gateways.fix.reports import Reporter
@@ -43,7 +43,7 @@ K = EventKind
 # By message: the reasons that it may have.
 SESSION_LEVEL = dict.fromkeys(b"0125", (0,)) | {
     ord("3"): (*TEXTS, head.COMP_ID, head.SENDING_TIME, UNSUPPORTED_APPL_VERSION),
-    ord("j"): (conversation._NOT_SUPPORTED, conversation._NOT_AUTHORIZED),
+    ord("j"): (business_rejects.NOT_SUPPORTED, business_rejects.NOT_AUTHORIZED),
 }
 
 
