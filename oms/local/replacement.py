@@ -24,6 +24,7 @@ import msgspec
 
 from oms.config import NodeSettings, SettingsError
 from oms.errors import CommandRejected
+from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.local.cluster_file import ClusterFile, HostedNode, read_cluster
 from oms.local.folder import (
     REPLACING_FILE,
@@ -37,7 +38,7 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.new_venue import GENESIS, write_folder
+from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
 from oms.local.site import NODE_NAME, Placed, check_places
 from oms.messages.link import Replaced, Status
@@ -278,7 +279,8 @@ def replace_in_site(
     if is_begun:
         _update_folder(out, after, own)
     else:
-        _create_folder(out, after, folder.genesis.read_bytes(), own)
+        shared = [folder.genesis, *folder.path.glob(FIX_FILE)]
+        _create_folder(out, after, {path.name: path.read_bytes() for path in shared}, own)
     place = next(node.address for node in after.nodes if node.node_id == new)
     enter(Replaced(old=old, key=pair.public.decode(), **msgspec.structs.asdict(place)))
     write_whole(folder.path / CLUSTER_FILE, to_toml(after))
@@ -297,11 +299,13 @@ def _is_made_for(out: Path, cluster: ClusterFile, old: str, new: str) -> bool:
     return (found.cluster_id, found.retired) == (cluster.cluster_id, [*cluster.retired, old])
 
 
-def _create_folder(out: Path, cluster: ClusterFile, genesis: bytes, own: dict[str, bytes]) -> None:
+def _create_folder(
+    out: Path, cluster: ClusterFile, files: dict[str, bytes], own: dict[str, bytes]
+) -> None:
     """Create the new node's directory under an unused name, then rename it."""
     making = Path(tempfile.mkdtemp(prefix=f"{out.name}.making-", dir=out.parent))
     try:
-        write_folder(making, cluster, {GENESIS: genesis}, own)
+        write_folder(making, cluster, files, own)
     except BaseException:
         shutil.rmtree(making)
         raise

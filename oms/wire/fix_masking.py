@@ -22,7 +22,7 @@ _TRAILER: Final = re.compile(rb"\x0110=([^\x01]{0,8})\x01")
 _TRAILER_BYTES: Final = len(b"\x0110=000\x01")
 _END: Final = re.compile(rb"\x0110=[^\x01]{0,8}\x01|\x01(?=8=FIX)")
 _END_BEFORE_NEXT: Final = re.compile(rb"\x01(?=8=FIX)")
-_SECRET: Final = re.compile(rb"(%b) *=" % b"|".join(sorted(SECRET_TAGS, key=len, reverse=True)))
+_SECRET: Final = re.compile(rb"(%b) *=" % b"|".join(sorted(SECRET_TAGS)))
 _OTHER_TAG: Final = re.compile(rb"[\x01|][1-9][0-9]*\Z")
 _NEXT_FIELD: Final = re.compile(rb"\x01(?=[0-9]+=|\Z)")
 _TAG_DIGITS_MAX: Final = 10

@@ -74,7 +74,8 @@ class _Names:
 
     def __init__(self, own_fields: dict[str, str]) -> None:
         by_version = {text.decode(): names_of_tags(version) for text, version in SPOKEN.items()}
-        self._any_fields, self._any_messages = dict(own_fields), {}
+        self._any_fields = dict(own_fields)
+        self._any_messages: dict[str, str] = {}
         for _, (fields, messages) in sorted(by_version.items()):
             self._any_fields |= fields
             self._any_messages |= messages
