@@ -37,7 +37,7 @@ from tests.unit.gateways.test_fix_mangled import (
 CONVERSATION = 60  # messages at most, then another client begins
 SCALE = 4  # of prices in the test's venue; quantities are whole
 EXACT = {b"44": ("price", SCALE), b"38": ("order_qty", 0), b"99": ("stop_price", SCALE)}
-VERSIONS = (b"FIX.4.4", b"FIX.4.2")
+VERSIONS = (b"FIX.4.4", b"FIX.4.2", b"FIXT.1.1")
 
 
 class Client:

@@ -12,13 +12,13 @@ from tests.unit.gateways.test_fix_terms import ORDERS, TIME, ask, said
 ENDED = {"canceled": b"4", "filled": b"2", "expired": b"C"}
 LEFT_OUT = {  # what cannot be: stop orders that nobody triggers, what outlives the day, and 18=a
     "filled": ("99=", "18=a"), "expired": ("59=1", "59=6"), "FIX.4.2": ("18=a",), "canceled": (),
-    "FIX.4.4": (),
+    "FIX.4.4": (), "FIXT.1.1": (),
 }  # fmt: skip
 CASES = [
     pytest.param(terms, how, version.encode(), id=f"{name}, {how}, {version}")
     for name, terms in ORDERS.items()
     for how in ENDED
-    for version in ("FIX.4.2", "FIX.4.4")
+    for version in ("FIX.4.2", "FIX.4.4", "FIXT.1.1")
     if not any(term in terms for term in LEFT_OUT[how] + LEFT_OUT[version])
 ]
 

@@ -12,6 +12,7 @@ import msgspec
 from oms.bounds import COMMAND_TTL_NS
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session, State
+from oms.gateways.fix.versions import VERSIONS, version_fields
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
 from oms.link.window import LoggedIn
 from oms.messages.commands import Command, Login, OrderCommand
@@ -89,9 +90,10 @@ def logon(begin: bytes) -> list[Field]:
     password = [(b"554", LONG_SECRET)]
     if begin == b"FIX.4.2":
         password = [(b"95", b"%d" % len(LONG_SECRET)), (b"96", LONG_SECRET)]
+    version = version_fields(VERSIONS[begin])
     return [
         (b"35", b"A"), (b"34", b"1"), (b"49", b"u1"), (b"52", TIME), (b"56", VENUE),
-        (b"98", b"0"), (b"108", b"30"), *password,
+        (b"98", b"0"), (b"108", b"30"), *password, *version,
     ]  # fmt: skip
 
 
@@ -173,7 +175,7 @@ def test_no_logon_raises_or_spoils_a_frame() -> None:
     dice = random.Random(seed)
     live = 0
     for _ in range(MESSAGES):
-        begin = dice.choice((b"FIX.4.4", b"FIX.4.2"))
+        begin = dice.choice(list(VERSIONS))
         fields = logon(begin)
         fields.insert(dice.randrange(1, len(fields)), (b"141", b"Y"))
         for _ in range(dice.choice((1, 1, 2))):
@@ -194,7 +196,7 @@ def test_nothing_raises_and_the_leader_can_read_all_of_it() -> None:
     for turn in range(MESSAGES):
         if client.session.is_closed or turn % 50 == 0:
             client.session.voided("the test goes on with another")
-            begin = dice.choice((b"FIX.4.4", b"FIX.4.2"))
+            begin = dice.choice(list(VERSIONS))
             client = Client(begin, logon(begin))
             assert client.session.state is State.LIVE, client.texts
         conversation = client.session.conversation

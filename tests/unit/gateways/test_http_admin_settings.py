@@ -23,7 +23,7 @@ def test_settings_are_read_back():
         await apply(world, "set-tick-table", name="T", rows=["0:0.01", "10:0.05"])
         await apply(world, "assign-tick-table", symbol="OAK", name="T")
         await apply(world, "set-instrument", symbol="OAK", lot_size=10, price_collar_ticks=30)
-        await apply(world, "add-session", user="U1", name="DESK", version="4.2", drop_copy=True)
+        await apply(world, "add-session", user="U1", name="DESK", version="5.0SP2", drop_copy=True)
         await apply(world, "share-client-order-ids", user="U1", other="U2")
         directory = (await world.get("AUDI", "directory")).body
         settings, oak = directory["settings"], directory["instruments"][0]
@@ -40,7 +40,7 @@ def test_settings_are_read_back():
         first, desk = user["sessions"][0], user["sessions"][-1]
         assert user["shares_client_order_ids_of"] == "U2"
         assert (first["limits"]["order_rate"], first["follows"]) == ("70", ["max-open-orders"])
-        assert (desk["fix"]["version"], desk["fix"]["drop_copy"]) == ("4.2", True)
+        assert (desk["fix"]["version"], desk["fix"]["drop_copy"]) == ("5.0SP2", True)
         (limits,) = (await world.get("AUDI", "limits?account=A1")).body["limits"]
         assert (limits["fee_schedule"], limits["max_order_qty"]) == (1, "5")
         assert "max-order-qty" in limits["follows"]
