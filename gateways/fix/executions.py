@@ -193,7 +193,7 @@ class ExecutionWriter:
         symbol = self.names.symbols.get(instrument_id)
         fields = [] if account is None else [(b"1", account)]
         fields.append((b"55", b"[N/A]" if symbol is None else symbol.rstrip(b" ")))
-        if sent := read_security_id(echo, is_42=self._is_42):
+        if sent := read_security_id(echo, self._version):
             fields += sent
         elif symbol is not None and symbol.rstrip(b" ") in self._security_ids:
             value, source = self._security_ids[symbol.rstrip(b" ")]

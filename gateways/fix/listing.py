@@ -8,9 +8,7 @@ from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 
 from oms.fix_config import FixSettings
-
-# The values of SecurityIDSource (22) in the versions that lack some. FIX 5.0 SP2 has all of them.
-_SOURCES: Final = {b"FIX.4.2": b"123456789", b"FIX.4.4": b"123456789ABCDEFGHIJ"}
+from oms.gateways.fix.versions import VERSIONS, has_value
 
 
 class SecurityId(NamedTuple):
@@ -47,12 +45,12 @@ class Listing:
 
     def reported(self, begin_string: bytes) -> Mapping[bytes, SecurityId]:
         """Return, by symbol, the first ID whose source exists in this version of FIX."""
-        sources = _SOURCES.get(begin_string)
+        version = VERSIONS[begin_string]
         return {
             symbol: one
             for symbol, ids in self._ids.items()
             for one in reversed(ids)
-            if sources is None or one.source in sources
+            if has_value(version, b"22", one.source)
         }
 
 

@@ -1,7 +1,7 @@
 """Packs and reads the fields of an order that the log keeps as sent, and repeats with each event.
 
 Called by the FIX session for requests, and by the reports. Pure. Parties (453 and its group) are
-the people and firms behind an order; only FIX 4.4 has them. If an order is refused because the
+the people and firms behind an order; FIX 4.2 does not have them. If an order is refused because the
 venue cannot read a value, or has no such name, the refusal repeats the value. The text of an order
 of a NewOrderList begins with its ListID (66). The text also keeps SecurityID (48) and its source.
 """
@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from typing import Final
 
 from oms.gateways.fix.dictionary import WRONG_VALUE, Fault
+from oms.gateways.fix.versions import has_value
+from oms.messages.enums import FixVersion
 from oms.messages.event_records import echo_of
 from oms.messages.signed import ECHO_BYTES_MAX
 from oms.wire.fix import SOH, Field
@@ -20,9 +22,6 @@ _LIST_ID: Final = b"66="
 # Account, symbol, quantities and prices, which may be any text.
 _UNREAD: Final = frozenset((b"1", b"55", b"38", b"44", b"99", b"110", b"111"))
 _SECURITY_ID: Final = (b"48", b"22")
-# These values of SecurityIDSource (22) are valid in FIX 4.2, and in FIX 4.4 and later.
-_SOURCES_42: Final = b"123456789"
-_SOURCES_44: Final = _SOURCES_42 + b"ABCDEFGHIJ"
 PARTY_TAGS: Final = frozenset((_COUNT, b"448", b"447", b"452", b"802", b"523", b"803"))
 
 
@@ -58,13 +57,11 @@ def with_security_id(text: bytes, fields: Mapping[bytes, bytes]) -> bytes:
     return longer if len(longer) <= ECHO_BYTES_MAX else text
 
 
-def read_security_id(text: bytes, *, is_42: bool) -> list[Field]:
+def read_security_id(text: bytes, version: FixVersion) -> list[Field]:
     """The SecurityID (48) in an echo text and its source, if the version has that source."""
     texts = (one.partition(b"=") for one in text.split(SOH))
     sent = {tag: value for tag, _, value in texts if tag in _SECURITY_ID}
-    source = sent.get(b"22", b"")
-    is_valid = len(source) == 1 and source in (_SOURCES_42 if is_42 else _SOURCES_44)
-    return list(sent.items()) if is_valid else []
+    return list(sent.items()) if b"22" in sent and has_value(version, b"22", sent[b"22"]) else []
 
 
 def with_unread(parties: bytes, fields: Mapping[bytes, bytes]) -> bytes:

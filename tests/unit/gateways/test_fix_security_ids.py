@@ -90,3 +90,17 @@ def test_a_resend_after_the_configuration_has_changed_differs_only_in_the_identi
         assert await resent_at_another_gateway(served, me) == [rest | identifier]
 
     play(scenario, gateways.protocol)
+
+
+def test_the_identifier_that_an_order_has_sent_is_reported_once_and_outlasts_the_configuration():
+    gateways = Gateways({"OAK": {"4": ISIN, "M": "M-1"}})
+
+    async def scenario(served):
+        me = await Trader.log_on(served, b"FIXT.1.1")
+        me.send(f"35=D|11=a|48=M-1|22=M|40=2|44=99|{ORDER}")
+        [first] = await me.expect("150=0 55=OAK 48=M-1 22=M")
+        assert [tag for tag, _ in me.line.fields[1]].count(b"48") == 1
+        gateways.security_ids = {}
+        assert await resent_at_another_gateway(served, me) == [told(first)]
+
+    play(scenario, gateways.protocol)
