@@ -51,8 +51,9 @@ _TEXTS: Final = {
 _CODES: Final = {text: code for code, text in _TEXTS.items()}
 
 # These are the message types whose identifier has each tag. A type's first tag that is sent counts.
+# An ExecutionReport is left out, because QuickFIX's acceptance script 2r expects no 379 for it.
 _IDENTIFIED: Final = {
-    790: "H", 11: "D F G H q r 9 AB AC CA BZ", 17: "8 Q BN", 66: "E K L M N m", 2: "7", 23: "6",
+    790: "H", 11: "D F G H q r 9 AB AC CA BZ", 17: "Q BN", 66: "E K L M N m", 2: "7", 23: "6",
     70: "J P BM", 117: "S Z b i AI", 131: "R AG", 148: "B", 164: "C", 262: "V W X Y",
     320: "c v x z", 322: "d w y AA", 324: "e f", 335: "g h BI BJ", 390: "l", 391: "k", 513: "o p",
     548: "s t u", 568: "AD AQ", 571: "AE AR", 584: "AF", 644: "AH", 649: "a", 664: "AK AU",
