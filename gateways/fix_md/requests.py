@@ -76,7 +76,7 @@ class Requests:
         if key in self.subscriptions:
             problem = self._fields.problem(id_tag, "is already the ID of a subscription")
             raise _Declined(problem, _DUPLICATE_ID)
-        self._fields.check(msg_type, fields)
+        self._fields.check(fields, message)
         feeds: Sequence[Feed]
         if msg_type == b"V":
             feeds = self._book_feeds(fields, message)

@@ -44,8 +44,10 @@ def test_a_snapshot_has_the_displayed_levels_and_the_last_trade(rig, begin):
     rig.enter("OAK", "SELL", 500, "100.50", terms=Terms(is_hidden=True))
     client = rig.client(begin)
     assert texts(client.ask("V", book_request("a", "OAK", "ELM", "OAK", kind=0))) == [
-        "35=W|262=a|55=OAK|268=4|269=0|270=99.5|271=25|346=2|269=0|270=99|271=10|346=1"
-        "|269=1|270=101|271=100|346=1|269=2|270=100|271=7",
+        (
+            "35=W|262=a|55=OAK|268=4|269=0|270=99.5|271=25|346=2|269=0|270=99|271=10|346=1"
+            "|269=1|270=101|271=100|346=1|269=2|270=100|271=7"
+        ),
         "35=W|262=a|55=ELM|48=US0000000001|22=4|268=0",
     ]
     assert texts(client.ask("V", book_request("a", "OAK", kind=0, depth=1, types="0"))) == [
@@ -66,8 +68,10 @@ def test_incremental_refreshes_move_a_level_into_the_window(rig, begin):
     rig.enter("OAK", "SELL", 4, "99.50")
     (refresh,) = client.read()
     assert texts([refresh]) == [
-        "35=X|262=a|268=2|279=0|269=2|278=1|55=OAK|270=99.5|271=4"
-        "|279=1|269=0|55=OAK|270=99.5|271=6|346=1"
+        (
+            "35=X|262=a|268=2|279=0|269=2|278=1|55=OAK|270=99.5|271=4"
+            "|279=1|269=0|55=OAK|270=99.5|271=6|346=1"
+        )
     ]
     trade = entries_of(refresh, "279")[0]
     time_ns = read_time(f"{trade['272']}-{trade['273']}".encode())
@@ -258,13 +262,17 @@ def test_the_security_list_in_both_versions(rig):
     rig.admin.assign_tick_table("ELM", "STEPS")
     head = "35=y|320=l|322=1|560=0|393=3|893=Y|146=3"
     assert texts(rig.client().ask("x", "320=l|559=4")) == [
-        f"{head}|55=OAK|15=USD|561=1|55=ELM|48=US0000000001|22=4|15=EUR|561=1"
-        "|55=GOLD|15=USD|561=0.05"
+        (
+            f"{head}|55=OAK|15=USD|561=1|55=ELM|48=US0000000001|22=4|15=EUR|561=1"
+            "|55=GOLD|15=USD|561=0.05"
+        )
     ]
     assert texts(rig.client("FIXT.1.1").ask("x", "320=l|559=4")) == [
-        f"{head}|55=OAK|969=0.01|561=1|15=USD"
-        "|55=ELM|48=US0000000001|22=4|1205=2|1206=0|1208=0.01|1206=10|1208=0.05|561=1|15=EUR"
-        "|55=GOLD|969=0.01|561=0.05|15=USD"
+        (
+            f"{head}|55=OAK|969=0.01|561=1|15=USD"
+            "|55=ELM|48=US0000000001|22=4|1205=2|1206=0|1208=0.01|1206=10|1208=0.05|561=1|15=EUR"
+            "|55=GOLD|969=0.01|561=0.05|15=USD"
+        )
     ]
     assert rig.client("FIX.4.2").one("x", "320=l|559=4")["373"] == "11"
 

@@ -1,4 +1,4 @@
-"""Every field of V, x and e is honored, is rejected by name, or is on the manual's harmless list."""
+"""Every field of V, x and e is honored, rejected by name, or on the manual's harmless list."""
 
 import re
 from pathlib import Path
@@ -8,7 +8,7 @@ import pytest
 from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.fix_md import requests
-from oms.gateways.fix_md.request_fields import HARMLESS, HONORED, ONLY_VALUES
+from oms.gateways.fix_md.request_fields import HARMLESS, HONORED, OF_SESSION, ONLY_VALUES
 from oms.wire.fix import DATA_FIELDS
 from tests.support.fix_books import book_request
 from tests.unit.gateways.fix_md_rig import BEGINS, Rig, body_of
@@ -35,6 +35,7 @@ OF_INSTRUMENT = {
     461: ("55=OAK", "55=OAK|461=OCXXXX", "CFICode (461) OCXXXX is not"),
     1301: ("55=OAK", "55=OAK|1301=XLON", "MarketID (1301) XLON is not an exchange"),
     15: ("55=OAK", "55=OAK|15=EUR", "Currency (15) EUR is not the currency of OAK"),
+    128: ("", "128=XLON|", "DeliverToCompID (128) must be"),
     263: ("263=0", "263=2", "is not the ID of a subscription"),
 }
 EFFECTS = {
@@ -79,7 +80,10 @@ class Message:
         self._table = read_table(VERSIONS[begin.encode()].name.lower())
         message = self._table.messages[kind]
         self._groups = self._table.groups | message.groups
-        self.paths = list(self._paths([*message.required, *message.optional], ()))
+        self.header = [tag for tag in self._table.header if b"%d" % tag not in OF_SESSION]
+        trailer = [tag for tag in self._table.trailer if b"%d" % tag not in OF_SESSION]
+        tags = [*self.header, *message.required, *message.optional, *trailer]
+        self.paths = list(self._paths(tags, ()))
 
     def _paths(self, tags, groups):
         """Each field as the tags of the groups that contain it, followed by its own tag."""
@@ -111,6 +115,8 @@ class Message:
 
 def with_field(message, kind, path, value=None):
     """The plain request with one more field. It ends with the entry of its instrument."""
+    if path[0] in message.header:
+        return f"{message.sample(path, value)}|{PLAIN[kind]}"
     return f"{PLAIN[kind]}|{message.sample(path[1:] if path[0] == 146 else path, value)}"
 
 
@@ -140,8 +146,9 @@ def test_every_field_of_the_dictionary_is_honored_harmless_or_rejected_by_name(r
             assert response(client, kind, with_field(message, kind, path)) == plain, path
         elif named is None:
             old, new, effect = EFFECTS[kind][tag]
+            body = PLAIN[kind].replace(old, new, 1)
             assert effect not in plain
-            assert effect in response(client, kind, PLAIN[kind].replace(old, new)), path
+            assert effect in response(client, kind, body), path
         else:
             value = None
             if only := ONLY_VALUES.get(b"%d" % named, b"").decode():
@@ -154,7 +161,13 @@ def test_every_field_of_the_dictionary_is_honored_harmless_or_rejected_by_name(r
 
 
 @pytest.mark.parametrize(
-    "instrument", ["55=ELM|48=ELM", "55=[N/A]|48=ELM|22=8", f"{ELM}|461=ESVUFR|207=XNAS|15=EUR"]
+    "instrument",
+    [
+        "55=ELM|48=ELM",
+        "55=ELM|48=US0000000001",
+        "55=[N/A]|48=ELM|22=8",
+        f"{ELM}|461=ESVUFR|207=XNAS|15=EUR",
+    ],
 )
 def test_fields_that_agree_with_the_instrument_are_accepted(rig, instrument):
     client = rig.client("FIXT.1.1")
@@ -191,6 +204,8 @@ def test_a_request_is_rejected_as_a_whole_with_its_reason(rig, old, new, expecte
 def test_other_rejections(rig):
     client = rig.client()
     assert client.one("V", f"{PLAIN['V']}|167=FUT|167=CS")["373"] == "13"
+    for venue in ("QUORATE", "XNAS"):
+        assert client.one("V", f"128={venue}|{PLAIN['V']}")["35"] == "W"
     assert client.one("e", "324=a|263=0|55=ASH")["380"] == "2"
     assert client.one("x", "320=a|559=1")["58"].startswith("SecurityListRequestType (559) must")
     assert client.one("x", "320=a|559=4|55=OAK")["58"].startswith("Symbol (55) requires")

@@ -17,6 +17,13 @@ from oms.local.listening import places
 from oms.local.new_venue import format_folder
 from oms.local.ports import free_ports
 from oms.local.process_folders import add_gateway, next_gateway
+from oms.local.site import GATEWAY_PORTS
+
+
+def test_the_default_ports_leave_the_second_port_of_an_itch_gateway_free():
+    assert GATEWAY_PORTS == {
+        "binary": 9000, "fix": 9001, "http": 9002, "grpc": 9003, "itch": 9004, "fix-md": 9006,
+    }  # fmt: skip
 
 
 def test_every_kind_has_a_program_and_names_of_its_own() -> None:
