@@ -1,11 +1,13 @@
 """Books, trades, status and the security list by FIX, compared with the engine."""
 
+import contextlib
 import random
 import re
 from decimal import Decimal
 
 import pytest
 
+from oms.admin.session import AdminRejected
 from oms.client import Terms
 from oms.gateways.fix_md import bodies, feeds
 from oms.gateways.fix_md.session import TOO_SLOW
@@ -210,7 +212,7 @@ def test_random_trading_gives_every_subscriber_the_book_of_the_engine(rig):
             rig.admin.set_phase("OAK", dice.choice(("OPENING_AUCTION", "CONTINUOUS", "CONTINUOUS")))
         elif chance < 0.25 and orders:
             order = orders.pop(dice.randrange(len(orders)))
-            if order.leaves_qty:
+            with contextlib.suppress(AdminRejected):  # The order may have been filled.
                 rig.admin.cancel_order(order.order_id)
         else:
             terms = dice.choice((Terms(), Terms(), Terms(display_qty=10), Terms(is_hidden=True)))
