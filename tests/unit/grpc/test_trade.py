@@ -7,6 +7,7 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.logins import Login
+from oms.gateways.grpc.provoked import StreamOutlet
 from oms.gateways.grpc.trade import Trade
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
@@ -248,7 +249,8 @@ def test_what_happens_right_behind_a_login_is_not_missed() -> None:
         at = max(at for at in range(0, len(events), EVENT_BYTES) if events[at] == ACCEPTED)
         (number,) = pick("out_seq").unpack_from(events, at)
         trades, asker = served.server._trades, served.server._service.venue.names.asker("U1")
-        trade = Trade(trades._shared, served.venue.link, Login(asker, b""))
+        outlet = StreamOutlet(None, asker.session_id, context=None)
+        trade = Trade(trades._shared, served.venue.link, Login(asker, b""), outlet)
         logging_in = asyncio.ensure_future(trade.log_in({}))
         await asyncio.sleep(0)
         login = LoggedIn(99, number - 1, 0, 20261221, 0)
