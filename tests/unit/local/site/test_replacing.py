@@ -194,3 +194,10 @@ def test_a_replacement_is_not_put_where_no_node_can_be(site: Path, at: str, why:
         )
     assert "no node was replaced" in str(refusal.value)
     assert {path: path.read_bytes() for path in site.rglob("*") if path.is_file()} == before
+
+
+def test_the_new_host_gets_the_settings_of_the_fix_gateways(site: Path) -> None:
+    (site / "operator/fix.toml").write_text('comp_id = "XNAS"\n')
+    said = standing(n1=False, n2=False, n3=None)
+    replace_in_site(open_folder(site / "operator"), "n3", "n4", None, said, accepted)
+    assert (site / "n4/fix.toml").read_text() == 'comp_id = "XNAS"\n'
