@@ -45,7 +45,7 @@ def test_the_example_has_every_key() -> None:
     shown = set(re.findall(r"^(?:# )?(\w+) = ", text, re.MULTILINE))
     shown |= {
         part
-        for name in re.findall(r"^\[+([\w.]+)\]", text, re.MULTILINE)
+        for name in re.findall(r"^(?:# )?\[+([\w.]+)\]", text, re.MULTILINE)
         for part in name.split(".")
     }
     assert keys_of(VenueConfig) - shown == {"protocol"}  # of a login on OUCH there is one
