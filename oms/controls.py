@@ -19,8 +19,10 @@ LEADER: Final = "leader"  # stands for the name of the node that leads
 NULL: Final = msgspec.Raw(b"null")
 
 Control = Literal[
-    "processes", "reset", "provoke", "kill", "restart", "demo-audit", "demo-kill", "demo-last-kill"
-]
+    "processes", "reset", "provoke", "kill", "restart", "demo-audit", "demo-kill", "demo-last-kill",
+    "counterparty-fill", "counterparty-cancel", "counterparty-bust", "counterparty-reject",
+    "counterparty-quote", "counterparty-withdraw",
+]  # fmt: skip
 FaultName = Literal[
     "late", "lost", "half", "cut", "stall", "refuse", "unknown", "gap", "twice", "again", "garbled",
     "pending", "logout", "none",
@@ -80,6 +82,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True):
     begin_within_ms: int = 0  # how long the request may wait for earlier controls
     process: str = ""
     fault: FaultRequest | None = None
+    body: msgspec.Raw = NULL  # The JSON body of a request to the counterparty.
 
 
 class Reply(msgspec.Struct, frozen=True, kw_only=True):
@@ -92,3 +95,4 @@ class Reply(msgspec.Struct, frozen=True, kw_only=True):
     code: str = ""
     detail: str = ""
     field: str = ""  # the field of the request's body that the error is about
+    reason: str = ""  # The cause for which the counterparty has rejected the request.

@@ -24,6 +24,7 @@ from oms.gateways.api.contract import Fault
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
 from oms.gateways.http.control_client import ControlClient
+from oms.gateways.http.counterparty_routes import CounterpartyRoutes
 
 BEGIN_WITHIN_MS: Final = 30_000  # how long a control waits for earlier controls
 REPLY_WITHIN_S: Final = 120.0
@@ -61,6 +62,7 @@ class ControlRoutes:
                 "POST", "/v1/test/restart", self._restart, Process, takes=ProcessRequest,
                 statuses=(200, 202), problems=of_process,
             ),
+            *CounterpartyRoutes(self._ask, (*_PROBLEMS, "WRONG_STATE")).routes,
         )  # fmt: skip
 
     async def _processes(self, call: Call) -> Answer:
@@ -115,24 +117,25 @@ class ControlRoutes:
             begin_within_ms=BEGIN_WITHIN_MS,
             process=call.body.process if isinstance(call.body, ProcessRequest) else "",
             fault=call.body if isinstance(call.body, FaultRequest) else None,
+            body=msgspec.Raw(msgspec.json.encode(call.body)),
         )
         reply = await self._client.ask(request, REPLY_WITHIN_S)
         if reply.code:
             errors = (Fault(f"/{reply.field}", reply.detail),) if reply.field else ()
             detail = f"{reply.field}: {reply.detail}" if reply.field else reply.detail
-            raise Refusal(reply.code, detail, errors=errors)
+            raise Refusal(reply.code, detail, errors=errors, reason=reply.reason or None)
         await _catch_up(call, reply)
         result = msgspec.json.decode(reply.result, type=kind)
         return Answer(result, 202 if reply.is_deferred else 200)
 
 
 async def _catch_up(call: Call, reply: Reply) -> None:
-    """Wait until this gateway shows the effect of a reset to the caller's next request."""
+    """Wait until this gateway shows the effect of a control to the caller's next request."""
     venue = call.venue
     for _ in range(int(CATCH_UP_S / _POLL_S)):
         version = venue.names.directory.version
         if venue.seq >= reply.event_seq and version >= reply.directory_version:
             return
         await asyncio.sleep(_POLL_S)
-    detail = f"the venue was reset, but gateway {venue.gateway} has not received the result"
+    detail = f"the control took effect, but gateway {venue.gateway} has not received the result"
     raise Refusal("CONTROL_FAILED", detail)

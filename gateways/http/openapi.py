@@ -24,6 +24,9 @@ _ALWAYS: Final = (
 _OF_LOGINS: Final = ("UNKNOWN_CREDENTIALS", "CLOCK_SKEW", "TOO_MANY_REQUESTS")
 _BASES: Final = {  # A schema shares the descriptions of its bases.
     "OrderEntry": ("LinkedOrder",),
+    "CounterpartyFillRequest": ("CounterpartyTarget",),
+    "CounterpartyBustRequest": ("CounterpartyTarget",),
+    "CounterpartyRejectRequest": ("CounterpartyTarget",),
     "RiskLimits": ("SessionLimits",),
     "AccountLimits": ("SessionLimits", "RiskLimits"),
 }

@@ -10,7 +10,6 @@ from decimal import Decimal
 from itertools import chain, count
 from typing import Final, NamedTuple
 
-from oms.admin.decimals import to_quantity
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import MONEY_MAX, ORDER_QTY_MAX
 from oms.config import VenueConfig, refused_config
@@ -106,15 +105,11 @@ def _check_rule(rule: CounterpartyRule, config: VenueConfig, what: str) -> None:
     reasons = {one.name for one in RejectReason if one in MEANINGS}
     if rule.reject_cancel and rule.reject_cancel not in reasons:
         raise ValueError(f"{what}, reject_cancel: {rule.reject_cancel!r} is not a reject reason")
-    quantities = [fill for fill in map(str, rule.fills) if fill != REST and "%" not in fill]
-    for instrument in instruments:
-        for qty in quantities:
-            to_quantity(qty, f"{what}, fills of {instrument.symbol}", instrument.quantity_scale)
-            if Decimal(qty) % Decimal(instrument.lot_size):
-                raise ValueError(
-                    f"{what}, fills: {qty} is not a multiple of the lot size of"
-                    f" {instrument.symbol}, which is {instrument.lot_size}"
-                )
+    for qty in map(str, rule.fills):
+        is_fixed = qty != REST and not qty.endswith("%")
+        if is_fixed and all(Decimal(qty) % Decimal(one.lot_size) for one in instruments):
+            whose = rule.symbol or "any instrument"
+            raise ValueError(f"{what}, fills: {qty} is not a multiple of the lot size of {whose}")
 
 
 def check_robots(config: VenueConfig) -> None:

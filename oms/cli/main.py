@@ -124,6 +124,7 @@ add_later(
             "cluster.verbs",
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
+        ("counterparty", "counterparty", "Fill, cancel or bust orders on a test venue."),
         ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
         ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
         ("lab", "lab", "Test a trading program in a simulated market."),

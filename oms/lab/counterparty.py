@@ -5,6 +5,7 @@ therefore has no timed calls, and long waits stay cheap.
 """
 
 import contextlib
+import logging
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from functools import partial
@@ -15,8 +16,8 @@ from oms.counterparty.actions import Actions
 from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.rules import RuleRunner
-from oms.errors import CommandRejected
 from oms.faults.kinds import Target
+from oms.errors import CommandRejected, QuorateError
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
 from oms.standing_rules import CounterpartyRule
@@ -80,7 +81,7 @@ class RuleTimer:
 
     def __init__(self, venue: Venue, actions: Actions, rules: Sequence[CounterpartyRule]) -> None:
         self._venue = venue
-        self._runner = RuleRunner(actions, rules, lambda _order_id, _error: None)
+        self._runner = RuleRunner(actions, rules, _log_waiting_step)
         self._turns: set[int] = set()  # The times for which a turn is queued.
 
     def wake(self, when_ns: int = 0) -> None:
@@ -95,3 +96,7 @@ class RuleTimer:
         due_ns = self._runner.run()
         if due_ns is not None:
             self.wake(due_ns)
+
+
+def _log_waiting_step(_order_id: int, error: QuorateError) -> None:
+    logging.getLogger("oms.counterparty").info("%s: %s", error.what, error.why)

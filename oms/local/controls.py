@@ -19,6 +19,7 @@ from oms.controls import LEADER, InjectedFault, Process, Processes, Reply, Reque
 from oms.errors import QuorateError
 from oms.faults.kinds import Wish
 from oms.local import provoke
+from oms.local.counterparty_controls import BODIES, CounterpartyControls
 from oms.local.venue import POLL_S, LocalVenue
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -51,6 +52,7 @@ class Controls:
             "provoke": _provoke,
             "kill": _kill,
             "restart": _restart,
+            **dict.fromkeys(BODIES, CounterpartyControls().carry_out),
         }
 
     def carry_out(self, request: Request) -> Reply:

@@ -14,7 +14,7 @@ from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
 
-PUBLIC_MODULES: Final = ("oms.client", "oms.lab", "oms.local", "oms.admin", "oms.errors")
+PUBLIC_MODULES: Final = ("oms.client", "oms.lab", "oms.local", "oms.admin", "oms.counterparty", "oms.errors")
 _LINE_WIDTH: Final = 96
 _PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
 _INTRODUCTION: Final = """\
@@ -29,7 +29,8 @@ below. Import each name from the module under which it is listed. For introducti
 subclasses of `Order` that add the methods `outcome` and `wait`."""
 _OF_FIXTURES: Final = "Installing Quorate makes these fixtures available in every pytest run."
 _FIXTURES: Final = (
-    "market", "moving_market", "venue", "venue_admin", "venue_client", "venue_config", "venue_fix",
+    "market", "moving_market", "venue", "venue_admin", "venue_client", "venue_config",
+    "venue_counterparty", "venue_fix",
     "venue_logins",
 )  # fmt: skip
 _FIXTURE_TYPES: Final = ("AdminFailed", "Administrator", "ClientMaker", "FixLoginMaker")

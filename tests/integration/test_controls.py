@@ -29,12 +29,19 @@ pytestmark = pytest.mark.integration
 PRICE = f"{float(PRICES['ALDER']) * 0.9:.2f}"
 ORDER = {"symbol": "ALDER", "side": "BUY", "price": PRICE, "order_qty": "10"}
 REFUSE = {"user": GUEST, "fault": "refuse", "reason": "HALTED", "gateway": "h1"}
+QUOTE = {"symbol": "ALDER", "side": "BUY", "levels": [{"qty": "1", "price": PRICE}]}
 REQUESTS = [
     ("GET", "/v1/test/processes", None),
     ("POST", "/v1/test/reset", None),
     ("POST", "/v1/test/provoke", REFUSE),
     ("POST", "/v1/test/kill", {"process": "leader"}),
     ("POST", "/v1/test/restart", {"process": "g1"}),
+    *(
+        ("POST", f"/v1/test/counterparty/{action}", {"order_id": "1"})
+        for action in ("fill", "cancel", "bust", "reject")
+    ),
+    ("POST", "/v1/test/counterparty/quote", QUOTE),
+    ("POST", "/v1/test/counterparty/withdraw", {}),
 ]
 
 

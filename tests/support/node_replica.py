@@ -99,6 +99,7 @@ class OneReplica:
             leases=self.leases,
             not_leader=self.status.not_leader,
             say=silent_log(),
+            is_test_venue=True,
         )
         self.replica = Replica(
             engine=self.engine,

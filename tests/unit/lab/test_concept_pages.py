@@ -14,6 +14,7 @@ PAGES = [
     "../README.md",
     "accounts.md",
     "administration.md",
+    "counterparty.md",
     "order-lifecycle.md",
     "prices.md",
     "trading.md",

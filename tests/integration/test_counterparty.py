@@ -1,0 +1,247 @@
+"""The counterparty of a running venue: every protocol and interface, a failover, and a reset."""
+
+import json
+import re
+import shlex
+import signal
+import threading
+import tomllib
+
+import pytest
+from typer.testing import CliRunner
+
+from oms.admin.samples import GUEST
+from oms.cli.main import app
+from oms.config import venue_config
+from oms.counterparty import CounterpartyRejected
+from oms.local import LocalVenue
+from oms.local.processes import COUNTERPARTY
+from oms.messages.enums import Entitlement
+from tests.support.controlled import Caller, add_user, until
+from tests.support.counterparty_market import CONFIG
+from tests.support.fix_client import FixClient
+from tests.support.fix_trader import TIME
+from tests.support.page_examples import code_blocks
+from tests.support.shared_venue import PASSWORD
+
+pytestmark = pytest.mark.integration
+
+
+def page_block(language):
+    return next(block for kind, block in code_blocks("counterparty.md") if kind == language)
+
+
+def terms(name, qty=100, price=b"10.00", symbol=b"FIG"):
+    return [
+        (b"11", name), (b"55", symbol), (b"54", b"1"), (b"38", b"%d" % qty), (b"40", b"2"),
+        (b"44", price), (b"60", TIME),
+    ]  # fmt: skip
+
+
+def cancel(fix, name, original, symbol=b"FIG"):
+    fix.send(b"F", (b"41", original), *terms(name, symbol=symbol)[:4], (b"60", TIME))
+
+
+def report(fix, *tags):
+    message = fix.next()
+    return [message.get(b"%d" % tag, b"").decode() for tag in tags]
+
+
+def log_on(venue, version):
+    client = FixClient(venue.addresses_of("fix")[0], GUEST, PASSWORD, version)
+    assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
+    return client
+
+
+@pytest.fixture
+def fix(venue, request):
+    client = log_on(venue, getattr(request, "param", "FIX.4.4"))
+    yield client
+    client.close()
+
+
+def test_the_example_of_the_page_passes(venue_client, venue_counterparty):
+    names = {}
+    exec(page_block("python"), names)
+    names["test_a_partial_fill_is_followed_by_a_cancel"](venue_client, venue_counterparty)
+
+
+@pytest.mark.parametrize("fix", ["FIX.4.2", "FIX.4.4", "FIXT.1.1"], indirect=True)
+def test_a_fix_order_is_filled_replaced_busted_and_canceled(fix, venue_counterparty):
+    fix.send(b"D", *terms(b"A1"))
+    order = venue_counterparty.next_order(GUEST)
+    order.fill(20)
+    assert report(fix, 39) == ["0"]
+    assert report(fix, 39, 32, 14, 151) == ["1", "20", "20", "80"]
+    fix.send(b"G", (b"41", b"A1"), *terms(b"A2", 200, b"10.01"))
+    assert report(fix, 150) == ["5"]
+    assert str(order.fill("25%")[0].price) == "10.01"
+    assert report(fix, 11, 32, 14) == ["A2", "50", "70"]
+    venue_counterparty.order("A1").bust(0)
+    assert report(fix, 11, 14, 151) == ["A2", "50", "130"]
+    order.reject_cancel()
+    cancel(fix, b"A3", b"A2")
+    assert report(fix, 35, 102, 434) == ["9", "0", "1"]
+    order.cancel()
+    assert report(fix, 150, 11, 14) == ["4", "A2", "50"]
+
+
+def test_a_fix_replace_that_loses_its_priority_is_behind(fix, venue_counterparty):
+    for name in (b"A1", b"B1"):
+        fix.send(b"D", *terms(name))
+    fix.send(b"G", (b"41", b"A1"), *terms(b"A2", 200))
+    with pytest.raises(CounterpartyRejected, match="ORDER_AHEAD"):
+        venue_counterparty.order("A2").fill()
+    for name in ("B1", "A2"):
+        venue_counterparty.order(name).fill()
+
+
+def test_only_the_chosen_order_s_request_is_rejected(fix, venue_counterparty):
+    for name in (b"A1", b"B1"):
+        fix.send(b"D", *terms(name))
+        assert report(fix, 150) == ["0"]
+    venue_counterparty.order("B1").reject_replace("HALTED")
+    fix.send(b"G", (b"41", b"A1"), *terms(b"A2", 50))
+    assert report(fix, 35, 150) == ["8", "5"]
+    fix.send(b"G", (b"41", b"B1"), *terms(b"B2", 50))
+    assert report(fix, 35, 434) == ["9", "2"]
+
+
+def test_a_cancel_that_races_with_a_fill_never_passes_the_fill_on(fix, venue_counterparty):
+    fix.send(b"D", *terms(b"BEHIND", price=b"9.99"))
+    behind = venue_counterparty.next_order(GUEST)
+    for number in range(25):
+        name = b"R%d" % number
+        fix.send(b"D", *terms(name))
+        order = venue_counterparty.next_order(GUEST)
+        canceling = threading.Timer(number / 2_000, cancel, (fix, b"C" + name, name))
+        canceling.start()
+        try:
+            order.fill()
+            expected = "FILLED"
+        except CounterpartyRejected as error:
+            expected = {"ORDER_DONE": "CANCELED"}[error.cause]
+        canceling.join()
+        assert order.state().status == expected
+    assert behind.state().fills == ()
+
+
+def test_the_rest_routes_control_a_rest_order(venue, venue_admin):
+    root = add_user(venue, venue_admin, Entitlement.ADMIN)
+    guest = Caller(root.address).log_in(GUEST, PASSWORD)
+    entry = {"symbol": "FIG", "side": "BUY", "price": "10.00", "order_qty": "100"}
+    order_id = guest.post("/v1/orders", entry | {"client_order_id": "R1"}).body["order_id"]
+    path, target = f"/v1/orders/{order_id}", {"client_order_id": "R1"}
+
+    def control(action, body):
+        return root.post(f"/v1/test/counterparty/{action}", body)
+
+    filled = control("fill", target | {"qty": "20%"}).body
+    assert (filled["status"], filled["fills"][0]["qty"]) == ("PARTIALLY_FILLED", "20")
+    assert guest.get(path).body["leaves_qty"] == "80"
+    rejected = control("fill", {"order_id": order_id, "qty": "81"})
+    assert (*rejected.problem, rejected.body["reason"]) == (409, "WRONG_STATE", "ABOVE_REMAINDER")
+    for body in ({}, target | {"order_id": order_id}, target | {"qty": "0"}):
+        assert control("fill", body).problem == (400, "MALFORMED")
+    assert control("reject", target | {"reason": "BECAUSE"}).status == 400
+    assert control("bust", target).body["fills"][0]["is_busted"]
+    assert control("reject", target).status == 200
+    assert guest.call("DELETE", path).body["code"] == "ORDER_NOT_CANCELABLE"
+    assert control("cancel", target).body["status"] == "CANCELED"
+    levels = [{"qty": "5", "price": "10.01"}, {"qty": "5", "price": "10.02"}]
+    placed = control("quote", {"symbol": "FIG", "side": "SELL", "levels": levels}).body
+    assert [one["price"] for one in placed["orders"]] == ["10.01", "10.02"]
+    assert control("withdraw", {}).body == {"canceled_count": 2}
+
+
+def test_the_commands_print_what_the_page_shows(venue, venue_client):
+    def run(line):
+        words = shlex.split(line.replace("DIR", str(venue.folder.path)))[1:]
+        return CliRunner().invoke(app, words)
+
+    sent = venue_client().enter("ALDER", "BUY", 100, "108.00", cl_ord_id="A1")
+    order_id = sent.outcome(timeout=10).order_id
+    assert f"order {order_id} (A1)" in run("oms counterparty orders --data DIR").output
+    steps = re.findall(r"\$ (.*)\n(.*)", page_block("console"))
+    assert len(steps) == 3
+    for command, shown in steps:
+        assert run(command).output == shown.replace("order 1 ", f"order {order_id} ") + "\n"
+    late = run(f"oms counterparty fill --order-id {order_id} --data DIR")
+    assert (late.exception.cause, late.exception.exit_code) == ("ORDER_DONE", 1)
+    placed = run("oms counterparty bid FIG 5@9.99 --json --data DIR")
+    assert json.loads(placed.output)["user"] == "COUNTERPARTY"
+    assert run("oms counterparty offer FIG 5 --data DIR").exit_code == 2
+    assert "canceled 1 order " in run("oms counterparty withdraw --data DIR").output
+
+
+def test_a_fill_happens_once_across_a_failover(venue, venue_client, venue_counterparty):
+    sent = venue_client().enter("FIG", "BUY", 100, "10.00")
+    order = venue_counterparty.next_order(GUEST)
+    killing = threading.Timer(0.02, venue.kill, (venue.leader(), signal.SIGKILL))
+    killing.start()
+    for _ in range(20):
+        order.fill(5)
+    killing.join()
+    assert [one.qty for one in order.state().fills] == [5] * 20
+    assert sent.wait(timeout=20).name == "FILLED"
+
+
+def test_a_reset_and_a_new_day(venue, fix, venue_counterparty):
+    fix.send(b"D", *terms(b"A1"))
+    fix.send(b"D", *terms(b"UNSEEN", price=b"9.00"))
+    order = venue_counterparty.next_order(GUEST)
+    order.fill(10)
+    venue_counterparty.offer("FIG", [(5, "10.05")])
+    venue_counterparty.order("UNSEEN")
+    venue.reset()
+    assert venue_counterparty.open_orders() == []
+    account = venue.administrator.account("CPTY")
+    assert (account.cash, {one.qty for one in account.positions}) == (0, {0})
+    with pytest.raises(CounterpartyRejected, match="NOT_BUSTABLE"):
+        order.bust()
+    again = log_on(venue, "FIX.4.4")
+    again.send(b"D", *terms(b"A1", 30), (b"59", b"1"))
+    again.send(b"D", *terms(b"H1", 40, b"9.00"), (b"59", b"1"), (b"111", b"0"))
+    order, hidden = (venue_counterparty.next_order(GUEST) for _ in range(2))
+    assert venue_counterparty.order("A1").state().qty == order.state().qty == 30
+    again.close()
+    venue.administrator.end_day()
+    venue.administrator.start_day()
+    venue.administrator.set_phase("all", "CONTINUOUS")
+    order.fill(10)
+    other = LocalVenue.open(venue.folder.path)  # It reads only the new day.
+    assert other.counterparty.order("A1").fill()[0].qty == 20
+    assert other.counterparty.order(hidden.state().order_id).fill()[0].qty == 40
+    other.close()
+
+
+@pytest.mark.before_merge
+def test_the_standing_rules_of_the_page_survive_a_restart_and_a_failover():
+    config = CONFIG | tomllib.loads(page_block("toml"))
+    with LocalVenue.temporary(venue_config(config), others=["fix"]) as own:
+        fix = FixClient(own.addresses_of("fix")[0], "ANN", "A")
+        fix.log_on()
+
+        def enter(name, qty, price):
+            fix.send(b"D", *terms(name, qty, price, symbol=b"ACME"))
+            return own.counterparty.order(name.decode(), timeout=30)
+
+        def outcome(order):
+            until(lambda: not order.state().leaves_qty)
+            return order.state().status, [one.qty for one in order.state().fills]
+
+        kept = enter(b"K", 13, b"49.00")
+        assert outcome(enter(b"A", 50, b"50.00")) == ("CANCELED", [10])
+        cancel(fix, b"X", b"K", b"ACME")
+        until(lambda: report(fix, 35) == ["9"])
+        kept.cancel()
+        order = enter(b"B", 100, b"50.00")
+        until(lambda: order.state().fills)
+        own.kill(COUNTERPARTY)
+        own.start_node(COUNTERPARTY)
+        assert outcome(order) == ("FILLED", [20, 30, 50])
+        order = enter(b"C", 200, b"50.00")
+        own.kill(own.leader())
+        assert outcome(order) == ("FILLED", [40, 60, 100])
+        own.reset()
+        fix.close()
