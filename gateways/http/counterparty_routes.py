@@ -34,7 +34,9 @@ class CounterpartyRoutes:
             ),
         )  # fmt: skip
         self.routes = tuple(
-            Route("POST", f"/v1/test/counterparty/{name}", handle, answers, takes, problems=problems)
+            Route(
+                "POST", f"/v1/test/counterparty/{name}", handle, answers, takes, problems=problems
+            )
             for name, handle, takes, answers in table
         )
 

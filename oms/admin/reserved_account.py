@@ -17,8 +17,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
-from oms.messages.reasons import RejectReason
-from oms.messages.refusals import MEANINGS
+from oms.messages.reasons import OUCH_REJECT_CODE
 from oms.messages.views import Directory, SessionView
 from oms.standing_rules import REST, CounterpartyRule
 
@@ -102,8 +101,7 @@ def _check_rule(rule: CounterpartyRule, config: VenueConfig, what: str) -> None:
         raise ValueError(f"{what}, symbol: there is no instrument {rule.symbol!r}")
     if rule.user and rule.user.upper() not in {one.name.upper() for one in config.users}:
         raise ValueError(f"{what}, user: there is no user {rule.user!r}")
-    reasons = {one.name for one in RejectReason if one in MEANINGS}
-    if rule.reject_cancel and rule.reject_cancel not in reasons:
+    if rule.reject_cancel.upper() not in {"", *(reason.name for reason in OUCH_REJECT_CODE)}:
         raise ValueError(f"{what}, reject_cancel: {rule.reject_cancel!r} is not a reject reason")
     for qty in map(str, rule.fills):
         is_fixed = qty != REST and not qty.endswith("%")

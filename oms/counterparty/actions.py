@@ -19,11 +19,11 @@ from oms.bounds import EVENT_BYTES
 from oms.counterparty import amounts, checks, funding
 from oms.counterparty.amounts import Amount
 from oms.counterparty.checks import Planned, Scene
-from oms.counterparty.results import READ, Cause, CounterpartyRejected, rejected
+from oms.counterparty.results import READ, Cause, CounterpartyRejected, invalid, rejected
 from oms.counterparty.session import CounterpartySession
 from oms.counterparty.tracker import Execution, Tracked, Tracker
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.faults.kinds import Target
+from oms.faults.kinds import REASONS, Target
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import NewOrder
@@ -99,7 +99,7 @@ class Actions:
         if len(fills) != len(matches):
             raise OutcomeUnknown(
                 what=f"the counterparty's order {own.state.order_id} traded with another order",
-                why=f"it was meant for order {state.order_id}, and has the trades {sorted(matches)}",
+                why=f"it was meant for order {state.order_id}, and has the trades {matches}",
                 do="this is a bug in Quorate; please report it",
                 read=READ,
             )
@@ -166,6 +166,9 @@ class Actions:
 
     def reject_request(self, order: Tracked, *, of: str, reason: str) -> None:
         """`of` is "cancel" or "replace"."""
+        if reason.upper() not in REASONS:
+            why = f"{reason!r} is not one of {', '.join(REASONS)}"
+            raise invalid("the reason is invalid", why)
         directory, state = self.refresh(), order.state
         checks.check_open(state, f"cannot reject a {of} of order {state.order_id}")
         user = amounts.user_of(state.session_id, directory)

@@ -121,10 +121,11 @@ class Counterparty:
 
         found = self._wait(find, timeout)
         if found is None:
+            sender = f" from {user}" if user else ""
             raise rejected(
                 Cause.NO_ORDER,
                 what=f"there is no order with the {kind} {order!r}",
-                why=f"the venue accepted none{f' from {user}' if user else ''} within {timeout:g} s",
+                why=f"the venue accepted none{sender} within {timeout:g} s",
                 do="check the ID, and that the order was not rejected",
             )
         return ControlledOrder(self._actions, found)

@@ -16,8 +16,8 @@ from oms.counterparty.actions import Actions
 from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.rules import RuleRunner
-from oms.faults.kinds import Target
 from oms.errors import CommandRejected, QuorateError
+from oms.faults.kinds import Target
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
 from oms.standing_rules import CounterpartyRule

@@ -14,8 +14,6 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
-import msgspec
-
 from oms.admin import reserved_account, reset
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.samples import with_logins
@@ -153,7 +151,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
         )
         files[f"{ROBOTS}.toml"] = to_toml(known).encode()
     if config.counterparty:
-        files[f"{COUNTERPARTY}.toml"] = msgspec.toml.encode(StandingRules(config.counterparty))
+        files[f"{COUNTERPARTY}.toml"] = to_toml(StandingRules(config.counterparty)).encode()
     finish = None
     if "past" in wanted:
         finish = partial(write_past, entries=wanted["past"](beginning[GENESIS]))

@@ -262,12 +262,14 @@ class LocalVenue(VenueLayout):
             oms.errors.QuorateError: The venue is not a test venue, or does not accept commands.
         """
         from oms.admin import reset  # noqa: PLC0415 - loads numpy
+        from oms.local import counterparty_host  # noqa: PLC0415
 
         beginning = reset.read_beginning(self.folder.reset)
         has_robots = self.kill(ROBOTS, signal.SIGSTOP)
         try:
             reset.await_logouts(self.requests(), lambda: provoke.fix_sessions(self.folder))
-            reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
+            with counterparty_host.locked(self.folder.reset):
+                reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
         finally:
             self.kill(ROBOTS, signal.SIGCONT)
             reset_mark.advance(self.folder.path)  # Even an incomplete reset undoes operations.

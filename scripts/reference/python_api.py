@@ -14,7 +14,14 @@ from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
 
-PUBLIC_MODULES: Final = ("oms.client", "oms.lab", "oms.local", "oms.admin", "oms.counterparty", "oms.errors")
+PUBLIC_MODULES: Final = (
+    "oms.client",
+    "oms.lab",
+    "oms.local",
+    "oms.admin",
+    "oms.counterparty",
+    "oms.errors",
+)
 _LINE_WIDTH: Final = 96
 _PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
 _INTRODUCTION: Final = """\

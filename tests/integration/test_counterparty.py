@@ -34,7 +34,7 @@ def page_block(language):
 def terms(name, qty=100, price=b"10.00", symbol=b"FIG"):
     return [
         (b"11", name), (b"55", symbol), (b"54", b"1"), (b"38", b"%d" % qty), (b"40", b"2"),
-        (b"44", price), (b"60", TIME),
+        (b"44", price), (b"60", TIME), (b"21", b"1"),
     ]  # fmt: skip
 
 
@@ -160,7 +160,8 @@ def test_the_commands_print_what_the_page_shows(venue, venue_client):
         return CliRunner().invoke(app, words)
 
     sent = venue_client().enter("ALDER", "BUY", 100, "108.00", cl_ord_id="A1")
-    order_id = sent.outcome(timeout=10).order_id
+    sent.outcome(timeout=10)
+    order_id = sent.order_id
     assert f"order {order_id} (A1)" in run("oms counterparty orders --data DIR").output
     steps = re.findall(r"\$ (.*)\n(.*)", page_block("console"))
     assert len(steps) == 3
@@ -193,6 +194,7 @@ def test_a_reset_and_a_new_day(venue, fix, venue_counterparty):
     order.fill(10)
     venue_counterparty.offer("FIG", [(5, "10.05")])
     venue_counterparty.order("UNSEEN")
+    fix.close()
     venue.reset()
     assert venue_counterparty.open_orders() == []
     account = venue.administrator.account("CPTY")

@@ -73,10 +73,7 @@ CLAIMS = {
         Claim("integration/test_client_docs.py", OUTPUT_OF_PYTHON),
         *single(OUTPUTS, "console", "Subscribe to a feed"),
     ],
-    "docs/counterparty.md": [
-        DOCTESTS,
-        Claim("integration/test_counterparty.py", "console"),
-    ],
+    "docs/counterparty.md": [DOCTESTS, Claim("integration/test_counterparty.py", "console")],
     "docs/extending.md": [
         *single(EXTENDING, OUTPUT_OF_PYTHON, "Add an order type", "Add a gateway"),
         *single(EXTENDING, "console", "Add an order type"),

@@ -297,3 +297,28 @@ def test_the_queue_of_levels_that_a_split_has_merged_is_known(desk, terms):
     with desk.rejects("ORDER_AHEAD"):
         second.fill()
     assert sizes(first.fill() + second.fill()) == [(20, "25.00"), (20, "25.00")]
+
+
+def test_only_the_next_cancel_of_the_chosen_order_is_rejected(desk):
+    other, sent = (desk.ann.enter("ACME", "BUY", 10, "50.00") for _ in range(2))
+    desk.ann.settle()
+    order = desk.counterparty.order(sent.order_id)
+    with pytest.raises(InvalidArgument, match="BECAUSE"):
+        order.reject_cancel("BECAUSE")
+    order.reject_cancel()
+    for one, status in ((other, "NEW"), (sent, "NEW"), (sent, "CANCELED")):
+        desk.ann.cancel(one)
+        desk.ann.settle()
+        assert order.state().status == status
+    assert other.state.name == "CANCELED"
+    with desk.rejects("ORDER_DONE"):
+        order.reject_cancel()
+
+
+def test_an_order_whose_replace_was_rejected_can_still_be_filled(desk):
+    sent = desk.ann.enter("ACME", "BUY", 10, "50.00")
+    order = desk.counterparty.next_order("ANN")
+    order.reject_replace("PRICE_COLLAR")
+    desk.ann.replace(sent, 20, "50.01")
+    desk.ann.settle()
+    assert sizes(order.fill()) == [(10, "50.00")]

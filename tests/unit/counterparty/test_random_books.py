@@ -78,7 +78,7 @@ def test_a_fill_affects_only_its_order(seed):
             assert desk.counterparty.open_orders() == before
             is_certain = error.cause == "ORDER_AHEAD" and "may trade first" not in error.why
             if is_certain and draw.random() < 0.2:
-                assert not would_fill_only(desk, target, qty), error
+                assert not would_fill_only(desk, target, qty)
             continue
         outcomes.add("filled")
         assert sum(one.qty for one in fills) == qty

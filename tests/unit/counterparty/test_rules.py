@@ -78,6 +78,16 @@ def test_a_rule_cancels_the_remainder_or_busts_the_last_fill():
         assert (state.status, [(one.qty, one.is_busted) for one in state.fills]) == (status, fills)
 
 
+def test_a_rule_rejects_the_first_cancel():
+    desk = with_rules({"reject_cancel": "ORDER_NOT_CANCELABLE"})
+    sent = desk.ann.enter("ACME", "BUY", 10, "50.00")
+    for state in ("LIVE", "CANCELED"):
+        desk.ann.sleep(0.01)
+        desk.ann.cancel(sent)
+        desk.ann.settle()
+        assert sent.state.name == state
+
+
 def test_a_step_waits_until_it_is_possible(caplog):
     caplog.set_level("INFO", "oms.counterparty")
     desk = with_rules({"user": "ANN", "fills": ["rest"]})
