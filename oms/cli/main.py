@@ -22,6 +22,7 @@ _EPILOG: Final = """\
 To get started:                 oms demo
 To start a permanent venue:     oms up --data DIR
 To run that venue as a service: oms install-systemd --help
+To fill orders on a test venue: oms counterparty --help
 
 \b
 Exit codes:
@@ -124,7 +125,6 @@ add_later(
             "cluster.verbs",
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
-        ("counterparty", "counterparty", "Fill, cancel or bust orders on a test venue."),
         ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
         ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
         ("lab", "lab", "Test a trading program in a simulated market."),
@@ -139,13 +139,14 @@ add_later(
     app,
     "oms.cli",
     [
+        ("counterparty", "counterparty", "Fill, cancel or bust orders on a test venue."),
         (
             "install-systemd",
             "install_systemd",
             "Write systemd units that run the venue as a service.",
-        )
+        ),
     ],
-    is_hidden=True,  # its long name would leave no room for summaries; the epilog has it
+    is_hidden=True,  # Their long names would leave no room for summaries. The epilog has them.
 )
 
 

@@ -108,7 +108,7 @@ def plan_quotes(
     side, instrument = Side.BUY if is_buy else Side.SELL, scene.instrument
     quotes = []
     for level in levels:
-        if not isinstance(level, tuple | list) or len(level) != 2:
+        if not _is_pair(level):
             raise invalid(what, f"{level!r} is not a pair of a quantity and a price")
         qty = amounts.quantity_of(level[0], instrument)
         price = amounts.price_of(level[1], instrument)
@@ -125,6 +125,10 @@ def plan_quotes(
         displayed = _best_displayed(scene.queue(is_buy=is_buy)) or price
         _check_stops(scene, what, trade=0, best=best(price, displayed), is_bid=is_buy)
     return quotes
+
+
+def _is_pair(level: object) -> bool:
+    return isinstance(level, tuple | list) and len(level) == 2
 
 
 def _fill_quantity(

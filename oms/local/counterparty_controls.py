@@ -32,13 +32,13 @@ BODIES: Final[dict[Control, type[msgspec.Struct]]] = {
     "counterparty-quote": bodies.CounterpartyQuoteRequest,
     "counterparty-withdraw": bodies.CounterpartyWithdrawRequest,
 }
-_CODES: Final = (
-    (InvalidArgument, "MALFORMED"),
-    (CommandRejected, "WRONG_STATE"),
-    (OutcomeUnknown, "OUTCOME_UNKNOWN"),
-    (VenueUnavailable, "UNAVAILABLE"),
-    (QuorateError, "CONTROL_FAILED"),
-)
+_CODES: Final[dict[type, str]] = {
+    InvalidArgument: "MALFORMED",
+    CommandRejected: "WRONG_STATE",
+    OutcomeUnknown: "OUTCOME_UNKNOWN",
+    VenueUnavailable: "UNAVAILABLE",
+    QuorateError: "CONTROL_FAILED",
+}
 
 
 class CounterpartyControls:
@@ -53,7 +53,7 @@ class CounterpartyControls:
             result = _act(counterparty_of(venue, self._tracker), body)
         except QuorateError as error:
             return Reply(
-                code=next(code for kind, code in _CODES if isinstance(error, kind)),
+                code=next(_CODES[kind] for kind in type(error).__mro__ if kind in _CODES),
                 detail=f"{error.what}: {error.why}; {error.do}",
                 reason=error.cause if isinstance(error, CounterpartyRejected) else "",
             )

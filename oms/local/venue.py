@@ -7,7 +7,6 @@ temporary venue leaves neither process nor file, even when its maker is killed (
 """
 
 import contextlib
-import functools
 import signal
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -76,6 +75,7 @@ class LocalVenue(VenueLayout):
         self.node_module = ""  # the module that nodes run; "": the product's
         self.enter: dict[str, list[str]] = {}  # by process: a command that runs the process' own
         self._requests: NodeRequests | None = None
+        self._counterparty: Counterparty | None = None
 
     @classmethod
     def format(cls, data_dir: Path | str, config: VenueConfig, **wanted: Unpack[Options]) -> Self:
@@ -244,12 +244,13 @@ class LocalVenue(VenueLayout):
 
         return Administrator(VenueHost(self))
 
-    @functools.cached_property
+    @property
     def counterparty(self) -> "Counterparty":
         """The `oms.counterparty.Counterparty` of a test venue, which decides how orders fill."""
         from oms.local.counterparty_host import counterparty_of  # noqa: PLC0415 - few need it
 
-        return counterparty_of(self)
+        self._counterparty = self._counterparty or counterparty_of(self)
+        return self._counterparty
 
     def reset(self) -> None:
         """Reset a test venue to its configuration, so that tests do not affect each other.

@@ -198,6 +198,7 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.GetTotals(),
         link.GetDigest(1),
         link.Submit(Login(ADMIN_SESSION, 6, 1)),
+        link.SubmitOrder(order(1), 0),
         link.CreateSnapshot(),
         link.TransferLeadership(),
         link.ReplaceNode(link.Replaced("n1", "n4", *[""] * 6)),
