@@ -1,6 +1,6 @@
 """Writes and reads the positions in which the trades that can be busted were booked."""
 
-from oms._core.image.reader cimport Reader, get_money
+from oms._core.image.reader cimport Reader, get, get_money
 from oms._core.image.writer cimport Writer, put
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State
@@ -36,5 +36,5 @@ cdef inline void read_positions_before(State* state, Reader* reader) noexcept no
     for match_id in range(first_trade(state), state.numbers.match_id + 1):
         before = before_trade(state, match_id)
         for which in range(2 if before != NULL else 0):
-            before[which].qty = get_money(reader)
+            before[which].qty = <int64_t>get(reader)
             before[which].cost = get_money(reader)

@@ -366,3 +366,10 @@ def test_one_order_is_canceled_by_its_id(both):
         assert [(one.order_id, one.session_id) for one in canceled] == [(order_id, TRADER)]
     assert both.act(ADMIN, ac.AdminCancelOrder(*FREE, own)).reason == R.ORDER_NOT_CANCELABLE
     assert len(both.engines[0].session_orders(TRADER)) == 1
+
+
+def test_an_administrators_own_session_cannot_send_an_act(both):
+    both.sent[ADMIN] = 0
+    both.apply(c.Login(ADMIN, 1, 9))
+    assert both.act(ADMIN, deposit(5), by=ADMIN).reason == R.NOT_ENTITLED
+    assert both.cash == 0

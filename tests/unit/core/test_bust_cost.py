@@ -4,6 +4,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from oms._core import Engine
 from oms.bounds import BUST_REPLAY_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
@@ -76,3 +77,17 @@ def test_a_trade_that_too_many_have_followed_is_reversed_by_an_opposite_trade():
         venue.trade(BUYER, SELLER, True, 1, price * TICK)
     venue.bust(1)
     assert venue.books()[0] == (BUST_REPLAY_MAX + 1, (BUST_REPLAY_MAX + 1) * 100 * TICK, 20 * TICK)
+
+
+def test_a_snapshot_keeps_the_largest_position_before_a_trade():
+    """In a self-trade, the account briefly has more shares than any deposit can give it."""
+    venue = FlatVenue()
+    venue.apply(venue.new(BUYER, 5, TICK))
+    venue.seq[ADMIN] += 1
+    events = venue.apply(ac.DepositShares(ADMIN, 1, venue.seq[ADMIN], NEVER, BUYER, 1, NEVER))
+    assert events[-1].kind == EventKind.ADMIN_APPLIED
+    events = venue.apply(replace(venue.new(BUYER, 5, TICK), side=Side.SELL))
+    assert EventKind.TRADE in [event.kind for event in events]
+    restored = Engine()
+    restored.restore(venue.engine.snapshot())
+    assert restored.state_digest() == venue.engine.state_digest()
