@@ -2,13 +2,16 @@
 
 Called by `process.py`, which uses `LoggedConnection` only if the log is on. It sits next to the
 socket, so it sees what injected faults have made of a message. Promises: a message is in the file
-before the client can receive it or its answer; a line that cannot be written stops nothing.
+before the client can receive it or its answer, and the reason for a close before the client can
+notice it; a line that cannot be written stops nothing.
 """
 
 import asyncio
 import os
 import re
 import time
+from collections.abc import Callable
+from functools import partial
 from itertools import pairwise
 from pathlib import Path
 from typing import Final, cast
@@ -111,6 +114,7 @@ class _TappedTransport:
     def __init__(self, transport: asyncio.Transport, tap: Tap) -> None:
         self._transport = transport
         self._tap = tap
+        self.end: Callable[[], None] | None = None  # It writes the line of a close that has begun.
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._transport, name)
@@ -118,7 +122,17 @@ class _TappedTransport:
     def write(self, data: bytes) -> None:
         if not self._transport.is_closing():
             self._tap.sent(data)
+        self.write_end()
         self._transport.write(data)
+
+    def close(self) -> None:
+        self.write_end()  # TLS tells the client at once, not in the next turn of the loop.
+        self._transport.close()
+
+    def write_end(self) -> None:
+        end, self.end = self.end, None
+        if end is not None:
+            end()
 
 
 class LoggedConnection(Connection):
@@ -131,8 +145,8 @@ class LoggedConnection(Connection):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         host, port, *_ = transport.get_extra_info("peername") or ("?", 0)
         self._tap = Tap(self._wire_log, f"[{host}]:{port}" if ":" in host else f"{host}:{port}")
-        tapped = _TappedTransport(cast("asyncio.Transport", transport), self._tap)
-        super().connection_made(cast("asyncio.Transport", tapped))
+        self._tapped = _TappedTransport(cast("asyncio.Transport", transport), self._tap)
+        super().connection_made(cast("asyncio.Transport", self._tapped))
 
     def buffer_updated(self, nbytes: int) -> None:
         self._tap.received(bytes(self._read_buffer[:nbytes]))
@@ -144,5 +158,6 @@ class LoggedConnection(Connection):
 
     def _close(self, action: Close) -> None:
         is_by_venue = self._transport is not None
-        super()._close(action)  # The socket is closed in the next turn of the loop.
-        self._tap.ended(action.reason, is_by_venue=is_by_venue)
+        self._tapped.end = partial(self._tap.ended, action.reason, is_by_venue=is_by_venue)
+        super()._close(action)
+        self._tapped.write_end()  # The client has gone already, or a fault delays the close.

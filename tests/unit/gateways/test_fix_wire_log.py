@@ -4,6 +4,7 @@ import functools
 import io
 import json
 import random
+from unittest import mock
 
 import pytest
 
@@ -178,5 +179,23 @@ def test_a_gateway_logs_both_directions_and_why_it_refused_a_logon(path):
         assert entries[5].message().fields == [
             (int(tag), value.decode()) for tag, value in right.fields[1]
         ]
+
+    play(scenario, FIX)
+
+
+def test_a_refusal_is_logged_before_the_transport_is_closed(path):
+    """A TLS transport tells the client about a close at once."""
+
+    async def scenario(served):
+        connection = LoggedConnection(served.listener, wire_log=WireLog(path, served.listener.log))
+        transport, at_close = mock.Mock(), []
+        transport.get_extra_info.return_value = ("127.0.0.1", 1)
+        transport.close = lambda: at_close.extend(one.event for one in read_entries([path]))
+        connection.connection_made(transport)
+        first = message(b"0")
+        served.listener.read_buffer[: len(first)] = first
+        connection.buffer_updated(len(first))
+        connection.connection_lost(None)
+        assert at_close == [one.event for one in read_entries([path])] == ["in", "refused"]
 
     play(scenario, FIX)
