@@ -18,6 +18,7 @@ class GatewayKind(NamedTuple):
     is_in_new_venues: bool  # whether `oms up` makes one
     extra: str = ""  # the extra of this package that it needs
     needs: Mapping[str, tuple[int, int]] = {}  # the extra's packages with their lowest versions
+    ports: int = 1  # how many consecutive ports it listens on
 
 
 KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for it
@@ -73,6 +74,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
         log_on="use a user name and its password",
         protocol=Protocol.OUCH,
         is_in_new_venues=False,
+        ports=2,  # ZeroMQ has the second port.
     ),
     "fix-md": GatewayKind(
         letter="m",

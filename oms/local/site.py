@@ -234,7 +234,7 @@ def check_places(
                 f"the name {name} is used twice", "give each process a unique name", what
             )
     spans = [(node.node_id, node.host, node.port, PORTS_OF_NODE) for node in nodes]
-    spans += [(one.name, one.host, one.port, 1) for one in gateways]
+    spans += [(one.name, one.host, one.port, KINDS[one.protocol].ports) for one in gateways]
     taken: dict[tuple[str, int], str] = {}
     for name, host, first, count in spans:
         number = _address_of(host, what)

@@ -70,6 +70,8 @@ def test_addresses_are_as_they_were_said(site: Path) -> None:
         (("n1=10.0.0.1", "n2=10.0.0.1"), (), "n1 and n2 would both listen on"),
         (("n1=10.0.0.1", "n2=10.0.0.1:7005"), (), "n1 and n2 would both listen on"),
         (("n1=10.0.0.1",), ("g1=10.0.0.1:7003",), "n1 and g1 would both listen on"),
+        (("n1=10.0.0.1",), ("i1=10.0.0.2:8000", "g1=10.0.0.2:8001"), "i1 and g1 would both listen"),
+        (("n1=10.0.0.1",), ("i1=10.0.0.2:65535",), "i1 needs 2 ports"),
         (("n1=10.0.0.1", "n2=127.0.0.1"), (), "some nodes have a loopback address"),
         (("n1=0.0.0.0",), (), "is a wildcard address"),
         (("n1=no.such.machine.invalid",), (), "cannot resolve no.such"),
