@@ -54,6 +54,9 @@ class Host(Protocol):
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         """Inject the fault that rejects the next cancel or replace of an order."""
 
+    def drop_cancel_rejections(self, order_ids: list[int]) -> None:
+        """Remove the faults that wait for the cancel of the order that has had these IDs."""
+
     def monotonic_ns(self) -> int:
         """Read the clock."""
 

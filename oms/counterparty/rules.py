@@ -96,6 +96,8 @@ class RuleRunner:
                 progress.last_cause = error.why
                 self._report(order.state.order_id, error)
         if order.state.is_over:
+            if rule.reject_cancel:  # Otherwise unused rejections would fill the queue of faults.
+                actions.host.drop_cancel_rejections(order.order_ids)
             self._active.remove(progress)
         return None
 

@@ -4,11 +4,12 @@
 outcome in the log. An order whose cancel or replace is rejected stays open in every protocol.
 """
 
+from collections.abc import Collection
 from typing import Final
 
 from msgspec.structs import replace
 
-from oms.faults.kinds import Target
+from oms.faults.kinds import Target, Wish
 from oms.messages.commands import CancelOrder, Named, NewLink, NewOrder, OrderCommand, ReplaceOrder
 from oms.messages.enums import Policy
 
@@ -66,3 +67,8 @@ class OrderNames:
         if isinstance(command, ReplaceOrder):
             return command.orig_user_ref_num in self._numbers
         return isinstance(command, CancelOrder) and command.user_ref_num in self._numbers
+
+
+def rejects_cancel_of(wish: Wish, order_ids: Collection[int]) -> bool:
+    """Whether a fault waits for the cancel of the order that has had these IDs."""
+    return wish.of == "cancel" and wish.order is not None and wish.order.order_id in order_ids

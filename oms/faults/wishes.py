@@ -122,13 +122,20 @@ class Wishes:
 
     def add(self, wish: Wish) -> None:
         """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""
-        if len(self.queue) >= WAITING_MAX:  # Some may have happened at other gateways.
+        # Some may have happened at other gateways, or were dropped because their order ended.
+        if wish.order is not None or len(self.queue) >= WAITING_MAX:
             self.queue = [one for one in self.queue if self._ledger.has(one.wish)]
         if sum(one.wish.user == wish.user for one in self.queue) >= WAITING_MAX:
             text = f"{WAITING_MAX:,} faults already wait for {wish.user}; cancel them with none"
             raise InvalidWish("fault", text, is_temporary=True)
         order = None if wish.order is None else refusals.OrderNames(wish.order)
         self.queue.append(_Waiting(wish, order))
+
+    def drop_cancel_rejections(self, order_ids: Collection[int]) -> None:
+        """Remove the faults that wait for the cancel of the order that has had these IDs."""
+        for one in self.queue[:]:
+            if refusals.rejects_cancel_of(one.wish, order_ids):
+                self._remove(one)
 
     def cancel_all(self) -> None:
         self.queue.clear()

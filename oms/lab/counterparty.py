@@ -18,6 +18,7 @@ from oms.counterparty.results import READ
 from oms.counterparty.rules import RuleRunner
 from oms.errors import CommandRejected, QuorateError
 from oms.faults.kinds import Target
+from oms.faults.wishes import Wishes
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
 from oms.standing_rules import CounterpartyRule
@@ -31,7 +32,11 @@ class Provoke(Protocol):
 
 
 def counterparty_of(
-    venue: Venue, host: MarketHost, provoke: Provoke, rules: Sequence[CounterpartyRule]
+    venue: Venue,
+    host: MarketHost,
+    provoke: Provoke,
+    wishes: Wishes,
+    rules: Sequence[CounterpartyRule],
 ) -> Counterparty:
     """Return the market's counterparty, and start its rules. Raises: CommandRejected."""
     if venue.tape is not None:
@@ -41,7 +46,7 @@ def counterparty_of(
             do="use a Market that was created from a configuration",
             read=READ,
         )
-    actions = Actions(LabHost(venue, host, provoke))
+    actions = Actions(LabHost(venue, host, provoke, wishes))
     if rules:
         venue.after_events = RuleTimer(venue, actions, rules).wake
         venue.after_events()
@@ -51,10 +56,11 @@ def counterparty_of(
 class LabHost:
     """The `oms.counterparty.actions.Host` of a market."""
 
-    def __init__(self, venue: Venue, host: MarketHost, provoke: Provoke) -> None:
+    def __init__(self, venue: Venue, host: MarketHost, provoke: Provoke, wishes: Wishes) -> None:
         self._venue = venue
         self._host = host
         self._provoke = provoke
+        self._wishes = wishes
 
     @property
     def asks(self) -> Asks:
@@ -68,6 +74,9 @@ class LabHost:
 
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._provoke(user, "refuse", reason=reason, of=of, order=order)
+
+    def drop_cancel_rejections(self, order_ids: list[int]) -> None:
+        self._wishes.drop_cancel_rejections(order_ids)
 
     def monotonic_ns(self) -> int:
         return self._venue.now_ns

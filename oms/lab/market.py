@@ -108,7 +108,8 @@ class Market:
     def _new_counterparty(self) -> "Counterparty":
         from oms.lab.counterparty import counterparty_of  # noqa: PLC0415 - few callers need it
 
-        return counterparty_of(self._venue, self._host, self.provoke, self.config.counterparty)
+        rules = self.config.counterparty
+        return counterparty_of(self._venue, self._host, self.provoke, self._wishes, rules)
 
     @property
     def _seen_venue(self) -> Venue:
@@ -238,7 +239,11 @@ class Market:
         return told.does
 
     def waiting_faults(self) -> list[str]:
-        """Return a description of each injected fault that has not happened yet, oldest first."""
+        """List the injected faults that have not happened yet.
+
+        Returns:
+            A description of each fault, oldest first.
+        """
         return [f"{one.wish.user}: {describe(one.wish)}" for one in self._wishes.queue]
 
     @property

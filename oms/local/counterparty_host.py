@@ -21,7 +21,9 @@ from oms.counterparty.interface import Counterparty
 from oms.counterparty.results import READ
 from oms.counterparty.tracker import Tracker
 from oms.errors import CommandRejected, VenueUnavailable
+from oms.fault_files import FaultFiles
 from oms.faults.kinds import Target
+from oms.faults.refusals import rejects_cancel_of
 from oms.local import control_on_demand
 from oms.local.venue_host import check_majority
 from oms.messages import link
@@ -78,6 +80,12 @@ class CounterpartyHost:
 
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._venue.provoke(user, "refuse", reason=reason, of=of, order=order)
+
+    def drop_cancel_rejections(self, order_ids: list[int]) -> None:
+        files = FaultFiles(self._venue.folder.run)
+        for filed in files.waiting():
+            if rejects_cancel_of(filed.wish, order_ids):
+                files.remove(filed.wish)
 
     def monotonic_ns(self) -> int:
         return time.monotonic_ns()

@@ -88,6 +88,29 @@ def test_a_rule_rejects_the_first_cancel():
         assert sent.state.name == state
 
 
+def test_the_cancel_rejection_of_a_rule_ends_with_its_order(monkeypatch):
+    monkeypatch.setattr("oms.faults.wishes.WAITING_MAX", 3)
+    desk = with_rules({"user": "ANN", "reject_cancel": "ORDER_NOT_CANCELABLE"})
+    desk.enter("BUY", 10, "40.00")
+    for _ in range(3):
+        for end in ("fill", "cancel"):
+            order = desk.enter("BUY", 10, "50.00")
+            desk.market.sleep(0.01)
+            assert len(desk.market.waiting_faults()) == 2
+            getattr(order, end)()
+            desk.market.sleep(0.01)
+            assert len(desk.market.waiting_faults()) == 1
+
+
+def test_an_unused_rejection_that_a_test_requested_stays_listed():
+    desk = with_rules({"user": "ANN"})
+    order = desk.enter("BUY", 10, "50.00")
+    order.reject_cancel()
+    order.fill()
+    desk.market.sleep(0.01)
+    assert len(desk.market.waiting_faults()) == 1
+
+
 def test_a_step_waits_until_it_is_possible(caplog):
     caplog.set_level("INFO", "oms.counterparty")
     desk = with_rules({"user": "ANN", "fills": ["rest"]})
