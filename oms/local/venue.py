@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, Unpack
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
-from oms.config import VenueConfig
+from oms.config import RobotsConfig, VenueConfig, load
 from oms.errors import VenueUnavailable
 from oms.faults.kinds import Target, Wish
 from oms.local import history_on_demand, listening, provoke, reset_mark
@@ -305,7 +305,11 @@ class LocalVenue(VenueLayout):
         return provoke.provoke(self.folder, Wish(user, fault, ms, reason, of=of, order=order), at)
 
     def waiting_faults(self) -> list[str]:
-        """Return a description of each injected fault that has not happened yet, oldest first."""
+        """List the injected faults that have not happened yet.
+
+        Returns:
+            A description of each fault, oldest first.
+        """
         return provoke.waiting(self.folder)
 
     def close(self) -> None:
@@ -465,9 +469,10 @@ class LocalVenue(VenueLayout):
         return Program(name, module, settings, enter=tuple(self.enter.get(name, ())))
 
     def _wait_market(self, deadline: float) -> None:
-        """Wait until robots quote both sides of all trading instruments. Raises: VenueError."""
-        quoted: set[int] = set()
-        while not self._is_all_quoted(quoted):
+        """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
+        theirs = load(self.settings_of(ROBOTS), RobotsConfig).instruments
+        unquoted = {one.symbol for one in theirs}
+        while not self._is_all_quoted(unquoted):
             self._check_alive(
                 deadline,
                 "the simulated traders did not quote every instrument in time",
@@ -475,17 +480,19 @@ class LocalVenue(VenueLayout):
             )
             time.sleep(POLL_S)
 
-    def _is_all_quoted(self, quoted: set[int]) -> bool:
-        """Adds to `quoted` the instruments that have both sides. A busy node is no answer yet."""
+    def _is_all_quoted(self, unquoted: set[str]) -> bool:
+        """Removes from `unquoted` the symbols that have both sides. A busy node means False."""
         asks, leader = self.requests(), self.leader() or self.nodes[0].node_id
         try:
             found = asks.ask(leader, GetDirectory(), Directory, STATUS_TIMEOUT_S).instruments
-            wanted = {one.instrument_id for one in found if one.phase == Phase.CONTINUOUS}
-            for number in wanted - quoted:
-                book = asks.ask(leader, GetBook(number, 9), BookView, STATUS_TIMEOUT_S)
+            for one in found:
+                symbol = one.symbol.strip("\0 ")
+                if one.phase != Phase.CONTINUOUS or symbol not in unquoted:
+                    continue
+                book = asks.ask(leader, GetBook(one.instrument_id, 9), BookView, STATUS_TIMEOUT_S)
                 if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
                     return False
-                quoted.add(number)
+                unquoted.remove(symbol)
         except (NoAnswer, RequestRefused):
             return False
         return True

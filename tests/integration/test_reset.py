@@ -3,9 +3,13 @@
 import json
 import urllib.request
 
+import msgspec
 import pytest
 
+from oms.admin.samples import demo_config
 from oms.client import orders as o
+from oms.local import LocalVenue
+from oms.messages.enums import Phase
 from tests.support.fix_client import FixClient
 from tests.support.shared_venue import PASSWORDS, PRICES
 
@@ -65,3 +69,16 @@ def test_names_and_prices_are_free_and_no_session_ends(venue, venue_client, venu
     for client in clients:
         assert not any(isinstance(event, o.Disconnected) for event in client.events(timeout=0))
     engine.close()
+
+
+@pytest.mark.before_merge
+def test_simulated_traders_are_not_expected_to_quote_an_instrument_that_was_added():
+    config = msgspec.structs.replace(demo_config(1), robots=200, test_venue=True)
+    with LocalVenue.temporary(config, nodes=1) as own:
+        own.administrator.add_instrument("LATER")
+        own.administrator.set_phase("LATER", "CONTINUOUS")
+        own.reset()
+        own.stop()
+        own.start()
+        added = own.administrator.directory().instruments[-1]
+        assert (added.symbol, added.phase) == ("LATER", Phase.CONTINUOUS)

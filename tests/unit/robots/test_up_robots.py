@@ -11,9 +11,10 @@ from oms.admin.requests import NoAnswer, RequestRefused
 from oms.admin.samples import MAKERS, TAKERS
 from oms.cli import up_robots
 from oms.client.aio import AsyncClient
-from oms.config import SettingsError
+from oms.config import RobotsConfig, SettingsError
 from oms.lab import Market
 from oms.lab.administrator import InMemory
+from oms.local.folder import to_toml
 from oms.local.venue import START_TIMEOUT_S, LocalVenue
 from oms.messages.link import GetBook
 from oms.robots.crowd import Crowd
@@ -49,7 +50,7 @@ def test_robots_wait_for_their_login_as_long_as_a_venue_may_take_to_start(monkey
 
 @pytest.mark.parametrize("error", [NoAnswer, RequestRefused])
 @pytest.mark.parametrize("failing", [0, 1, 8])
-def test_a_start_asks_a_busy_node_again_about_the_robots_market(error, failing):
+def test_a_start_asks_a_busy_node_again_about_the_robots_market(error, failing, tmp_path):
     """The first question is for the directory, the others for the eight books."""
     market = Market(robots=1_000)
     node, asked = InMemory(market._venue), []
@@ -60,7 +61,10 @@ def test_a_start_asks_a_busy_node_again_about_the_robots_market(error, failing):
             raise error("busy")
         return node.ask(*question)
 
-    venue = mock.Mock(nodes=[])
+    settings = tmp_path / "robots.toml"
+    known = RobotsConfig(1, 1, market.config.instruments, market.config.users)
+    settings.write_text(to_toml(known), encoding="utf-8")
+    venue = mock.Mock(nodes=[], settings_of=lambda _: settings)
     venue.requests().ask = ask
     venue._is_all_quoted = partial(LocalVenue._is_all_quoted, venue)
     venue._check_alive.side_effect = lambda *_, **__: market.sleep(0.05)
