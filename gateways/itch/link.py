@@ -31,6 +31,9 @@ class PublisherLink(VenueLink):
         if self._is_known:
             super().directory_changed(directory)
 
+    def _tell_blocked(self, *, is_blocked: bool) -> None:
+        """Clients send no commands, so their sockets are read even while the leader takes none."""
+
     def take_events(self, data: bytes) -> None:
         """Take the next events; none, if only the end of an entry may have become known."""
         if self.events.directory is not None:

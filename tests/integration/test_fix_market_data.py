@@ -3,6 +3,7 @@
 import contextlib
 import re
 import socket
+import time
 from decimal import Decimal
 
 import psutil
@@ -130,6 +131,23 @@ def test_a_subscription_continues_through_a_halt_a_new_day_and_a_new_instrument(
 
 
 @pytest.mark.before_merge
+def test_a_subscription_outlasts_the_loss_of_all_nodes(venue, venue_client, subscriber):
+    reader = subscriber("GUEST")
+    reader.subscribe("before", "FIG")
+    reader.round_trip()
+    for node in venue.nodes:
+        venue.kill(node.node_id)
+    time.sleep(3)  # The gateway gives up the leader meanwhile.
+    count = len(reader.heard)
+    reader.subscribe("during", "FIG")
+    reader.round_trip()
+    assert [dict(parse(one))[b"35"] for one in reader.heard[count:]] == [b"W", b"f"]
+    venue.start()
+    venue_client().enter("FIG", "BUY", 10, "10.00").outcome(timeout=60)
+    count = len(reader.heard)
+    reader.read_until(lambda: sum(b"\x0135=X\x01" in one for one in reader.heard[count:]) == 2)
+
+
 def test_a_changed_password_ends_only_the_sessions_of_its_user(venue, subscriber, new_user):
     user = new_user().user
     revoked, other = subscriber(user), subscriber()
