@@ -79,7 +79,7 @@ def test_fee_schedules_are_changed_and_given(venue):
     assert account["fee_schedule"] == 2
     assert "UNKNOWN_ID" in refused(venue, "fees", "give", "S", "9")
     change = ("fees", "set", "1", "--to", "FEES", "--taker")
-    assert "BAD_VALUE" in refused(venue, *change, "1001")
+    assert "must be at most 1000 basis points" in refused(venue, *change, "1001")
     assert "not a decimal number" in refused(venue, *change, "x")
 
 

@@ -34,7 +34,8 @@ def test_the_reports_agree_after_a_reset_has_undone_a_split_and_decimal_places(v
     with Client.connect(venue.gateway_addresses, added.user, added.password) as client:
         client.enter("ALDER", "SELL", 2, "108").outcome(timeout=10)
         client.enter("ALDER", "BUY", 3, "108").outcome(timeout=10)
-    admin.set_phase("all", "HALTED")
+    for symbol in ("ALDER", "ELM"):  # A reset would not reopen instruments that other tests added.
+        admin.set_phase(symbol, "HALTED")
     admin.split("ALDER", "3:2")
     admin.set_decimals("ELM", 1)
     admin.reset()

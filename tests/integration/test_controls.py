@@ -272,6 +272,7 @@ def test_the_fixture_cancels_a_fault_that_was_injected_by_rest(root, guest, requ
 
 @pytest.mark.before_merge
 @pytest.mark.skipif(SCHEMATHESIS is None, reason="schemathesis is not installed")
+@pytest.mark.timeout(480)  # Schemathesis generates requests for every route under /v1/test.
 def test_every_answer_of_a_test_venue_is_documented(root, tmp_path):
     host, port = root.address
     run = subprocess.run(
