@@ -87,7 +87,7 @@ def test_it_tells_what_the_client_heard(venue, new_user, capsys):
         ["1", "Logon:"], ["2", "NewOrderSingle:"], ["3", "NewOrderSingle:"],
         ["4", "OrderCancelReplaceRequest:"], ["5", "OrderCancelRequest:"],
         ["6", "OrderMassStatusRequest:"], ["7", "TestRequest:"], ["8", "NewOrderSingle"],
-        ["9", "V"], ["10", "OrderMassCancelRequest:"],
+        ["9", "MarketDataRequest"], ["10", "OrderMassCancelRequest:"],
     ]  # fmt: skip
     assert "\x1b" not in "".join(lines)
     assert lines[2].endswith(f"448 PartyID={'A' * 70}, 447 PartyIDSource=D, 452 PartyRole=12")
