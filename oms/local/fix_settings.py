@@ -15,7 +15,7 @@ from oms.errors import InvalidConfiguration
 from oms.fix_file import has_wire_log, read_fix_settings
 from oms.local.fix_trust import CERTIFICATE, write_trust
 from oms.local.fix_xml import write_dictionaries
-from oms.local.folder import settings_in_force
+from oms.local.folder import open_folder, settings_in_force
 from oms.local.gateway_kinds import KINDS
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.venue import LocalVenue
@@ -208,6 +208,7 @@ def fix_login(
 
 def _start_market_data_gateway(venue: LocalVenue) -> None:
     """Add the gateway unless the venue has one. It uses the sessions of the gateway for orders."""
+    venue.folder.venue = open_folder(venue.folder.path).venue  # `oms gateway add` may have run.
     if not venue.addresses_of(_MARKET_DATA):
         gateway = next_gateway(venue.folder, _MARKET_DATA)
         add_gateway(venue.folder, gateway, venue.nodes)

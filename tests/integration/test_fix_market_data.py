@@ -10,8 +10,9 @@ import psutil
 import pytest
 
 from oms import bounds
+from oms.cli.gateway_add import add
 from oms.gateways.revocation import REVOKED
-from oms.local.folder import load_gateway
+from oms.local.folder import load_gateway, open_folder
 from oms.wire.fix import parse
 from tests.support.days import roll
 from tests.support.fix_books import FixBooks, book_request, fields_of
@@ -73,6 +74,14 @@ def subscriber(venue_fix):
             return stack.enter_context(contextlib.closing(Subscriber(login)))
 
         yield make
+
+
+def test_the_fixture_keeps_a_gateway_that_a_command_has_added(venue, venue_fix):
+    with more_gateways(venue, "itch", 0):
+        add(venue.folder.path, "itch", None)
+        added = open_folder(venue.folder.path).venue.gateways[-1]
+        venue_fix(market_data=True)
+        assert added in open_folder(venue.folder.path).venue.gateways
 
 
 def test_a_test_gets_market_data_beside_its_order_session(venue, venue_fix, subscriber, new_user):
