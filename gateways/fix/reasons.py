@@ -39,14 +39,21 @@ _FILE: Final = resources.files(__package__).joinpath("reasons.toml")
 _CODES: Final = msgspec.convert(tomllib.loads(_FILE.read_text(encoding="utf-8")), _Codes)
 
 
-def text_of_change(wording: Wording, code: int, *, lives_as: bytes, is_unnamed: bool) -> bytes:
-    """FIX 58 of a refused replace or cancel. `lives_as`: the ClOrdID of an order that is live."""
+def text_of_change(
+    wording: Wording, code: int, *, lives_as: bytes, is_unnamed: bool, asked_as: bytes
+) -> bytes:
+    """FIX 58 of a refused replace or cancel.
+
+    `lives_as` is the ClOrdID of the order if it is open, and `asked_as` is the OrigClOrdID.
+    """
     reason = reason_of(code)
     words = wording.rejected_changes.get(reason.name)
     if is_unnamed:
         words = wording.ouch_order
     if lives_as and reason == _R.ORDER_NOT_CANCELABLE:
         words = wording.other_cl_ord_id.format(cl_ord_id=lives_as.decode("latin-1"))
+        if asked_as == lives_as and wording.still_open:
+            words = wording.still_open
     return text_of(wording, code) if words is None else f"{reason.name}: {words}".encode()
 
 

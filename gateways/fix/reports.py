@@ -159,11 +159,13 @@ class Reporter:
         scales = self._names.scales.get(instrument_id)
         text = noted_text(echo_of(data, offset), reason)
         text = text or measured_text(wording, data, offset, scales)
+        asked_as = called_as(data, offset) or meant.client_order_id
         text = text or text_of_change(
             wording,
             reason,
             lives_as=meant.client_order_id if meant.ord_status in _LIVE else b"",
             is_unnamed=meant.client_order_id.startswith(UNNAMED),
+            asked_as=asked_as,
         )
         is_known = meant.ord_status != OrdStatus.REJECTED
         code = cxl_rej_reason(reason, is_known=is_known, is_42=self._is_42)
@@ -171,7 +173,7 @@ class Reporter:
         return b"9", [
             (b"37", b"%d" % order_id if order_id else NOTHING_KNOWN),
             (b"11", own.client_order_id),
-            (b"41", called_as(data, offset) or meant.client_order_id),
+            (b"41", asked_as),
             *([(b"66", list_id)] if list_id else []),
             (b"39", bytes((meant.ord_status,))),
             (b"434", b"2" if is_replace else b"1"),

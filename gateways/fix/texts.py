@@ -24,7 +24,9 @@ CURRENT: Final = Wording(
             "OrdType (40) and TimeInForce (59) are incompatible, or not allowed in this trading"
             " phase"
         ),
-        "BAD_QUANTITY": "a quantity is zero, not a multiple of the lot size, or above {qty}",
+        "BAD_QUANTITY": (
+            "a quantity is zero, negative, not a multiple of the lot size, or above {qty}"
+        ),
         "QUANTITY_ABOVE_MAX": "OrderQty (38) exceeds the account's limit",
         "BAD_PRICE": "Price (44) is missing, not a multiple of the tick size, or above {price}",
         "PRICE_COLLAR": "Price (44) is outside the price collar",
@@ -66,6 +68,7 @@ CURRENT: Final = Wording(
         "OrderID (37) belongs to an OUCH order, which FIX can cancel only with a mass cancel (q)"
     ),
     other_cl_ord_id="the order is open, but its current ClOrdID is {cl_ord_id}",
+    still_open="the order is open, but the venue rejected this request",
     canceled=cancel_texts(
         CLOSED="the trading day has ended",
         TIMEOUT="the order has expired",

@@ -81,7 +81,8 @@ def test_a_fix_order_is_filled_replaced_busted_and_canceled(fix, venue_counterpa
     assert report(fix, 11, 14, 151) == ["A2", "50", "130"]
     order.reject_cancel()
     cancel(fix, b"A3", b"A2")
-    assert report(fix, 35, 102, 434) == ["9", "0", "1"]
+    text = "ORDER_NOT_CANCELABLE: the order is open, but the venue rejected this request"
+    assert report(fix, 35, 102, 434, 58) == ["9", "0", "1", text]
     order.cancel()
     assert report(fix, 150, 11, 14) == ["4", "A2", "50"]
 

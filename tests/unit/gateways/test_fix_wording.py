@@ -109,8 +109,12 @@ def texts_of(wording: Wording) -> dict[str, list[str]]:
             f"{measured.code}: {measured.text}".encode(),
             reasons.text_of(wording, reason),
             reasons.text_of(wording, reason, (4, 0)),
-            reasons.text_of_change(wording, reason, lives_as=b"", is_unnamed=False),
-            reasons.text_of_change(wording, reason, lives_as=b"A-1", is_unnamed=False),
+            *(
+                reasons.text_of_change(
+                    wording, reason, lives_as=lives_as, is_unnamed=False, asked_as=asked_as
+                )
+                for lives_as, asked_as in ((b"", b"A-0"), (b"A-1", b"A-0"), (b"A-1", b"A-1"))
+            ),
         ]
         found[reason.name] = [text.decode() for text in dict.fromkeys(texts)]
     found["canceled"] = [text.decode() for _, text in sorted(wording.canceled.items())]
