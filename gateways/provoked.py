@@ -116,6 +116,7 @@ class Outlet(Way):
         self._behind: deque[bytes] = deque()
         self._behind_bytes = 0
         self._is_over = False
+        self.is_closed_by_fault = False
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._transport, name)
@@ -154,7 +155,7 @@ class Outlet(Way):
             self._transport.write(passed.now)
         self._delayed += passed.then
         if passed.ends:
-            self._is_over = True
+            self._is_over = self.is_closed_by_fault = True
             self._transport.close()
         elif passed.wait_ms:
             if self._timer is not None:
