@@ -51,7 +51,7 @@ def book(
     venue, picture = LocalVenue.open(data), _as_json if as_json else _ladder
     publishers = venue.addresses_of("itch")
     if not publishers:
-        why = "the venue has no market data gateway"
+        why = "the venue has no ITCH gateway"
         raise _no_books(
             why, f"add one with `oms gateway add --protocol itch --data {shlex.quote(str(data))}`"
         )
@@ -79,7 +79,7 @@ def book(
                         pass
     except ClientError as error:
         raise _no_books(
-            str(error), "check with `oms status` that a market data gateway is running"
+            str(error), "check with `oms status` that an ITCH gateway is running"
         ) from error
 
 
@@ -105,7 +105,8 @@ def _ladder(book: Book, levels: int, scale: int) -> str:
         seconds, rest = divmod(time_ns, NS_PER_S)
         at = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}.{rest // 10**6:03}"
         what = f"{quantity_text(qty, scale)} at {price_text(price, scale)}"
-        lines.append(f"{at}  {side.decode() or 'AUCTION':<4}  {what}")
+        kind = "BUST" if qty < 0 else side.decode() or "AUCTION"
+        lines.append(f"{at}  {kind:<4}  {what}")
     return "\n".join(lines)
 
 
