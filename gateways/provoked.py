@@ -53,9 +53,9 @@ class Provoked(Wishes):
             self._log.warning("nothing_provoked", reason=str(error))
 
     def _resume(self) -> None:
-        """Queue the faults that were waiting when this gateway last stopped."""
+        """Queue the faults that already wait for this gateway."""
         for filed in self._files.waiting():
-            if self._name in filed.gateways:
+            if self._name in filed.gateways or self._protocol in filed.protocols:
                 self.add(read_wish(filed.wish, self._protocol, [filed.wish.reason.upper()]))
 
     async def _serve_test(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -17,11 +17,15 @@ from oms.faults.wishes import Ledger
 
 
 class Filed(msgspec.Struct, frozen=True):
-    """A waiting fault, the gateways at which it waits, and the description of its effect."""
+    """A waiting fault, the gateways at which it waits, and the description of its effect.
+
+    The fault also waits at each gateway of `protocols` that starts later.
+    """
 
     wish: Wish
     gateways: list[str]
     effect: str
+    protocols: tuple[str, ...] = ()
 
 
 class FaultFiles(Ledger):
@@ -30,12 +34,14 @@ class FaultFiles(Ledger):
     def __init__(self, run: Path) -> None:
         self._folder = run / "faults"
 
-    def add(self, wish: Wish, gateways: list[str], effect: str) -> Wish:
+    def add(
+        self, wish: Wish, gateways: list[str], effect: str, protocols: tuple[str, ...] = ()
+    ) -> Wish:
         """Record a fault, and return it with its ticket."""
         wish = msgspec.structs.replace(wish, ticket=f"{time.time_ns()}-{os.getpid()}")
         self._folder.mkdir(exist_ok=True)
         draft = self._folder / f"{wish.ticket}.new"
-        draft.write_bytes(msgspec.json.encode(Filed(wish, gateways, effect)))
+        draft.write_bytes(msgspec.json.encode(Filed(wish, gateways, effect, protocols)))
         draft.rename(self._path(wish))
         return wish
 
@@ -57,6 +63,10 @@ class FaultFiles(Ledger):
         except FileNotFoundError:
             return False
         return True
+
+    def rule_mark(self, order_id: int) -> Path:
+        """The file that exists once a standing rule has injected its fault for an open order."""
+        return self._folder / f"order-{order_id}.rule"
 
     def _path(self, wish: Wish) -> Path:
         return self._folder / f"{Path(wish.ticket).name}.json"

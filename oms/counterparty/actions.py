@@ -54,6 +54,12 @@ class Host(Protocol):
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         """Inject the fault that rejects the next cancel or replace of an order."""
 
+    def has_rule_rejection(self, order_ids: list[int]) -> bool:
+        """Whether a standing rule has injected its fault for the order that has had these IDs."""
+
+    def note_rule_rejection(self, order_id: int) -> None:
+        """Record that a standing rule has injected its fault for an order."""
+
     def drop_cancel_rejections(self, order_ids: list[int]) -> None:
         """Remove the faults that wait for the cancel of the order that has had these IDs."""
 

@@ -8,7 +8,7 @@ rejected is tried again after the next change in its instrument or by an adminis
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Literal
+from typing import Final, Literal
 
 from oms.counterparty import amounts
 from oms.counterparty.actions import Actions
@@ -17,6 +17,8 @@ from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.messages.enums import Side
 from oms.messages.views import Directory, InstrumentView
 from oms.standing_rules import REST, CounterpartyRule
+
+RETRY_NS: Final = 50_000_000  # The interval between attempts to inject a rule's fault.
 
 Step = int | Literal["cancel", "bust"]  # A number is the quantity of a fill.
 Report = Callable[[int, QuorateError], None]  # It receives an order ID and why a step must wait.
@@ -30,6 +32,7 @@ class _Progress:
     must_reject: bool
     waits_since_seq: int = 0  # The last event at the time of a rejected step.
     last_cause: str = ""
+    retry_ns: int = 0  # The earliest time of the next attempt to inject the fault.
 
 
 class RuleRunner:
@@ -78,8 +81,9 @@ class RuleRunner:
         event_seq = actions.tracker.event_seq
         try:
             if progress.must_reject and not order.state.is_over:
-                actions.reject_request(order, of="cancel", reason=rule.reject_cancel)
-                progress.must_reject = False
+                if actions.host.monotonic_ns() < progress.retry_ns:
+                    return None
+                self._reject_cancel(progress)
             step = next_step(rule, order, instrument)
             if step is None:
                 progress.waits_since_seq = event_seq  # A replace can raise the quantity.
@@ -91,7 +95,9 @@ class RuleRunner:
                 progress.waits_since_seq, progress.last_cause = 0, ""
                 return progress.due_ns
         except (CommandRejected, InvalidArgument) as error:
-            progress.waits_since_seq = event_seq
+            # A gateway starts without any event, so a fault is tried again after a fixed time.
+            progress.waits_since_seq = 0 if progress.must_reject else event_seq
+            progress.retry_ns = actions.host.monotonic_ns() + RETRY_NS
             if error.why != progress.last_cause:
                 progress.last_cause = error.why
                 self._report(order.state.order_id, error)
@@ -100,6 +106,14 @@ class RuleRunner:
                 actions.host.drop_cancel_rejections(order.order_ids)
             self._active.remove(progress)
         return None
+
+    def _reject_cancel(self, progress: _Progress) -> None:
+        """Inject the rule's fault, unless this process has done so before a restart."""
+        actions, order = self._actions, progress.order
+        if not actions.host.has_rule_rejection(order.order_ids):
+            actions.reject_request(order, of="cancel", reason=progress.rule.reject_cancel)
+        actions.host.note_rule_rejection(order.state.order_id)
+        progress.must_reject = False
 
     def _take(self, step: Step, order: Tracked, instrument: InstrumentView) -> None:
         if step == "cancel":
@@ -124,8 +138,8 @@ def matches(rule: CounterpartyRule, order: Tracked, directory: Directory) -> boo
 def next_step(rule: CounterpartyRule, order: Tracked, instrument: InstrumentView) -> Step | None:
     """Return what the rule does next, or None if it has nothing left to do. Pure.
 
-    The rule's fills are added up to targets. Rounding therefore does not accumulate, and a fill by
-    another trader counts toward the next target.
+    Each step brings the filled quantity up to the sum of the rule's fills so far. Rounding
+    therefore does not accumulate, and a fill by another trader counts toward that sum.
     """
     state = order.state
     busted = sum(fill.qty for fill in order.fills if fill.is_busted)

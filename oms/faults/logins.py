@@ -44,6 +44,11 @@ class Logins:
             for view in self._directory.sessions
         )
 
+    def kind_of(self, name: str) -> str:
+        """Whether a known name means a "user" or a "session"."""
+        is_user = any(_plain(view.name) == name for view in self._users.values())
+        return "user" if is_user else "session"
+
     def check_name(self, name: str) -> None:
         """Raises: InvalidWish."""
         if name not in self._all_names:

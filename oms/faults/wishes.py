@@ -118,7 +118,8 @@ class Wishes:
             for way in ways:
                 way.do(Passed(wait_ms=wish.ms, ends=fault.ends))
         if not ways:
-            raise InvalidWish("user", f"user {wish.user} is not connected", is_temporary=True)
+            text = f"{self._logins.kind_of(wish.user)} {wish.user} is not connected"
+            raise InvalidWish("user", text, is_temporary=True)
 
     def add(self, wish: Wish) -> None:
         """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""

@@ -61,6 +61,7 @@ class LabHost:
         self._host = host
         self._provoke = provoke
         self._wishes = wishes
+        self._noted_ids: set[int] = set()
 
     @property
     def asks(self) -> Asks:
@@ -75,7 +76,14 @@ class LabHost:
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._provoke(user, "refuse", reason=reason, of=of, order=order)
 
+    def has_rule_rejection(self, order_ids: list[int]) -> bool:
+        return not self._noted_ids.isdisjoint(order_ids)
+
+    def note_rule_rejection(self, order_id: int) -> None:
+        self._noted_ids.add(order_id)
+
     def drop_cancel_rejections(self, order_ids: list[int]) -> None:
+        self._noted_ids.difference_update(order_ids)
         self._wishes.drop_cancel_rejections(order_ids)
 
     def monotonic_ns(self) -> int:

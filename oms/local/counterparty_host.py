@@ -81,8 +81,20 @@ class CounterpartyHost:
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._venue.provoke(user, "refuse", reason=reason, of=of, order=order)
 
+    def has_rule_rejection(self, order_ids: list[int]) -> bool:
+        """A waiting fault also counts, because the process can be killed before it notes one."""
+        files = FaultFiles(self._venue.folder.run)
+        return any(files.rule_mark(one).exists() for one in order_ids) or any(
+            rejects_cancel_of(filed.wish, order_ids) for filed in files.waiting()
+        )
+
+    def note_rule_rejection(self, order_id: int) -> None:
+        FaultFiles(self._venue.folder.run).rule_mark(order_id).touch()
+
     def drop_cancel_rejections(self, order_ids: list[int]) -> None:
         files = FaultFiles(self._venue.folder.run)
+        for order_id in order_ids:
+            files.rule_mark(order_id).unlink(missing_ok=True)
         for filed in files.waiting():
             if rejects_cancel_of(filed.wish, order_ids):
                 files.remove(filed.wish)

@@ -9,11 +9,12 @@ import msgspec
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.fault_files import FaultFiles, Filed
 from oms.faults.kinds import FAULTS, PROTOCOL_NAMES, Reply, Wish
-from oms.local.folder import DataFolder
+from oms.local.folder import DataFolder, open_unchecked
 from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
 _VAGUE: Final = {"user": 1, "gateway": 2}  # If all gateways reject a fault, these say the least.
+_ONE_SESSION: Final = {"http", "grpc"}  # A user has the same session in both protocols.
 _READ: Final = "docs/fault-injection.md, Inject a fault"
 
 
@@ -46,6 +47,8 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
 
     `carrier` is a gateway at which the same user is waiting for the response to this very request.
     """
+    if wish.order is not None:  # A gateway may have been added since the directory was opened.
+        folder = open_unchecked(folder.path)
     found, effect = _choose_gateways(folder, wish, at)
     when = FAULTS[wish.fault].when
     if carrier in found and wish.fault != "none" and when != "request":
@@ -56,7 +59,7 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
         raise NotInjected("user", why)
     files = FaultFiles(folder.run)
     if when != "now":
-        wish = files.add(wish, found, effect)
+        wish = files.add(wish, found, effect, () if at else _protocols_of(folder, wish, found))
     elif wish.fault == "none" and not at:  # A gateway that is down would resume these faults.
         for filed in files.waiting():
             if _name_of(filed.wish) == _name_of(wish):
@@ -94,6 +97,14 @@ def fix_sessions(folder: DataFolder) -> set[int]:
     }
 
 
+def _protocols_of(folder: DataFolder, wish: Wish, gateways: list[str]) -> tuple[str, ...]:
+    """The protocols by which a request for the fault's order can arrive, if it has an order."""
+    if wish.order is None:
+        return ()
+    protocols = {str(one.protocol) for one in folder.venue.gateways if one.name in gateways}
+    return tuple(sorted(protocols | _ONE_SESSION if protocols & _ONE_SESSION else protocols))
+
+
 def _describe(filed: Filed) -> str:
     return f"{_name_of(filed.wish)} at {' or '.join(filed.gateways)}: {filed.effect}"
 
@@ -118,6 +129,10 @@ def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> tuple[list[str]
     asked = msgspec.structs.replace(wish, is_question=True)
     replies = {name: _ask_gateway(folder, name, asked) for name in protocols}
     able = [name for name, reply in replies.items() if not reply.why_not]
+    unavailable = [reply.why_not for reply in replies.values() if reply.is_temporary]
+    if not able and unavailable and wish.order is not None:
+        # The other gateways can only say that the order was not entered through them.
+        raise NotInjected("gateway", "; ".join(unavailable), is_temporary=True)
     if not able:
         raise _not_injected(min(replies.values(), key=lambda one: _VAGUE.get(one.field, 0)))
     if wish.fault == "none" or wish.order is not None:

@@ -14,6 +14,7 @@ from oms.admin.samples import GUEST
 from oms.cli.main import app
 from oms.config import venue_config
 from oms.counterparty import CounterpartyRejected
+from oms.errors import QuorateError
 from oms.local import LocalVenue
 from oms.local.processes import COUNTERPARTY
 from oms.messages.enums import Entitlement
@@ -252,3 +253,78 @@ def test_the_standing_rules_of_the_page_survive_a_restart_and_a_failover():
         assert outcome(order) == ("FILLED", [40, 60, 100])
         own.reset()
         fix.close()
+
+
+@pytest.mark.before_merge
+def test_a_standing_rejection_happens_once_despite_stopped_processes():
+    config = CONFIG | tomllib.loads(page_block("toml"))
+    with LocalVenue.temporary(venue_config(config), others=["fix"]) as own:
+
+        def connect():
+            client = FixClient(own.addresses_of("fix")[0], "ANN", "A")
+            assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
+            return client
+
+        def restart_rules(name):
+            """The rules take older orders first, so the end of a new order shows their progress."""
+            own.kill(COUNTERPARTY)
+            own.start_node(COUNTERPARTY)
+            fix.send(b"D", *terms(name, 50, b"50.00", b"ACME"))
+            until(lambda: report(fix, 150) == ["4"])
+
+        fix = connect()
+        own.kill(COUNTERPARTY)
+        fix.send(b"D", *terms(b"K", 13, b"49.00", b"ACME"))
+        order = own.counterparty.order("K")
+        own.kill("f1")
+        fix.close()
+        with pytest.raises(QuorateError, match="gateway f1 does not respond"):
+            order.reject_cancel()
+        own.start_node(COUNTERPARTY)
+        log = own.folder.path / "logs" / "counterparty.log"
+        until(lambda: "gateway f1 does not respond" in log.read_text())
+        own.restart("f1")
+        until(own.waiting_faults)
+        fix = connect()
+        restart_rules(b"A")
+        assert len(own.waiting_faults()) == 1
+        cancel(fix, b"X", b"K", b"ACME")
+        assert report(fix, 35) == ["9"]
+        restart_rules(b"B")
+        assert own.waiting_faults() == []
+        cancel(fix, b"Y", b"K", b"ACME")
+        assert report(fix, 150) == ["4"]
+        fix.close()
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize("is_added_first", [True, False])
+def test_a_rejection_holds_at_a_gateway_that_was_added(is_added_first):
+    with LocalVenue.temporary(venue_config(CONFIG), others=["fix"]) as own:
+        fix = FixClient(own.addresses_of("fix")[0], "ANN", "A")
+        fix.log_on()
+        fix.send(b"D", *terms(b"K", 13, b"49.00", b"ACME"))
+        order = own.counterparty.order("K")
+        fix.close()
+        if not is_added_first:
+            order.reject_cancel()
+        words = ["gateway", "add", "--protocol", "fix", "--data", str(own.folder.path)]
+        assert CliRunner().invoke(app, words).exit_code == 0
+        try:
+            if is_added_first:
+                order.reject_cancel()
+            other = LocalVenue.open(own.folder.path)
+            fix = FixClient(other.addresses_of("fix")[-1], "ANN", "A")
+            other.close()
+            fix.log_on((b"141", b"Y"))
+            cancel(fix, b"X", b"K", b"ACME")
+            assert report(fix, 35, 102) == ["9", "0"]
+            fix.close()
+        finally:
+            CliRunner().invoke(app, ["down", "f2", "--data", str(own.folder.path)])
+
+
+def test_a_session_that_is_not_connected_is_called_a_session(venue):
+    venue.administrator.add_session(GUEST, name="IDLE")
+    with pytest.raises(QuorateError, match="session IDLE is not connected"):
+        venue.provoke("IDLE", "cut", at="f1")
