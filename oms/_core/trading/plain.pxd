@@ -33,6 +33,13 @@ cdef inline bint is_plainly_asked(const OrderRecord* record) noexcept nogil:
     ) == 0
 
 
+cdef inline bint is_plain_change(const OrderRecord* record) noexcept nogil:
+    """Whether a replace gives up the order's priority, and names the type LIMIT or no type."""
+    cdef uint64_t other_types = <uint64_t>(0xFF ^ TYPE_LIMIT) << 16  # `ord_type` is byte 2.
+    cdef uint64_t keeps_priority = <uint64_t>POLICY_KEEPS_PRIORITY_ON_REDUCE << 32
+    return (<const uint64_t*>record)[0] & (other_types | keeps_priority) == 0
+
+
 cdef inline bint is_way_free(
     const State* state, const Session* session, const Account* account,
     const Instrument* instrument, uint32_t account_id,
@@ -118,8 +125,7 @@ cdef inline bint replace_plainly(
     terms.may_be_odd = False
     if not (
         is_plainly_asked(record) and is_order_plain(state, order) and qty > 0
-        and (record.policy & POLICY_KEEPS_PRIORITY_ON_REDUCE) == 0
-        and (record.ord_type == 0 or record.ord_type == TYPE_LIMIT)
+        and is_plain_change(record)
         and is_way_free(state, session, account, instrument, order.account_id)
         and check_terms(
             state, account, instrument, order.side == SIDE_BUY, False, record.price,
