@@ -1,7 +1,5 @@
 """The client's page, run against a real venue."""
 
-import sys
-
 import pytest
 
 from tests.support.page_examples import python_examples
@@ -12,17 +10,9 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 EXAMPLES = python_examples("client.md")
 
 
-class FewPandas:
-    """What the page uses of it, where it is not installed."""
-
-    DataFrame = list
-
-
-def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys, monkeypatch):
+def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys):
     """Words about code are only true while it runs."""
     user, password, _ = new_user()
-    if "pandas" not in sys.modules:
-        monkeypatch.setitem(sys.modules, "pandas", FewPandas)
     venue_client("MAKE1").enter("ALDER", "SELL", 100, PRICES["ALDER"]).outcome(timeout=60)
     names: dict[str, object] = {"folder": str(venue.folder.path), "password": password}
     for number, (block, output) in enumerate(EXAMPLES, start=1):
@@ -35,6 +25,6 @@ def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys, mo
             assert printed.split()[1::2] == output.split()[1::2]
         else:
             assert printed == output
-    (bought,) = names["frame"]
+    (bought,) = names["frame"].to_dict("records")
     assert (bought["symbol"], bought["side"], bought["qty"]) == ("ALDER", "BUY", 100)
     assert bought["price"] == float(PRICES["ALDER"])

@@ -12,6 +12,9 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.chaos.relay import Way
 from oms.messages.enums import EventKind
+from oms.node.event_file import EventFile
+from oms.replication import snapshot_file
+from oms.replication.segment_maker import segment_numbers
 from tests.support.hops import hop_venue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
@@ -154,6 +157,17 @@ def test_all_nodes_killed_with_orders_at_every_hop(hops):
     print(f"repeats={hops.count(trader, EventKind.ALREADY_APPLIED)}")
 
 
+def remove_derived_files(folder):
+    """If earlier tests have filled a segment, the node needs the snapshot of the day's start."""
+    events = EventFile.open(folder / "events.log")
+    events.close()
+    (folder / "events.log").unlink()
+    is_archived = min(segment_numbers(folder / "journal")) > 1
+    for path in snapshot_file.newest_first(folder / "snapshots"):
+        if not (is_archived and snapshot_file.read(path).event_seq == events.base):
+            path.unlink()
+
+
 @pytest.mark.before_merge
 def test_derived_files_are_rebuilt_byte_for_byte(hops):
     """Snapshots and outputs come out of the journal again as they were."""
@@ -168,9 +182,7 @@ def test_derived_files_are_rebuilt_byte_for_byte(hops):
         await hops.end(node)
         folder = hops.folder_of(node)
         before = (folder / "events.log").read_bytes()
-        (folder / "events.log").unlink()
-        for path in (folder / "snapshots").iterdir():
-            path.unlink()
+        remove_derived_files(folder)
         await hops.started(node)
         await hops.blocking(hops.venue.wait_equal)
         await hops.end(node)
