@@ -61,7 +61,7 @@ class NoParameters(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_o
     min_seq: Seq = 0
 
 
-class Asked(NamedTuple):
+class HttpRequest(NamedTuple):
     """A complete request, its parts as they were sent."""
 
     method: str

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects.table import DialectRequest
 
 Links = Mapping[str | None, c.Link]  # The keys are link IDs.
 _BEFORE_TRIGGER: Final = {"MARKET": "STOP", "LIMIT": "STOP_LIMIT"}
@@ -24,14 +24,16 @@ class Part(NamedTuple):
     parameters: Mapping[str, str]  # The request's parameter for each field of `body`.
 
 
-async def enter(ask: Ask, entry: Part | None, legs: Sequence[Part], *, reduces: bool) -> c.Link:
+async def enter(
+    request: DialectRequest, entry: Part | None, legs: Sequence[Part], *, reduces: bool
+) -> c.Link:
     """Enter a link. Neither service protects an entry that ends partly filled. Raises: Refusal."""
     body: JsonObject = {"legs": [leg.body for leg in legs], "reduces": reduces, "protects": False}
     parts = {f"/legs/{index}": leg for index, leg in enumerate(legs)}
     if entry is not None:
         body["entry"], parts["/entry"] = entry.body, entry
     try:
-        return await ask.do(c.Link, "POST /v1/links", body=body)
+        return await request.perform(c.Link, "POST /v1/links", body=body)
     except Refusal as refusal:
         raise _in_clients_words(refusal, parts) from None
 
@@ -48,17 +50,17 @@ def _in_clients_words(refusal: Refusal, parts: Mapping[str, Part]) -> Refusal:
     return refusal
 
 
-async def find(ask: Ask, link_id: str) -> c.Link:
+async def find(request: DialectRequest, link_id: str) -> c.Link:
     """Look up a link by its ID. Raises: Refusal."""
-    return await ask.do(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
+    return await request.perform(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
 
 
-async def links_of(ask: Ask, orders: Iterable[c.Order]) -> Links:
+async def links_of(request: DialectRequest, orders: Iterable[c.Order]) -> Links:
     """Look up the links of these orders, as far as they are still known. Raises: Refusal."""
     found: dict[str | None, c.Link] = {}
     for link_id in dict.fromkeys(one.link_id for one in orders if one.link_id):
         try:
-            found[link_id] = await find(ask, link_id)
+            found[link_id] = await find(request, link_id)
         except Refusal as refusal:
             if refusal.code != "NOT_FOUND":
                 raise

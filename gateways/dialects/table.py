@@ -12,7 +12,7 @@ from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
-from oms.gateways.api.calls import Asked, Call, RequestParts, Route, carry_out
+from oms.gateways.api.calls import Call, HttpRequest, RequestParts, Route, carry_out
 from oms.gateways.api.problems import Refusal, wrong_field
 
 _DIGITS_MAX: Final = 18
@@ -25,7 +25,7 @@ _W = TypeVar("_W")
 Side = list[tuple[str, str]]  # price and quantity, the best first
 
 
-class Picture(NamedTuple):
+class BookSnapshot(NamedTuple):
     """A book as it was sent to a client."""
 
     seq: int
@@ -33,20 +33,20 @@ class Picture(NamedTuple):
     asks: Side
 
 
-Pictures = dict[str, dict[object, Picture]]  # by symbol and who watches
+StreamedBooks = dict[str, dict[object, BookSnapshot]]  # by symbol and who watches
 
 
-class Ask(NamedTuple):
+class DialectRequest(NamedTuple):
     """One request. Shape: it without its parts, its parameters under their names, the API's routes
     by method and path, the books that are watched.
     """
 
     call: Call
-    said: Mapping[str, str]
+    parameters: Mapping[str, str]
     routes: Mapping[str, Route]
-    pictures: Pictures
+    streamed_books: StreamedBooks
 
-    async def do(
+    async def perform(
         self, kind: type[_T], route: str, path: _Said = _NOTHING, query: _Said = _NOTHING,
         body: _Said = _NOTHING,
     ) -> _T:  # fmt: skip
@@ -58,12 +58,14 @@ class Ask(NamedTuple):
 
     def word(self, name: str, words: Mapping[str, _W]) -> _W:
         """The meaning of a parameter's word. Raises: Refusal, which lists all words."""
-        if self.said[name] not in words:
-            raise wrong_field(name, f"must be one of {', '.join(words)}, not {self.said[name]!r}")
-        return words[self.said[name]]
+        if self.parameters[name] not in words:
+            raise wrong_field(
+                name, f"must be one of {', '.join(words)}, not {self.parameters[name]!r}"
+            )
+        return words[self.parameters[name]]
 
 
-Answers = Callable[[Ask], Awaitable[object]]
+Answers = Callable[[DialectRequest], Awaitable[object]]
 
 
 class _Error(msgspec.Struct, frozen=True):
@@ -74,7 +76,7 @@ class _Error(msgspec.Struct, frozen=True):
 
 
 class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A dialect's words for the venue's; `binance.toml` explains each table."""
+    """A dialect's words for the venue's; `binance/words.toml` explains each table."""
 
     says: str
     fields: dict[str, str]
@@ -98,26 +100,26 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         own = {"code": refusal.code, "detail": detail}
         return error.status, {"code": error.number, self.says: text or detail, "quorate": own}
 
-    def read_order(self, ask: "Ask") -> dict[str, object]:
+    def read_order(self, request: "DialectRequest") -> dict[str, object]:
         """An order entry in the common API's words. Raises: Refusal."""
-        said = ask.said
-        ord_type, time_in_force, needs = ask.word("type", self.types)
+        said = request.parameters
+        ord_type, time_in_force, needs = request.word("type", self.types)
         for name in needs.split():
             if not said.get(name):
                 raise wrong_field(name, "is required", code="MISSING")
         body: dict[str, object] = {k: said[v] for k, v in self.fields.items() if v in said}
         for name in {"timeInForce", "time_in_force"} & said.keys():
-            time_in_force = ask.word(name, self.times)
+            time_in_force = request.word(name, self.times)
         return body | {"ord_type": ord_type, "time_in_force": time_in_force}
 
 
 def read_words(name: str) -> Words:
-    """The file of that name beside this one."""
-    text = resources.files(__package__).joinpath(name).read_text(encoding="utf-8")
+    """Read `words.toml` from the package of the dialect with that name."""
+    text = resources.files(__package__).joinpath(name, "words.toml").read_text(encoding="utf-8")
     return msgspec.convert(tomllib.loads(text), Words)
 
 
-class Does(NamedTuple):
+class Operation(NamedTuple):
     """Shape: what answers a request, or the answer if it is always the same; the parameters that it
     must have; those that it may have.
     """
@@ -135,12 +137,12 @@ class Dialect(NamedTuple):
     """
 
     prefix: str
-    public: Mapping[str, Does]
-    private: Mapping[str, Does]
-    read: Callable[[Asked], dict[str, str]]
+    public: Mapping[str, Operation]
+    private: Mapping[str, Operation]
+    read: Callable[[HttpRequest], dict[str, str]]
     takes: str
     key_header: bytes
-    check: Callable[[Asked, Mapping[str, str], str, int], bytes]
+    check: Callable[[HttpRequest, Mapping[str, str], str, int], bytes]
     words: Words
 
 

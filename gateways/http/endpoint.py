@@ -15,9 +15,9 @@ from starlette.types import Receive, Scope, Send
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import (
     Answer,
-    Asked,
     Call,
     Document,
+    HttpRequest,
     Route,
     Shared,
     convert,
@@ -66,7 +66,7 @@ class Endpoint:
             reply = reply_problem(refusal, [self._seq_header()])
         await respond(send, *reply)
 
-    async def answer(self, asked: Asked) -> Reply:
+    async def answer(self, asked: HttpRequest) -> Reply:
         extra: list[Header] = []
         try:
             answer = await self._carry_out(asked, extra)
@@ -84,7 +84,7 @@ class Endpoint:
     def _seq_header(self) -> Header:
         return b"quorate-seq", b"%d" % self._shared.venue.seq
 
-    async def _carry_out(self, asked: Asked, extra: list[Header]) -> Answer:
+    async def _carry_out(self, asked: HttpRequest, extra: list[Header]) -> Answer:
         route, shared = self._route, self._shared
         who, signed = identify(shared, asked.headers, asked.method, asked.target, asked.body, HOW)
         shared.admit(route, who, extra)
@@ -99,7 +99,7 @@ class Endpoint:
             await shared.venue.wait_for_seq(parameters.min_seq)
         return await route.handle(call)
 
-    def _read_body(self, asked: Asked) -> msgspec.Struct | None:
+    def _read_body(self, asked: HttpRequest) -> msgspec.Struct | None:
         coding = asked.headers.get(b"content-encoding", b"identity")
         if coding.lower() != b"identity":
             text = (
@@ -123,9 +123,9 @@ def login_of(shared: Shared, scope: Scope, how: str = HOW) -> Login:
     return who
 
 
-def asked_of(scope: Scope) -> Asked:
+def asked_of(scope: Scope) -> HttpRequest:
     path, query = scope["raw_path"], scope["query_string"]
-    return Asked(
+    return HttpRequest(
         scope.get("method", "GET"),  # a WebSocket begins so
         (path + (b"?" + query if query else b"")).decode("latin-1"), query,
         dict(scope["headers"]), b"",
@@ -134,7 +134,7 @@ def asked_of(scope: Scope) -> Asked:
     )  # fmt: skip
 
 
-async def read_request(scope: Scope, receive: Receive) -> Asked:
+async def read_request(scope: Scope, receive: Receive) -> HttpRequest:
     asked = asked_of(scope)
     length = asked.headers.get(b"content-length", b"0")
     announced = int(length[:12]) if length.isdigit() else 0

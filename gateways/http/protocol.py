@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Final, cast
 
 from uvicorn.protocols.http import httptools_impl as uvicorns_http
 
-from oms.gateways.api.calls import Asked
+from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
 from oms.gateways.http.endpoint import BODY_BYTES_MAX, NOT_KEPT, Reply, reply_problem
 
@@ -56,10 +56,10 @@ class _Joined:
         self._transport.close()
 
 
-Answer = Callable[[Asked], Awaitable[Reply]]
+Answer = Callable[[HttpRequest], Awaitable[Reply]]
 Find = Callable[[bytes, bytes, dict[bytes, bytes]], Answer | None]  # by method, path and headers
 Outlet = Callable[[asyncio.Transport, Callable[[], dict[bytes, bytes]]], asyncio.Transport]
-Heads = dict[tuple[bytes, int], tuple[Answer, Asked]]  # by head, and the body's length
+Heads = dict[tuple[bytes, int], tuple[Answer, HttpRequest]]  # by head, and the body's length
 
 
 @dataclass(slots=True, eq=False)
@@ -68,7 +68,7 @@ class _Whole:
 
     message_event: ClassVar = asyncio.Event()  # nobody waits for it
     answer: Answer
-    asked: Asked  # without the body
+    asked: HttpRequest  # without the body
     keep_alive: bool
     body: bytearray = field(default_factory=bytearray)
     more_body: bool = True
@@ -184,7 +184,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
                 path, _, query = self.url.partition(b"?")
                 target = (self.url if query else path).decode("latin-1")
                 method = self.parser.get_method().decode()
-                asked = Asked(method, target, query, headers, b"", {}, "")
+                asked = HttpRequest(method, target, query, headers, b"", {}, "")
                 self.cycle = _Whole(answer, asked, self.parser.should_keep_alive())
                 return
         super().on_headers_complete()
@@ -217,7 +217,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         task.add_done_callback(self.tasks.discard)
         self.tasks.add(task)
 
-    async def _carry_out(self, whole: _Whole, asked: Asked) -> None:
+    async def _carry_out(self, whole: _Whole, asked: HttpRequest) -> None:
         reply = await whole.answer(asked)
         if self.flow.write_paused:
             await self.flow.drain()

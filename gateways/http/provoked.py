@@ -9,8 +9,8 @@ from typing import Final
 from oms.gateways.api.calls import Shared, identify
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Streams
-from oms.gateways.dialects.alpaca import ALPACA
-from oms.gateways.dialects.binance import BINANCE
+from oms.gateways.dialects.alpaca.dialect import ALPACA
+from oms.gateways.dialects.binance.dialect import BINANCE
 
 _KEY_HEADERS: Final = (BINANCE.key_header, ALPACA.key_header)
 

@@ -20,7 +20,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import Config
 from uvicorn.server import ServerState
 
-from oms.gateways.api.calls import Asked
+from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import others_words
 from oms.gateways.api.library_log import LibraryLog
 from oms.gateways.api.limits import Header
@@ -29,10 +29,10 @@ from oms.gateways.api.provoked import with_faults
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
-from oms.gateways.dialects.alpaca import ALPACA
-from oms.gateways.dialects.alpaca_stream import AlpacaTalk
-from oms.gateways.dialects.binance import BINANCE
-from oms.gateways.dialects.binance_stream import BinanceTalk
+from oms.gateways.dialects.alpaca.dialect import ALPACA
+from oms.gateways.dialects.alpaca.stream import AlpacaConnection
+from oms.gateways.dialects.binance.dialect import BINANCE
+from oms.gateways.dialects.binance.stream import BinanceConnection
 from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
 from oms.gateways.http.admin.operation_routes import operation_routes, why_not_offered
 from oms.gateways.http.admin.performing import NO_HOST, HostFacts, Performer
@@ -134,9 +134,12 @@ class HttpServer:
                 *(
                     WebSocketRoute(
                         f"{spoken.dialect.prefix}/{{rest:path}}",
-                        DialectStreamRoute(spoken, service.streams, talk),
+                        DialectStreamRoute(spoken, service.streams, connection),
                     )
-                    for spoken, talk in ((binance, BinanceTalk), (alpaca, AlpacaTalk))
+                    for spoken, connection in (
+                        (binance, BinanceConnection),
+                        (alpaca, AlpacaConnection),
+                    )
                 ),
             ],
             redirect_slashes=False,
@@ -284,7 +287,9 @@ class _InDialect:
             await respond(send, status, _encode(body), [JSON])
 
 
-async def _reply_in_dialect(spoken: DialectEndpoint, path: dict[str, str], asked: Asked) -> Reply:
+async def _reply_in_dialect(
+    spoken: DialectEndpoint, path: dict[str, str], asked: HttpRequest
+) -> Reply:
     status, body = await spoken.answer(asked._replace(path=path))
     return Reply(status, _encode(body), [JSON])
 

@@ -13,8 +13,8 @@ from oms.gateways.api.calls import Shared
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream, Streams
 from oms.gateways.api.stream_messages import StreamError
+from oms.gateways.dialects.connection import DialectConnection
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
-from oms.gateways.dialects.talk import Talk
 from oms.gateways.http.endpoint import asked_of, login_of
 from oms.gateways.revocation import REVOKED
 
@@ -58,47 +58,51 @@ class StreamRoute:
 class DialectStreamRoute:
     """Serves the WebSockets below a dialect's prefix."""
 
-    def __init__(self, spoken: DialectEndpoint, streams: Streams, talk: type[Talk]) -> None:
+    def __init__(
+        self, spoken: DialectEndpoint, streams: Streams, connection: type[DialectConnection]
+    ) -> None:
         self._spoken = spoken
-        self._talk = talk
+        self._talk = connection
         self._streams = streams
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         await receive()  # websocket.connect
         with self._streams.open(ANYBODY) as stream:
             stream.peer = tuple(scope.get("client") or ())
-            talk = self._talk(self._spoken, stream, asked_of(scope))
+            connection = self._talk(self._spoken, stream, asked_of(scope))
             try:
-                await talk.begin()
+                await connection.begin()
             except Refusal:
                 await send({"type": "websocket.close"})  # before it is accepted: 403
                 return
             await send({"type": "websocket.accept"})
-            checking = asyncio.ensure_future(_recheck_secrets(talk))
+            checking = asyncio.ensure_future(_recheck_secrets(connection))
             try:
-                await _talk(stream, talk, receive, send)
+                await _talk(stream, connection, receive, send)
             finally:
                 checking.cancel()
 
 
-async def _recheck_secrets(talk: Talk) -> None:
+async def _recheck_secrets(connection: DialectConnection) -> None:
     while True:
         await asyncio.sleep(SECRETS_PERIOD_S)
-        talk.recheck_secrets()
+        connection.recheck_secrets()
 
 
-async def _talk(stream: Stream, talk: Stream | Talk, receive: Receive, send: Send) -> None:
+async def _talk(
+    stream: Stream, connection: Stream | DialectConnection, receive: Receive, send: Send
+) -> None:
     """Send messages until the stream is over; `talk` makes them, and takes those of the client."""
-    reading = asyncio.ensure_future(_read_messages(stream, talk, receive))
-    is_packed = isinstance(talk, Talk) and talk.is_packed
+    reading = asyncio.ensure_future(_read_messages(stream, connection, receive))
+    is_packed = isinstance(connection, DialectConnection) and connection.is_packed
     try:
-        async for text in talk.messages():
+        async for text in connection.messages():
             body = {"bytes": text} if is_packed else {"text": text.decode()}
             await send({"type": "websocket.send"} | body)
         reason = stream.last_numbers() if stream.why is End.TOO_SLOW else ""
         if stream.why is End.REVOKED:
             reason = REVOKED
-            if talk is stream:  # the other APIs have no message for it
+            if connection is stream:  # the other APIs have no message for it
                 error = _encode(StreamError("UNKNOWN_CREDENTIALS", REVOKED))
                 await send({"type": "websocket.send", "text": error.decode()})
         await send({"type": "websocket.close", "code": _CODES[stream.why], "reason": reason})
@@ -106,7 +110,9 @@ async def _talk(stream: Stream, talk: Stream | Talk, receive: Receive, send: Sen
         reading.cancel()
 
 
-async def _read_messages(stream: Stream, talk: Stream | Talk, receive: Receive) -> None:
+async def _read_messages(
+    stream: Stream, connection: Stream | DialectConnection, receive: Receive
+) -> None:
     while (message := await receive())["type"] != "websocket.disconnect":
-        await talk.obey((message.get("text") or "").encode() or message.get("bytes") or b"")
+        await connection.obey((message.get("text") or "").encode() or message.get("bytes") or b"")
     stream.end(End.GONE)

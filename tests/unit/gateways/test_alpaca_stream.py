@@ -9,9 +9,9 @@ import websockets.asyncio.client as ws
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal
-from oms.gateways.dialects import desk
-from oms.gateways.dialects.alpaca_words import WORDS
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca.words import WORDS
+from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
 from tests.unit.gateways.test_alpaca import ORDER, ask
@@ -59,9 +59,9 @@ def test_an_account_hears_of_its_orders_once_it_has_proved_itself() -> None:
 
 def test_a_fill_is_told_as_soon_as_a_node_answers(monkeypatch) -> None:
     """Between two leaders nobody may know what the account has."""
-    held, silent = desk.held, [Refusal("UNAVAILABLE", "no node answers")] * 2
+    held, silent = queries.held, [Refusal("UNAVAILABLE", "no node answers")] * 2
 
-    async def held_at_last(asked: Ask) -> c.Account:
+    async def held_at_last(asked: DialectRequest) -> c.Account:
         if silent:
             raise silent.pop()
         return await held(asked)
@@ -71,7 +71,7 @@ def test_a_fill_is_told_as_soon_as_a_node_answers(monkeypatch) -> None:
         async with connect(served, "stream") as stream:
             await stream.send(json.dumps({"action": "auth"} | KEY))
             await stream.send(json.dumps({"action": "listen"}))
-            monkeypatch.setattr(desk, "held", held_at_last)
+            monkeypatch.setattr(queries, "held", held_at_last)
             await buy(served, qty="3")
             while (said := json.loads(await stream.recv())["data"]).get("event") != "fill":
                 pass

@@ -13,8 +13,8 @@ import pytest
 from oms.gateways.api import fields
 from oms.gateways.api.names import Names
 from oms.gateways.api.problems import CODES
-from oms.gateways.dialects.alpaca import ALPACA
-from oms.gateways.dialects.binance import BINANCE
+from oms.gateways.dialects.alpaca.dialect import ALPACA
+from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import Dialect
 from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order, play, secret_of
 

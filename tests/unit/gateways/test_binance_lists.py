@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from oms.gateways.api.problems import Refusal
-from oms.gateways.dialects import binance_names
+from oms.gateways.dialects.binance import names as binance_names
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, Phase
 from tests.unit.gateways.served_api import order, play, secret_of

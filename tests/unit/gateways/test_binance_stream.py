@@ -7,7 +7,7 @@ import pytest
 import websockets.asyncio.client as ws
 
 from oms.gateways.api import stream as api_stream
-from oms.gateways.dialects.binance_market import INTERVALS, WORDS
+from oms.gateways.dialects.binance.market import INTERVALS, WORDS
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, ask, with_others

@@ -10,8 +10,8 @@ import pytest
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects.desk import MINUTE_MS, candles, ms
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects.queries import MINUTE_MS, candles, ms
+from oms.gateways.dialects.table import DialectRequest
 
 NOON_MS = 1_797_940_800_000  # of today
 DAYS = {  # by trading date: minutes from noon, with their prices; the day before ends within one
@@ -29,7 +29,7 @@ class Days:
     def __init__(self, minutes: int) -> None:
         self.step_ms = minutes * MINUTE_MS
 
-    async def do(self, _: object, __: str, ___: object, query: Mapping[str, str]) -> c.Bars:
+    async def perform(self, _: object, __: str, ___: object, query: Mapping[str, str]) -> c.Bars:
         date = query.get("trading_date", "20261222")
         if date not in DAYS:
             raise Refusal("NOT_YET", date)
@@ -49,7 +49,7 @@ class Days:
 @pytest.mark.parametrize("minutes", [1, 3, 60, 240])
 def test_candles_from_any_time_on_are_those_of_all_times(minutes: int) -> None:
     async def since(at_ms: int) -> dict[int, c.Bar]:
-        return await candles(cast("Ask", Days(minutes)), "OAK", minutes, at_ms)
+        return await candles(cast("DialectRequest", Days(minutes)), "OAK", minutes, at_ms)
 
     async def scenario() -> None:
         whole = await since(0)

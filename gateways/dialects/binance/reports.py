@@ -10,10 +10,11 @@ from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.dialects import binance_names, desk, linked
-from oms.gateways.dialects.binance_market import WORDS, assets
-from oms.gateways.dialects.desk import ms, plain
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects.binance import names as binance_names
+from oms.gateways.dialects.binance.market import WORDS, assets
+from oms.gateways.dialects.queries import ms, plain
+from oms.gateways.dialects.table import DialectRequest
 
 _STOPS: Final = ("STOP_LOSS", "STOP_LOSS_LIMIT")
 _NONE: Final = -1  # Binance has this in place of a list's ID or of a time.
@@ -39,9 +40,9 @@ def order_json(one: c.Order, link: c.Link | None = None) -> JsonObject:
     }  # fmt: skip
 
 
-async def orders_json(ask: Ask, orders: Sequence[c.Order]) -> list[JsonObject]:
+async def orders_json(request: DialectRequest, orders: Sequence[c.Order]) -> list[JsonObject]:
     """Describe orders, and look up the links that their statuses depend on. Raises: Refusal."""
-    links = await linked.links_of(ask, (one for one in orders if one.reason == "LINKED"))
+    links = await linked.links_of(request, (one for one in orders if one.reason == "LINKED"))
     return [order_json(one, links.get(one.link_id)) for one in orders]
 
 
@@ -96,27 +97,29 @@ def canceled_list_json(link: c.Link) -> JsonObject:
     return list_json(link) | {"orderReports": reports}
 
 
-def fill_json(ask: Ask, one: c.Execution, link_id: str | None = None) -> JsonObject:
+def fill_json(request: DialectRequest, one: c.Execution, link_id: str | None = None) -> JsonObject:
     """A fill. `link_id` is that of its order."""
     return {
         "symbol": one.symbol, "id": int(one.match_id), "tradeId": int(one.match_id),
         "orderId": int(one.order_id), "orderListId": int(link_id or _NONE),
         "price": one.last_price,
         "qty": one.last_qty, "quoteQty": plain(Decimal(one.last_price) * Decimal(one.last_qty)),
-        "commission": one.fee, "commissionAsset": assets(ask.call.venue.names, one.symbol)[1],
+        "commission": one.fee, "commissionAsset": assets(request.call.venue.names, one.symbol)[1],
         "time": ms(one.time), "isBuyer": one.side == "BUY", "isMaker": one.liquidity == "ADDED",
         "isBestMatch": True,
     }  # fmt: skip
 
 
-async def fills_json(ask: Ask, one: c.Order) -> list[JsonObject]:
+async def fills_json(request: DialectRequest, one: c.Order) -> list[JsonObject]:
     """The fills of an order that has just been entered. Raises: Refusal."""
     left = Decimal(one.cum_qty)
     rows: list[JsonObject] = []
     if left:
-        async for row in desk.newest_fills(ask, one.symbol):  # Its own are usually the first.
+        async for row in queries.newest_fills(
+            request, one.symbol
+        ):  # Its own are usually the first.
             if row.order_id == one.order_id:
-                rows.insert(0, fill_json(ask, row, one.link_id))
+                rows.insert(0, fill_json(request, row, one.link_id))
                 left -= Decimal(row.last_qty)
                 if not left:
                     break

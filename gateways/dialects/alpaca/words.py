@@ -9,10 +9,10 @@ from typing import Final
 from uuid import UUID
 
 from oms.gateways.api.problems import Refusal
-from oms.gateways.dialects import desk
+from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import read_words
 
-WORDS: Final = read_words("alpaca.toml")
+WORDS: Final = read_words("alpaca")
 
 
 def uuid_of(kind: int, number: int) -> str:
@@ -34,5 +34,5 @@ def time_ms(text: str | None, *, is_end: bool = False) -> int:
         found = datetime.fromisoformat(text or "1970-01-01")
     except ValueError:
         raise Refusal("MALFORMED", f"{text!r} is not a time like 2026-03-02T09:30:00Z") from None
-    rest_ms = desk.DAY_MS - 1 if is_end and text and len(text) == len("2026-03-02") else 0
+    rest_ms = queries.DAY_MS - 1 if is_end and text and len(text) == len("2026-03-02") else 0
     return int((found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp() * 1_000) + rest_ms

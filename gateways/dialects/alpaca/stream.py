@@ -12,23 +12,24 @@ from typing import Any, Final
 import msgspec
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.calls import Asked
+from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects import alpaca, desk
-from oms.gateways.dialects.alpaca_orders import order_json
-from oms.gateways.dialects.alpaca_words import WORDS, execution_id
-from oms.gateways.dialects.endpoint import DialectEndpoint
-from oms.gateways.dialects.table import Ask
-from oms.gateways.dialects.talk import (
-    Talk,
-    Told,
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca import dialect as alpaca
+from oms.gateways.dialects.alpaca.orders import order_json
+from oms.gateways.dialects.alpaca.words import WORDS, execution_id
+from oms.gateways.dialects.connection import (
+    DialectConnection,
+    JsonMessage,
     ask_until_answered,
     encode,
     link_of,
     wait_for_answer,
 )
+from oms.gateways.dialects.endpoint import DialectEndpoint
+from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import NS_PER_MS
 
 _ACCOUNT: Final = "stream"
@@ -49,13 +50,15 @@ class _Request(msgspec.Struct, forbid_unknown_fields=True):
     bars: list[str] = []
 
 
-class AlpacaTalk(Talk):
+class AlpacaConnection(DialectConnection):
     """See the module's header."""
 
-    def __init__(self, endpoint: DialectEndpoint, stream: Stream, asked: Asked) -> None:
-        super().__init__(endpoint, stream, asked)
-        self.is_packed = b"msgpack" in asked.headers.get(b"content-type", b"")
-        self._place = asked.path["rest"].strip("/")
+    def __init__(
+        self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
+    ) -> None:
+        super().__init__(endpoint, stream, http_request)
+        self.is_packed = b"msgpack" in http_request.headers.get(b"content-type", b"")
+        self._place = http_request.path["rest"].strip("/")
         self._wanted: dict[str, set[str]] = {"trades": set(), "quotes": set(), "bars": set()}
         self._told_ms = 0  # up to where bars were sent
 
@@ -73,17 +76,17 @@ class AlpacaTalk(Talk):
         """See Talk."""
         read = msgspec.msgpack.decode if self.is_packed else msgspec.json.decode
         try:
-            request = read(text, type=_Request)
-            if request.action in {"auth", "authenticate"}:
-                await self._authenticate(request)
+            command = read(text, type=_Request)
+            if command.action in {"auth", "authenticate"}:
+                await self._authenticate(command)
             elif self.owner is None:
                 self._refuse(Refusal("UNKNOWN_CREDENTIALS", "not authenticated"))
             elif self._place == _ACCOUNT:
-                await self.follow("orders", account=desk.own_account(self.owner))
+                await self.follow("orders", account=queries.own_account(self.owner))
                 self._send({"stream": "listening", "data": {"streams": ["trade_updates"]}})
             else:
                 self._told_ms = self._told_ms or _last_finished_minute_ms(self.owner)
-                await self._subscribe(request)
+                await self._subscribe(command)
         except (Refusal, msgspec.DecodeError) as error:
             refusal = error if isinstance(error, Refusal) else Refusal("MALFORMED", str(error))
             self._refuse(refusal)
@@ -96,27 +99,27 @@ class AlpacaTalk(Talk):
         else:
             self._send([{"T": "error", "code": number, "msg": text or refusal.detail}])
 
-    async def _authenticate(self, request: _Request) -> None:
+    async def _authenticate(self, command: _Request) -> None:
         key, secret = (
-            str(one or request.data.get(name, "")).encode()
-            for one, name in ((request.key, "key_id"), (request.secret, "secret_key"))
+            str(one or command.data.get(name, "")).encode()
+            for one, name in ((command.key, "key_id"), (command.secret, "secret_key"))
         )
         headers = {self.endpoint.dialect.key_header: key, b"apca-api-secret-key": secret}
-        await self.log_in(self.asked._replace(headers=headers), {})
+        await self.log_in(self.http_request._replace(headers=headers), {})
         if self._place == _ACCOUNT:
             said = {"status": "authorized", "action": "authenticate"}
             self._send({"stream": "authorization", "data": said})
         else:
             self._send([{"T": "success", "msg": "authenticated"}])
 
-    async def _subscribe(self, request: _Request) -> None:
+    async def _subscribe(self, command: _Request) -> None:
         """Subscribe to prices, or end that. Raises: Refusal."""
-        names = self.endpoint.ask(self.stream.who, {}, self.asked.peer).call.venue.names
+        names = self.endpoint.request(self.stream.who, {}, self.http_request.peer).call.venue.names
         for kind, wanted in self._wanted.items():
-            symbols = set(getattr(request, kind))
+            symbols = set(getattr(command, kind))
             if "*" in symbols:
                 symbols = set(names.symbols)
-            if request.action == "unsubscribe":
+            if command.action == "unsubscribe":
                 wanted.difference_update(symbols)
                 continue
             for symbol in symbols - wanted:
@@ -150,14 +153,14 @@ class AlpacaTalk(Talk):
                 row["t"] = datetime.fromisoformat(row["t"][:_MICROSECONDS] + "+00:00")
         return msgspec.msgpack.encode(said)
 
-    async def _order_update(self, told: Told) -> Told | None:
+    async def _order_update(self, told: JsonMessage) -> JsonMessage | None:
         """An order's event in Alpaca's form; None: Alpaca has no word for it."""
-        kind, ask = WORDS.letters["updates"][told["event"]], self.owner
-        if not kind or ask is None:
+        kind, request = WORDS.letters["updates"][told["event"]], self.owner
+        if not kind or request is None:
             return None
-        await wait_for_answer(ask, desk.ms(told["time"]))
+        await wait_for_answer(request, queries.ms(told["time"]))
         order = msgspec.convert(told["order"], c.Order)
-        shown = order_json(order, await link_of(ask, order))
+        shown = order_json(order, await link_of(request, order))
         said = {"order": shown, "timestamp": told["time"]}
         is_waiting = shown["status"] in {"held", "accepted"}
         if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and order.link_id):
@@ -171,7 +174,7 @@ class AlpacaTalk(Talk):
         if kind == "fill":
             held = {
                 one.symbol: one.qty
-                for one in (await ask_until_answered(partial(desk.held, ask))).positions
+                for one in (await ask_until_answered(partial(queries.held, request))).positions
             }
             said |= {
                 "execution_id": execution_id(told["exec_id"]), "price": told["last_price"],
@@ -182,7 +185,7 @@ class AlpacaTalk(Talk):
             kind = "expired"
         return {"event": kind} | said
 
-    async def _market_rows(self, told: Told) -> list[Told]:
+    async def _market_rows(self, told: JsonMessage) -> list[JsonMessage]:
         """A trade, the best prices, or what a minute came to."""
         if told["type"] == "heartbeat":
             return await self._finished_bars()
@@ -198,24 +201,24 @@ class AlpacaTalk(Talk):
             return [{"T": "q", "S": symbol} | alpaca.quote(told["time"], *sides)]
         return []
 
-    async def _finished_bars(self) -> list[Told]:
+    async def _finished_bars(self) -> list[JsonMessage]:
         if not self._wanted["bars"] or self.owner is None:
             return []
         last_ms = _last_finished_minute_ms(self.owner)
         if last_ms <= self._told_ms:
             return []
-        period = {"start": self._told_ms + desk.MINUTE_MS, "end": last_ms}
+        period = {"start": self._told_ms + queries.MINUTE_MS, "end": last_ms}
         said = {name: write_time(at_ms * NS_PER_MS) for name, at_ms in period.items()}
-        ask = self.owner._replace(said=said | {"timeframe": "1Min"})
+        request = self.owner._replace(parameters=said | {"timeframe": "1Min"})
         rows = [
             {"T": "b", "S": symbol} | row
             for symbol in sorted(self._wanted["bars"])
-            for row in await ask_until_answered(partial(alpaca.bars, ask, symbol))
+            for row in await ask_until_answered(partial(alpaca.bars, request, symbol))
         ]
         self._told_ms = last_ms
         return rows
 
 
-def _last_finished_minute_ms(ask: Ask) -> int:
+def _last_finished_minute_ms(request: DialectRequest) -> int:
     """When it began."""
-    return desk.now_ms(ask) // desk.MINUTE_MS * desk.MINUTE_MS - desk.MINUTE_MS
+    return queries.now_ms(request) // queries.MINUTE_MS * queries.MINUTE_MS - queries.MINUTE_MS

@@ -1,6 +1,6 @@
 """One WebSocket in a dialect, whichever it is.
 
-Made by the HTTP gateway for each connection; `binance_stream.py` and `alpaca_stream.py` read and
+Made by the HTTP gateway for each connection; `binance/stream.py` and `alpaca/stream.py` read and
 write its messages.
 """
 
@@ -13,31 +13,33 @@ from typing import Any, Final, TypeVar
 import msgspec
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.calls import Asked
+from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
-from oms.gateways.dialects import desk, linked
+from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects.table import DialectRequest
 
 STREAMS_MAX: Final = 1_024  # of one connection; bots open no second one before that
 BEHIND_MS: Final = 20  # the answer to a request, which its program is to read first
 _AGAIN_S: Final = 0.2
 _T = TypeVar("_T")
 encode = msgspec.json.Encoder().encode
-Told = dict[str, Any]  # type: ignore[explicit-any]  # JSON
+JsonMessage = dict[str, Any]  # type: ignore[explicit-any]  # JSON
 
 
-class Talk(abc.ABC):
+class DialectConnection(abc.ABC):
     """See the module's header."""
 
     is_packed = False  # its messages are bytes, and no text
 
-    def __init__(self, endpoint: DialectEndpoint, stream: Stream, asked: Asked) -> None:
-        self.endpoint, self.stream, self.asked = endpoint, stream, asked
+    def __init__(
+        self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
+    ) -> None:
+        self.endpoint, self.stream, self.http_request = endpoint, stream, http_request
         stream.most = STREAMS_MAX
-        self.owner: Ask | None = None  # its login, once that is proved
+        self.owner: DialectRequest | None = None  # its login, once that is proved
         self._secrets: dict[str, tuple[Login, str]] = {}  # that the client has proved, by key ID
 
     @abc.abstractmethod
@@ -52,13 +54,13 @@ class Talk(abc.ABC):
     def messages(self) -> AsyncIterator[bytes]:
         """What goes to the client, until the stream ends."""
 
-    async def log_in(self, asked: Asked, said: Mapping[str, str]) -> None:
+    async def log_in(self, http_request: HttpRequest, said: Mapping[str, str]) -> None:
         """Log the connection in with a request's key. Raises: Refusal."""
-        who, _ = self.endpoint.log_in(asked, said, is_public=False)
+        who, _ = self.endpoint.log_in(http_request, said, is_public=False)
         self._secrets.setdefault(who.api_key_id, (who, self.endpoint.secret_of(who)))
         self.stream.who = who
         self.stream.depend_on(who)
-        self.owner = self.endpoint.ask(who, {}, asked.peer)
+        self.owner = self.endpoint.request(who, {}, http_request.peer)
 
     def recheck_secrets(self) -> None:
         """End the stream if the file behind a key's secret was replaced or removed.
@@ -76,9 +78,9 @@ class Talk(abc.ABC):
         await self.stream.obey(encode({"op": "subscribe", "channel": channel} | of))
 
 
-async def wait_for_answer(ask: Ask, happened_ms: int) -> None:
+async def wait_for_answer(request: DialectRequest, happened_ms: int) -> None:
     """Return when the client has had time to read the answer to the request behind an event."""
-    await asyncio.sleep(max(0, happened_ms + BEHIND_MS - desk.now_ms(ask)) / 1_000)
+    await asyncio.sleep(max(0, happened_ms + BEHIND_MS - queries.now_ms(request)) / 1_000)
 
 
 async def ask_until_answered(look: Callable[[], Awaitable[_T]]) -> _T:
@@ -92,7 +94,7 @@ async def ask_until_answered(look: Callable[[], Awaitable[_T]]) -> _T:
             await asyncio.sleep(_AGAIN_S)
 
 
-async def link_of(ask: Ask, order: c.Order) -> c.Link | None:
+async def link_of(request: DialectRequest, order: c.Order) -> c.Link | None:
     """The present state of the link of an order in an event, if the order has one."""
-    links = await ask_until_answered(partial(linked.links_of, ask, [order]))
+    links = await ask_until_answered(partial(linked.links_of, request, [order]))
     return links.get(order.link_id)

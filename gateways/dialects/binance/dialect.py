@@ -1,6 +1,6 @@
 """Binance's dialect for spot trading, and who may ask.
 
-Served by the HTTP gateway. `binance_market.py`, `binance_orders.py` and `binance_lists.py` have its
+Served by the HTTP gateway. `binance/market.py`, `binance/orders.py` and `binance/lists.py` have its
 paths.
 """
 
@@ -8,12 +8,12 @@ import hmac
 from collections.abc import Mapping
 from typing import Final
 
-from oms.gateways.api.calls import Asked
+from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects.binance_lists import LISTS
-from oms.gateways.dialects.binance_market import MARKET, WORDS
-from oms.gateways.dialects.binance_orders import ORDERS
+from oms.gateways.dialects.binance.lists import LISTS
+from oms.gateways.dialects.binance.market import MARKET, WORDS
+from oms.gateways.dialects.binance.orders import ORDERS
 from oms.gateways.dialects.table import Dialect, number
 
 AHEAD_MS: Final = 1_000  # that a request's clock may be
@@ -22,11 +22,11 @@ WINDOW_MS_MAX: Final = 60_000
 _SIGNATURE: Final = b"signature="
 
 
-def check(asked: Asked, said: Mapping[str, str], secret: str, now_ms: int) -> bytes:
+def check(http_request: HttpRequest, said: Mapping[str, str], secret: str, now_ms: int) -> bytes:
     """The text that was signed: the query without its signature, then the body. Raises: Refusal."""
     signed = b"".join(
         b"&".join(one for one in part.split(b"&") if not one.startswith(_SIGNATURE))
-        for part in (asked.query, asked.body)
+        for part in (http_request.query, http_request.body)
     )
     made = hmac.new(secret.encode(), signed, "sha256").hexdigest()
     if not hmac.compare_digest(made.encode(), said.get("signature", "").lower().encode()):
@@ -45,7 +45,14 @@ def check(asked: Asked, said: Mapping[str, str], secret: str, now_ms: int) -> by
 
 
 BINANCE: Final = Dialect(
-    prefix="/binance", public=MARKET, private=ORDERS | LISTS,
-    read=lambda asked: read_query(b"&".join(filter(None, (asked.query, asked.body)))),
-    takes="timestamp recvWindow signature", key_header=b"x-mbx-apikey", check=check, words=WORDS,
-)  # fmt: skip
+    prefix="/binance",
+    public=MARKET,
+    private=ORDERS | LISTS,
+    read=lambda http_request: read_query(
+        b"&".join(filter(None, (http_request.query, http_request.body)))
+    ),
+    takes="timestamp recvWindow signature",
+    key_header=b"x-mbx-apikey",
+    check=check,
+    words=WORDS,
+)

@@ -1,6 +1,6 @@
 """Translates Alpaca's order classes `bracket`, `oco` and `oto` into links.
 
-`alpaca_orders.py` calls this module. As at Alpaca, a fill of one leg reduces the other, and the
+`alpaca/orders.py` calls this module. As at Alpaca, a fill of one leg reduces the other, and the
 legs start only when the entry is completely filled.
 """
 
@@ -11,9 +11,9 @@ from typing import Final
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import desk, linked
-from oms.gateways.dialects.alpaca_words import WORDS
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects.alpaca.words import WORDS
+from oms.gateways.dialects.table import DialectRequest
 
 SIMPLE: Final = "simple"
 _CLASSES: Final = (SIMPLE, "bracket", "oco", "oto")
@@ -22,12 +22,12 @@ _ENTRY_TYPES: Final = ("market", "limit", "stop", "stop_limit")
 _NOT_WITH_LEGS: Final = ("notional", "trail_price", "trail_percent")
 
 
-def class_asked_for(ask: Ask) -> str:
+def class_asked_for(request: DialectRequest) -> str:
     """The request's order class, once its parameters are known to suit it. Raises: Refusal."""
-    said = ask.said
+    said = request.parameters
     order_class = SIMPLE
     if said.get("order_class"):
-        order_class = ask.word("order_class", {one: one for one in _CLASSES})
+        order_class = request.word("order_class", {one: one for one in _CLASSES})
     legs = [name for name in _LEG_FIELDS if name in said]
     if order_class == SIMPLE:
         if legs:
@@ -53,48 +53,52 @@ def class_asked_for(ask: Ask) -> str:
     return order_class
 
 
-async def enter_with_legs(ask: Ask, entry: JsonObject) -> c.Link:
+async def enter_with_legs(request: DialectRequest, entry: JsonObject) -> c.Link:
     """Enter a bracket or an OTO order whose entry has already been read. Raises: Refusal."""
     side = "SELL" if entry["side"] == "BUY" else "BUY"
-    legs = [_read_leg(ask, name, side) for name in _LEG_FIELDS if name in ask.said]
+    legs = [_read_leg(request, name, side) for name in _LEG_FIELDS if name in request.parameters]
     part = linked.Part("the entry order", entry, WORDS.fields)
-    return await linked.enter(ask, part, legs, reduces=True)
+    return await linked.enter(request, part, legs, reduces=True)
 
 
-async def enter_oco(ask: Ask) -> c.Link:
+async def enter_oco(request: DialectRequest) -> c.Link:
     """Enter two exits. The take-profit order is the parent, and comes first. Raises: Refusal."""
-    side = ask.word("side", {"buy": "BUY", "sell": "SELL"})
-    take_profit, stop_loss = (_read_leg(ask, name, side) for name in _LEG_FIELDS)
+    side = request.word("side", {"buy": "BUY", "sell": "SELL"})
+    take_profit, stop_loss = (_read_leg(request, name, side) for name in _LEG_FIELDS)
     limit = Decimal(str(take_profit.body["price"]))
-    if "limit_price" in ask.said and desk.amount(ask, "limit_price") != limit:
+    if "limit_price" in request.parameters and queries.amount(request, "limit_price") != limit:
         raise wrong_field("limit_price", "must be omitted, or equal to take_profit.limit_price")
-    if "client_order_id" in ask.said:
-        take_profit.body["client_order_id"] = ask.said["client_order_id"]
-    return await linked.enter(ask, None, [take_profit, stop_loss], reduces=True)
+    if "client_order_id" in request.parameters:
+        take_profit.body["client_order_id"] = request.parameters["client_order_id"]
+    return await linked.enter(request, None, [take_profit, stop_loss], reduces=True)
 
 
-def _read_leg(ask: Ask, name: str, side: str) -> linked.Part:
+def _read_leg(request: DialectRequest, name: str, side: str) -> linked.Part:
     """Read `take_profit` or `stop_loss`. Raises: Refusal."""
-    prices = _read_prices(ask, name)
+    prices = _read_prices(request, name)
     ord_type = "LIMIT"
     if "stop_price" in prices:
         ord_type = "STOP_LIMIT" if "limit_price" in prices else "STOP"
-    if "qty" not in ask.said:
+    if "qty" not in request.parameters:
         raise wrong_field("qty", "is required", code="MISSING")
     body: JsonObject = {
-        "symbol": ask.said["symbol"], "side": side, "order_qty": ask.said["qty"],
-        "ord_type": ord_type, "time_in_force": ask.word("time_in_force", WORDS.times),
-        "price": prices.get("limit_price"), "stop_price": prices.get("stop_price"),
-    }  # fmt: skip
+        "symbol": request.parameters["symbol"],
+        "side": side,
+        "order_qty": request.parameters["qty"],
+        "ord_type": ord_type,
+        "time_in_force": request.word("time_in_force", WORDS.times),
+        "price": prices.get("limit_price"),
+        "stop_price": prices.get("stop_price"),
+    }
     own = {"price": f"{name}.limit_price", "stop_price": f"{name}.stop_price"}
     return linked.Part(name, body, WORDS.fields | own)
 
 
-def _read_prices(ask: Ask, name: str) -> dict[str, str]:
+def _read_prices(request: DialectRequest, name: str) -> dict[str, str]:
     """The prices in a leg's object, of which the first is required. Raises: Refusal."""
     fields = _LEG_FIELDS[name]
     try:
-        found = json.loads(ask.said[name])
+        found = json.loads(request.parameters[name])
     except (ValueError, RecursionError):
         found = None
     if not isinstance(found, dict):
@@ -107,7 +111,7 @@ def _read_prices(ask: Ask, name: str) -> dict[str, str]:
         if field not in fields:
             hint = f"the fields are {', '.join(fields)}"
             raise Refusal("NOT_OFFERED", f"{path} is not supported by this venue; {hint}")
-        desk.amount(ask._replace(said={path: text}), path)
+        queries.amount(request._replace(parameters={path: text}), path)
     return prices
 
 

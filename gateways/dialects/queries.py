@@ -16,7 +16,7 @@ from oms.gateways.api.faults import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time, write_time
-from oms.gateways.dialects.table import Ask
+from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import NS_PER_MS
 
 DAYS_MAX: Final = 31  # before today, of which candles are looked for
@@ -38,34 +38,38 @@ def ms(time: str) -> int:
     return (read_time(time) or 0) // NS_PER_MS
 
 
-def now_ms(ask: Ask) -> int:
+def now_ms(request: DialectRequest) -> int:
     """The log's time."""
-    return ask.call.venue.requests.log_ns() // NS_PER_MS
+    return request.call.venue.requests.log_ns() // NS_PER_MS
 
 
-def own_account(ask: Ask) -> str:
+def own_account(request: DialectRequest) -> str:
     """The name of the login's account. Raises: Refusal, where it has none or several."""
-    names = ask.call.venue.names
-    return names.accounts[names.own_account(ask.call.asker)]
+    names = request.call.venue.names
+    return names.accounts[names.own_account(request.call.asker)]
 
 
-async def held(ask: Ask) -> c.Account:
+async def held(request: DialectRequest) -> c.Account:
     """Cash and positions of the login's account. Raises: Refusal."""
-    return await ask.do(c.Account, "GET /v1/accounts/{account}", {"account": own_account(ask)})
+    return await request.perform(
+        c.Account, "GET /v1/accounts/{account}", {"account": own_account(request)}
+    )
 
 
-def amount(ask: Ask, name: str) -> Decimal:
+def amount(request: DialectRequest, name: str) -> Decimal:
     """A parameter that is a decimal number. Raises: Refusal."""
     try:
-        return Decimal(msgspec.convert(ask.said[name], Amount))
+        return Decimal(msgspec.convert(request.parameters[name], Amount))
     except msgspec.ValidationError as error:
         raise wrong_field(name, wrong(str(error)).errors[0].detail) from None
 
 
-async def lots_for(ask: Ask, name: str, *, is_buy: bool) -> str:
+async def lots_for(request: DialectRequest, name: str, *, is_buy: bool) -> str:
     """How many shares, in whole lots, the money in a parameter buys now. Raises: Refusal."""
-    money = amount(ask, name)
-    one = await ask.do(c.Instrument, "GET /v1/instruments/{symbol}", {"symbol": ask.said["symbol"]})
+    money = amount(request, name)
+    one = await request.perform(
+        c.Instrument, "GET /v1/instruments/{symbol}", {"symbol": request.parameters["symbol"]}
+    )
     best = one.ask_price if is_buy else one.bid_price
     price = Decimal(best or one.last_price or one.reference_price or 0)
     if not price:
@@ -74,53 +78,55 @@ async def lots_for(ask: Ask, name: str, *, is_buy: bool) -> str:
     return plain((money / price / lot).to_integral_value(ROUND_DOWN) * lot)
 
 
-async def pages(ask: Ask, kind: type[_P], **query: object) -> AsyncIterator[_P]:
+async def pages(request: DialectRequest, kind: type[_P], **query: object) -> AsyncIterator[_P]:
     """All pages of a list, of the request's symbol if it has one."""
-    if "symbol" in ask.said:
-        query["symbol"] = ask.said["symbol"]
+    if "symbol" in request.parameters:
+        query["symbol"] = request.parameters["symbol"]
     cursor: str | None = "0"
     while cursor is not None:
         said = {"limit": c.PAGE_ROWS_MAX, "cursor": cursor} | query
-        page = await ask.do(kind, _PAGES[kind], query=said)
+        page = await request.perform(kind, _PAGES[kind], query=said)
         yield page
         cursor = page.next
 
 
-async def open_orders(ask: Ask) -> list[c.Order]:
-    return [one async for page in pages(ask, c.Orders, open=True) for one in page.orders]
+async def open_orders(request: DialectRequest) -> list[c.Order]:
+    return [one async for page in pages(request, c.Orders, open=True) for one in page.orders]
 
 
-async def catch_up(ask: Ask) -> None:
+async def catch_up(request: DialectRequest) -> None:
     """Return when the gateway knows the outcome of every request that the log already has.
 
     A query by client order ID passes through the log, whatever the ID is. Raises: Refusal.
     """
     try:
         query = {"client_order_id": f"made-{uuid4().hex}"}
-        await ask.do(c.Order, "GET /v1/orders/by-client-order-id", query=query)
+        await request.perform(c.Order, "GET /v1/orders/by-client-order-id", query=query)
     except Refusal as refusal:
         if refusal.code != "NOT_FOUND":
             raise
 
 
-async def newest_fills(ask: Ask, symbol: str) -> AsyncIterator[c.Execution]:
+async def newest_fills(request: DialectRequest, symbol: str) -> AsyncIterator[c.Execution]:
     """The newest first."""
     query = {"symbol": symbol, "newest_first": True, "limit": c.PAGE_ROWS}
-    async for page in pages(ask, c.Executions, **query):
+    async for page in pages(request, c.Executions, **query):
         for one in page.executions:
             yield one
 
 
-async def candles(ask: Ask, symbol: str, minutes: int, since_ms: int) -> dict[int, c.Bar]:
+async def candles(
+    request: DialectRequest, symbol: str, minutes: int, since_ms: int
+) -> dict[int, c.Bar]:
     """Candles since then and one before, by the time at which each begins; of past days as far as
     there are tables of them.
     """
 
     async def load(**query: str) -> list[c.Bar]:
         said = {"minutes": minutes} | query
-        return (await ask.do(c.Bars, _BARS, {"symbol": symbol}, said)).bars
+        return (await request.perform(c.Bars, _BARS, {"symbol": symbol}, said)).bars
 
-    day = datetime.strptime(f"{ask.call.venue.trading_date}+0000", "%Y%m%d%z")
+    day = datetime.strptime(f"{request.call.venue.trading_date}+0000", "%Y%m%d%z")
     near_ms = since_ms - minutes * MINUTE_MS
     is_today = near_ms > day.timestamp() * 1_000
     bars = await load(since=write_time(near_ms * NS_PER_MS)) if is_today else []
