@@ -1,35 +1,24 @@
-"""Alpaca's dialect: positions, money, instruments, prices.
+"""Alpaca's dialect: positions and money.
 
 The HTTP gateway serves it, together with the paths of `alpaca/orders.py`.
 """
 
 import hmac
 import json
-from collections.abc import Awaitable, Callable, Mapping
-from datetime import UTC, datetime
+from collections.abc import Mapping
 from decimal import Decimal
 from typing import Final
-from zoneinfo import ZoneInfo
-
-import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import HttpRequest, JsonObject
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.orders import ORDERS, cancel_all_orders, order_json
-from oms.gateways.dialects.alpaca.words import WORDS, asset_id, time_ms, uuid_of
-from oms.gateways.dialects.table import Answers, Dialect, DialectRequest, Operation, number
-from oms.messages.words import NS_PER_MS
+from oms.gateways.dialects.alpaca.words import WORDS, asset_id, uuid_of
+from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
 
-_MINUTES: Final = {
-    f"{count}{word}": count * minutes
-    for word, minutes, most in (("Min", 1, 59), ("Hour", 60, 23), ("Day", 1_440, 1))
-    for count in range(1, most + 1)
-}
-_PAGE: Final = 10_000
 _DIGITS: Final = 9  # 271.52000000000004 is 271.52 as a float
 
 
@@ -132,163 +121,16 @@ async def _describe_account(request: DialectRequest) -> object:
     } | WORDS.same["account"]  # fmt: skip
 
 
-# ---- the venue
-
-
-async def _list_assets(request: DialectRequest) -> list[dict[str, object]]:
-    return [
-        {
-            "id": asset_id(one.symbol), "name": one.symbol, "symbol": one.symbol,
-            "fractionable": one.qty_digits > 0, "min_order_size": one.lot_size,
-            "min_trade_increment": one.lot_size, "price_increment": one.ticks[0].tick,
-        } | WORDS.same["asset"]
-        for one in (await request.perform(c.Instruments, "GET /v1/instruments")).instruments
-    ]  # fmt: skip
-
-
-async def _find_asset(request: DialectRequest) -> object:
-    return next(
-        one for one in await _list_assets(request) if one["symbol"] == request.parameters["symbol"]
-    )
-
-
-async def _market_clock(request: DialectRequest) -> object:
-    """Without an end it is tomorrow: a bot that sells out near the close would do so all day."""
-    found = await request.perform(c.Clock, "GET /v1/clock")
-    tomorrow = write_time((queries.now_ms(request) + queries.DAY_MS) * NS_PER_MS)
-    return {
-        "timestamp": found.time, "is_open": found.is_open,
-        "next_open": found.next_open or tomorrow, "next_close": found.next_close or tomorrow,
-    }  # fmt: skip
-
-
-async def _market_calendar(request: DialectRequest) -> object:
-    """In the timetable's own time; where none is followed, every day is one."""
-    now_ms = queries.now_ms(request)
-    first = time_ms(request.parameters.get("start")) or now_ms
-    last = min(time_ms(request.parameters.get("end")) or now_ms, first + 365 * queries.DAY_MS)
-    days = [
-        datetime.fromtimestamp(at / 1_000, UTC) for at in range(first, last + 1, queries.DAY_MS)
-    ]
-    if not days:
-        return []
-    query = {"trading_date": f"{days[0]:%Y%m%d}", "days": len(days)}
-    found = await request.perform(c.Calendar, "GET /v1/calendar", query=query)
-    if found.time_zone is None:
-        return [{"date": f"{day:%Y-%m-%d}", "open": "00:00", "close": "23:59"} for day in days]
-    there = UTC if found.time_zone == "UTC" else ZoneInfo(found.time_zone)
-    hours = [
-        [datetime.fromtimestamp(queries.ms(at) / 1_000, there) for at in (one.open, one.close)]
-        for one in found.days
-    ]
-    return [
-        {"date": f"{opens:%Y-%m-%d}", "open": f"{opens:%H:%M}", "close": f"{closes:%H:%M}"}
-        for opens, closes in hours
-    ]
-
-
-# ---- prices
-
-
-async def bars(request: DialectRequest, symbol: str) -> list[JsonObject]:
-    """The candles of the period that the request names."""
-    now_ms = queries.now_ms(request)
-    first = time_ms(request.parameters.get("start")) or now_ms - now_ms % queries.DAY_MS
-    last = time_ms(request.parameters.get("end"), is_end=True) or now_ms
-    found = await queries.candles(request, symbol, request.word("timeframe", _MINUTES), first)
-    rows = [
-        dict(zip("ohlcv", map(float, msgspec.structs.astuple(one)[1:]), strict=True))
-        | {"t": one.time, "n": 0, "vw": float(one.close)}
-        for at, one in found.items()
-        if first <= at <= last
-    ]
-    most = number(request.parameters, "limit", _PAGE)
-    return rows[:most] if most < _PAGE else rows  # all rows go into one answer
-
-
-def trade(time: str, price: str, qty: str, match_id: str) -> JsonObject:
-    """A trade in Alpaca's form, for answers and streams."""
-    return {"t": time, "p": float(price), "s": float(qty), "x": "V", "c": ["@"], "i": int(match_id),
-            "z": "C"}  # fmt: skip
-
-
-def quote(time: str, bid: tuple[str, str], offer: tuple[str, str]) -> JsonObject:
-    """Best prices in the same form. `bid`, `offer`: price and quantity."""
-    sides = {"bx": "V", "bp": float(bid[0]), "bs": float(bid[1]), "ax": "V"}
-    return sides | {"ap": float(offer[0]), "as": float(offer[1]), "t": time, "c": ["R"], "z": "C"}
-
-
-async def _trades_of_period(request: DialectRequest, symbol: str) -> list[JsonObject]:
-    found = await request.perform(
-        c.Trades, "GET /v1/instruments/{symbol}/trades", {"symbol": symbol}
-    )
-    first, last = (
-        time_ms(request.parameters.get("start")),
-        time_ms(request.parameters.get("end"), is_end=True),
-    )
-    rows = [
-        trade(one.time, one.price, one.qty, one.match_id)
-        for one in found.trades
-        if first <= queries.ms(one.time) <= (last or queries.now_ms(request))
-    ]
-    return rows[: number(request.parameters, "limit", _PAGE)]
-
-
-async def _last_trade(request: DialectRequest, symbol: str) -> object:
-    return next(reversed(await _trades_of_period(request, symbol)), None)
-
-
-async def _best_prices(request: DialectRequest, symbol: str) -> object:
-    path, query = {"symbol": symbol}, {"depth": 1}
-    book = await request.perform(c.Book, "GET /v1/instruments/{symbol}/book", path, query)
-    best = [(side[0].price, side[0].qty) if side else ("0", "0") for side in (book.bids, book.asks)]
-    return quote(write_time(request.call.venue.requests.log_ns()), *best)
-
-
-def _for_symbols(
-    look: Callable[[DialectRequest, str], Awaitable[object]], name: str, one: str
-) -> Answers:
-    """Answer with `look` for each of `symbols`, or for the one symbol in the path."""
-
-    async def answer(request: DialectRequest) -> object:
-        if "symbol" in request.parameters:
-            found = await look(request, request.parameters["symbol"])
-            return {"symbol": request.parameters["symbol"], one: found, "next_page_token": None}
-        symbols = request.parameters["symbols"].split(",")
-        for symbol in symbols:
-            if symbol not in request.call.venue.names.symbols:
-                raise Refusal("UNKNOWN_INSTRUMENT", request.call.venue.names.no_instrument(symbol))
-        found = {symbol: await look(request, symbol) for symbol in symbols}
-        return {name: found, "next_page_token": None}
-
-    return answer
-
-
-_PERIOD: Final = "start end limit feed adjustment asof currency"
-_PRICES: Final = {
-    f"GET /v2/stocks/{where}{path}": Operation(_for_symbols(look, name, one), needs + more, takes)
-    for where, needs in (("", "symbols"), ("{symbol}/", "symbol"))
-    for path, look, name, one, more, takes in (
-        ("bars", bars, "bars", "bars", " timeframe", _PERIOD),
-        ("trades", _trades_of_period, "trades", "trades", "", f"{_PERIOD} sort"),
-        ("trades/latest", _last_trade, "trades", "trade", "", "feed currency"),
-        ("quotes/latest", _best_prices, "quotes", "quote", "", "feed currency"),
-    )
-}
 ALPACA: Final = Dialect(
     prefix="/alpaca",
     public={},
-    private=_PRICES | ORDERS | {
+    private=MARKET | ORDERS | {
         "GET /v2/positions": Operation(_list_positions),
         "DELETE /v2/positions": Operation(_close_all_positions, takes="cancel_orders"),
         "GET /v2/positions/{position}": Operation(_find_position, "position"),
         "DELETE /v2/positions/{position}": Operation(_close_position, "position", "qty"),
         "GET /v2/account": Operation(_describe_account),
         "GET /v2/account/configurations": Operation(WORDS.same["configurations"]),
-        "GET /v2/assets": Operation(_list_assets, takes="status asset_class exchange"),
-        "GET /v2/assets/{symbol}": Operation(_find_asset, "symbol"),
-        "GET /v2/clock": Operation(_market_clock),
-        "GET /v2/calendar": Operation(_market_calendar, takes="start end"),
     },
     read=_read_parameters,
     takes="",

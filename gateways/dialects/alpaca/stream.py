@@ -11,22 +11,18 @@ from typing import Any, Final
 
 import msgspec
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca import dialect as alpaca
-from oms.gateways.dialects.alpaca.orders import order_json
-from oms.gateways.dialects.alpaca.words import WORDS, execution_id
+from oms.gateways.dialects.alpaca import market as alpaca
+from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
 from oms.gateways.dialects.connection import (
     DialectConnection,
     JsonMessage,
     ask_until_answered,
     encode,
-    link_of,
-    wait_for_answer,
 )
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
@@ -60,6 +56,7 @@ class AlpacaConnection(DialectConnection):
         self.is_packed = b"msgpack" in http_request.headers.get(b"content-type", b"")
         self._place = http_request.path["rest"].strip("/")
         self._wanted: dict[str, set[str]] = {"trades": set(), "quotes": set(), "bars": set()}
+        self._trade_updates = TradeUpdates()
         self._told_ms = 0  # up to where bars were sent
 
     async def begin(self) -> None:
@@ -139,9 +136,9 @@ class AlpacaConnection(DialectConnection):
                 yield self._encode_message(told)  # an answer
             elif told["type"] == "error":
                 self._refuse(Refusal(told["code"], told["detail"]))
-            elif "order" in told:
-                if said := await self._order_update(told):
-                    yield self._encode_message({"stream": "trade_updates", "data": said})
+            elif "order" in told and self.owner is not None:
+                for update in await self._trade_updates.translate(self.owner, told):
+                    yield self._encode_message({"stream": "trade_updates", "data": update})
             elif rows := await self._market_rows(told):
                 yield self._encode_message(rows)
 
@@ -152,38 +149,6 @@ class AlpacaConnection(DialectConnection):
             if "t" in row:
                 row["t"] = datetime.fromisoformat(row["t"][:_MICROSECONDS] + "+00:00")
         return msgspec.msgpack.encode(said)
-
-    async def _order_update(self, told: JsonMessage) -> JsonMessage | None:
-        """An order's event in Alpaca's form; None: Alpaca has no word for it."""
-        kind, request = WORDS.letters["updates"][told["event"]], self.owner
-        if not kind or request is None:
-            return None
-        await wait_for_answer(request, queries.ms(told["time"]))
-        order = msgspec.convert(told["order"], c.Order)
-        shown = order_json(order, await link_of(request, order))
-        said = {"order": shown, "timestamp": told["time"]}
-        is_waiting = shown["status"] in {"held", "accepted"}
-        if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and order.link_id):
-            if is_waiting:  # A released stop leg stays held.
-                return None
-            kind = "new"
-        elif kind == "new" and is_waiting:
-            kind = str(shown["status"])
-        elif kind == "canceled" and order.leaves_qty != "0":
-            kind = "replaced"
-        if kind == "fill":
-            held = {
-                one.symbol: one.qty
-                for one in (await ask_until_answered(partial(queries.held, request))).positions
-            }
-            said |= {
-                "execution_id": execution_id(told["exec_id"]), "price": told["last_price"],
-                "qty": told["last_qty"], "position_qty": held.get(order.symbol, "0"),
-            }  # fmt: skip
-            kind = "fill" if order.ord_status == "FILLED" else "partial_fill"
-        if order.ord_status == "EXPIRED":
-            kind = "expired"
-        return {"event": kind} | said
 
     async def _market_rows(self, told: JsonMessage) -> list[JsonMessage]:
         """A trade, the best prices, or what a minute came to."""
