@@ -133,6 +133,8 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     link_id: str | None = None
     link_role: fields.LinkRole | None = None
     is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
+    cum_value: str | None = None  # The exact sum of price times quantity of its executions.
+    stop_type: fields.OrdType | None = None  # A stop order's type before it was triggered.
 
 
 class Link(msgspec.Struct, frozen=True, kw_only=True):
@@ -192,6 +194,8 @@ class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", ta
     last_price: str | None = None
     reason: str | None = None  # why a request was refused
     cause: str | None = None  # the exact cause of a cancel, a restatement or a rejection
+    last_fee: str | None = None  # This and `liquidity` belong to an execution.
+    liquidity: str | None = None
 
 
 class OrderEvents(msgspec.Struct, frozen=True):

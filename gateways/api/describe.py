@@ -78,14 +78,23 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         reason=state.reason or None, created_at=write_time(state.created_ns),
         updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
         is_hidden=state.is_hidden, is_dormant=state.is_dormant,
+        cum_value=_value(state, label),
         link_id=str(state.link_id) if state.link_id else None,
         link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
     )  # fmt: skip
     return replace(found, **_terms(state, label)) if any(state.terms) else found
 
 
+def _value(state: OrderState, label: Label) -> str | None:
+    if state.traded and not state.value:
+        return None
+    return write_decimal(state.value, label.price_scale + label.quantity_scale)
+
+
 def _terms(state: OrderState, label: Label) -> dict[str, str | bool]:
     found: dict[str, str | bool] = {"is_triggered": state.is_triggered}
+    if state.stop_type:
+        found["stop_type"] = _ORD_TYPES[state.stop_type]
     for term, value in named_terms(state.terms):
         if isinstance(value, str):
             found[term.name] = value
@@ -150,6 +159,8 @@ def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
         last_price=write_decimal(event.price, price_scale) if is_trade else None,
         reason=words.REFUSALS[event.reason] if event.kind in REFUSALS else None,
         cause=_cause(event),
+        last_fee=write_decimal(event.fee, MONEY_DIGITS) if is_trade else None,
+        liquidity=words.LIQUIDITIES[event.reason] if event.kind == EXECUTED else None,
     )  # fmt: skip
 
 

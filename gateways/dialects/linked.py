@@ -5,7 +5,7 @@ or else the order that caused it.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
@@ -13,7 +13,6 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.table import DialectRequest
 
 Links = Mapping[str | None, c.Link]  # The keys are link IDs.
-_BEFORE_TRIGGER: Final = {"MARKET": "STOP", "LIMIT": "STOP_LIMIT"}
 
 
 class Part(NamedTuple):
@@ -73,7 +72,5 @@ def orders_of(link: c.Link) -> list[c.Order]:
 
 
 def shown_type(order: c.Order) -> str:
-    """A triggered leg keeps its stop type, because bots tell the legs apart by their types."""
-    if order.link_role == "LEG" and order.is_triggered:
-        return _BEFORE_TRIGGER.get(order.ord_type, order.ord_type)
-    return order.ord_type
+    """A triggered stop order keeps its type, as it does at both services."""
+    return order.stop_type or order.ord_type

@@ -59,6 +59,8 @@ _ELECTED_AS: Final = {
     int(OrdType.TRAILING_STOP): int(OrdType.MARKET),
     int(OrdType.TRAILING_STOP_LIMIT): int(OrdType.LIMIT),
 }
+# The reverse, by the present type and by whether the order has trailed.
+_TYPE_BEFORE: Final = {(now, was in _TRAILING): was for was, now in _ELECTED_AS.items()}
 # All others have a limit price; market to limit has that of its first trade.
 _WITHOUT_LIMIT: Final = frozenset(
     (int(OrdType.MARKET), int(OrdType.STOP), int(OrdType.TRAILING_STOP))
@@ -112,6 +114,7 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     link_id: int = 0  # This and `link_bits` are the fields of `link`.
     link_bits: int = 0
     is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
+    elected_type: int = 0  # The type that a stop order had when it was triggered; 0: not seen.
 
     @property
     def link(self) -> Membership:
@@ -144,6 +147,13 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
         waited = self.terms.stop_price or self.terms.trail
         is_entered = self.status != _REJECTED_STATUS and self.ord_type not in _ELECTED_AS
         return bool(waited) and is_entered
+
+    @property
+    def stop_type(self) -> int:
+        """The type of a stop order before it was triggered, and 0 for any other order."""
+        if not self.is_triggered:
+            return self.ord_type if self.ord_type in _ELECTED_AS else 0
+        return self.elected_type or _TYPE_BEFORE.get((self.ord_type, bool(self.terms.trail)), 0)
 
     @property
     def expires_ns(self) -> int:
@@ -364,6 +374,7 @@ def change(
         order.entry_stop_price = order.terms.stop_price
     if kind == RESTATED and event.reason == _ELECTED:  # its terms still have the type before
         order.ord_type = _ELECTED_AS.get(order.ord_type, order.ord_type)
+        order.elected_type = _TYPE_BEFORE.get((order.ord_type, bool(order.terms.trail)), 0)
     if kind != BUSTED:
         order.is_dormant = bool(event.flags & _DORMANT)
     settle(order)

@@ -12,20 +12,13 @@ from urllib.parse import parse_qs
 
 import msgspec
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
-from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import market, orders, reports
-from oms.gateways.dialects.connection import (
-    STREAMS_MAX,
-    DialectConnection,
-    JsonMessage,
-    encode,
-    link_of,
-    wait_for_answer,
-)
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.binance.user_events import UserEvents
+from oms.gateways.dialects.connection import STREAMS_MAX, DialectConnection, JsonMessage, encode
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import BookSnapshot, DialectRequest, Side
 
@@ -53,6 +46,7 @@ class BinanceConnection(DialectConnection):
         super().__init__(endpoint, stream, http_request)
         self._wanted: dict[str, DialectRequest] = {}  # by stream: what it is about
         self._said: dict[str, list[JsonMessage]] = {}  # candles, by stream
+        self._user_events = UserEvents()
         is_for_several = http_request.path["rest"].endswith("/stream")
         self._is_combined = is_for_several or b"streams=" in http_request.query
 
@@ -134,8 +128,9 @@ class BinanceConnection(DialectConnection):
                 if "type" not in told:
                     yield text  # an answer
                 elif "order" in told or told["type"] == "account":
-                    for said in await self._account_events(told):
-                        yield encode({"subscriptionId": 0, "event": said})
+                    if self.owner is not None:
+                        for said in await self._user_events.translate(self.owner, told):
+                            yield encode({"subscriptionId": 0, "event": said})
                 elif told["type"] == "error":
                     yield encode({"error": {"code": -1000, "msg": told["detail"]}})
                 else:
@@ -144,32 +139,6 @@ class BinanceConnection(DialectConnection):
         finally:
             for watched in self.endpoint.streamed_books.values():
                 watched.pop(self, None)
-
-    async def _account_events(self, told: JsonMessage) -> list[JsonMessage]:
-        """What has happened to the account, or to one of its orders and that order's list."""
-        if (request := self.owner) is None:
-            return []
-        at_ms = queries.now_ms(request)
-        if told["type"] == "account":
-            held = msgspec.convert(told["account"], c.Account)
-            rows = [
-                dict(zip("afl", one.values(), strict=True))
-                for one in orders.balances(request, held)
-            ]
-            return [{"e": "outboundAccountPosition", "E": at_ms, "u": at_ms, "B": rows}]
-        if not market.WORDS.events[told["event"]]:
-            return []
-        await wait_for_answer(request, queries.ms(told["time"]))
-        order = msgspec.convert(told["order"], c.Order)
-        link = await link_of(request, order)
-        report = await _execution_report(request, told, reports.order_json(order, link))
-        if link is None:
-            return [report]
-        if told["event"] == "ACCEPTED" and order.order_id == link.link_id:
-            return [_list_status(link, told, is_open=True), report]
-        if _ends_list(order, link):
-            return [report, _list_status(link, told, is_open=False)]
-        return [report]
 
     async def _market_events(self, told: JsonMessage) -> list[tuple[str, JsonMessage]]:
         """What a message of the API comes to in each stream that the client wants."""
@@ -228,44 +197,6 @@ class BinanceConnection(DialectConnection):
         before = self._said.get(name, rows[:-1])
         self._said[name] = rows
         return [{"k": row} for row in rows if row not in before]
-
-
-async def _execution_report(
-    request: DialectRequest, told: JsonMessage, shown: JsonMessage
-) -> JsonMessage:
-    """An order's event. `shown` is the order after the event, in Binance's form."""
-    kind = market.WORDS.events[told["event"]]
-    if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and told["order"]["link_id"]):
-        kind = "NEW"
-    elif kind == "CANCELED" and told["order"]["leaves_qty"] != "0":
-        kind = "REPLACED"
-    elif kind == "CANCELED" and told["order"]["link_id"]:
-        kind = shown["status"]
-    said = {"e": "executionReport", "E": queries.ms(told["time"])} | _by_letters("report", shown)
-    said |= {"x": kind, "r": told["reason"] or "NONE", "N": None, "I": int(told["seq"])}
-    said |= market.WORDS.same["report"]
-    if kind == "TRADE":
-        async for one in queries.newest_fills(request, told["order"]["symbol"]):
-            if one.exec_id == told["exec_id"]:
-                said |= _by_letters("fill", reports.fill_json(request, one))
-                break
-    return said
-
-
-def _ends_list(order: c.Order, link: c.Link) -> bool:
-    """Whether the order's event was the list's last. `link` may be newer than that event."""
-    others = [one for one in linked.orders_of(link) if one.order_id != order.order_id]
-    has_ended = not link.is_open and order.leaves_qty == "0"
-    return has_ended and all(int(one.seq) < int(order.seq) for one in others)
-
-
-def _list_status(link: c.Link, told: JsonMessage, *, is_open: bool) -> JsonMessage:
-    """The event for the start or the end of a list."""
-    shown: JsonMessage = reports.list_json(msgspec.structs.replace(link, is_open=is_open))
-    at_ms = queries.ms(told["time"])
-    members = [_by_letters("member", one) for one in shown["orders"]]
-    head = {"e": "listStatus", "E": at_ms, "T": at_ms, "r": "NONE", "O": members}
-    return head | _by_letters("list", shown)
 
 
 def _by_letters(kind: str, said: Mapping[str, object]) -> JsonMessage:
