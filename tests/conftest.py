@@ -82,10 +82,10 @@ def keep_ports(number, count):
     """A venue's ports are free while it is stopped, and between their choice and its start: another
     worker's venue must not take them meanwhile.
     """
-    above = min(ports._ephemeral_from(), 60_000)
-    share = (above - ports.LOWEST) // count
-    lowest = ports.LOWEST + number * share
-    ports.LOWEST, ports._ephemeral_from = lowest, lambda: lowest + share
+    allowed = ports.port_range()
+    share = len(allowed) // count
+    own = allowed[number * share :][:share]
+    os.environ[ports.RANGE_VARIABLE] = f"{own[0]}-{own[-1]}"  # Child processes inherit it.
 
 
 def pytest_runtest_setup(item):

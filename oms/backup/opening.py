@@ -32,6 +32,7 @@ from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.ports import bind_error, free_ports
 from oms.local.processes import TIMETABLE
 from oms.local.restored import GATEWAY_PLACES, NODE_PLACES, take_settings
+from oms.local.venue_ports import gateway_ports
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
 from oms.transport import keys
@@ -47,11 +48,15 @@ def open_backup(
     """Create a venue in the new directory `data`. Raises: OSError, SettingsError."""
     kept, data = backup.kept, plain_path(data)
     refuse_content(data)
-    ports = free_ports(len(kept.nodes) + len(kept.gateways), in_a_row=PORTS_OF_NODE)
+    ports = free_ports(
+        len(kept.nodes) + len(kept.gateways),
+        besides=gateway_ports(kept.gateways),
+        in_a_row=PORTS_OF_NODE,
+    )
     nodes = [HostedNode(name, HOST, port) for name, port in zip(kept.nodes, ports, strict=False)]
     gateways = [
         one
-        if options.until_ns is None and bind_error(*split(one.listen)) is None
+        if options.until_ns is None and _can_listen(one)
         else GatewayAddress(one.name, f"{HOST}:{port}", one.protocol)
         for one, port in zip(kept.gateways, ports[len(nodes) :], strict=True)
     ]
@@ -84,6 +89,11 @@ def open_backup(
 
     lay_out(data, venue, NewVenue(cluster, shared, secrets | api_keys), fill_nodes_and_gateways)
     return results[0]
+
+
+def _can_listen(gateway: GatewayAddress) -> bool:
+    host, _ = split(gateway.listen)
+    return all(bind_error(host, port) is None for port in gateway_ports([gateway]))
 
 
 def venue_files(

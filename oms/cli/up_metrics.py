@@ -21,6 +21,7 @@ from oms.local.folder import DataFolder, load_gateway, load_node, to_toml, write
 from oms.local.ports import free_ports
 from oms.local.processes import COMPANIONS
 from oms.local.venue import LocalVenue
+from oms.local.venue_ports import port_of, venue_ports
 from oms.metrics.companion import TARGETS_FILE, place_of
 
 NOWHERE: Final[Mapping[str, str]] = MappingProxyType({})
@@ -92,11 +93,8 @@ def _place(folder: DataFolder, name: str) -> str:
 
 def _taken(folder: DataFolder) -> set[int]:
     """Ports in any process' settings, whether it runs or not."""
-    venue = folder.venue
-    places = [gateway.listen for gateway in venue.gateways] + list(_places(folder).values())
-    for node in venue.nodes:
-        places += [node.raft, node.pull, node.pub, node.feed, node.router]
-    return {int(place.rpartition(":")[2]) for place in places if place}
+    for_metrics = {port_of(place) for place in _places(folder).values() if place}
+    return venue_ports(folder.venue) | for_metrics
 
 
 def _write_address(folder: DataFolder, name: str, place: str) -> None:

@@ -42,6 +42,7 @@ from oms.local.past_log import write_past
 from oms.local.ports import free_ports
 from oms.local.process_folders import make_gateway, make_node
 from oms.local.processes import COUNTERPARTY, ROBOTS
+from oms.local.venue_ports import gateway_ports
 from oms.standing_rules import StandingRules
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
@@ -118,7 +119,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     kinds = named([*binary, *wanted.get("others", ())])
     allowed = _administering(kinds) if wanted.get("administers") else []
     moved = dict(wanted.get("listen", {}))  # the address goes to the protocol's first gateway
-    taken = [int(place.rpartition(":")[2]) for place in moved.values()]
+    taken = gateway_ports(GatewayAddress("", place, kind) for kind, place in moved.items())
     ports = free_ports(node_count + len(kinds), besides=taken, in_a_row=PORTS_OF_NODE)
     nodes = [HostedNode(f"n{at}", HOST, port) for at, port in enumerate(ports[:node_count], 1)]
     cluster, beginning, secret = new_venue(

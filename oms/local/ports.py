@@ -1,6 +1,8 @@
 """Finds free TCP ports below those of outgoing connections, and checks whether a port is in use."""
 
+import os
 import random
+import re
 import socket
 import threading
 from collections.abc import Collection, Mapping
@@ -8,28 +10,55 @@ from pathlib import Path
 from queue import SimpleQueue
 from typing import Final
 
-LOWEST: Final = 10_240
+from oms.errors import InvalidConfiguration
+
+RANGE_VARIABLE: Final = "OMS_PORTS"
+_LOWEST: Final = 10_240
+_HIGHEST: Final = 59_999
+_PORT_MAX: Final = 65_535
 _ANSWER_S: Final = 1.0
 _TRIES: Final = 2_000
 
 
 def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) -> list[int]:
-    """Free ports besides these, the first one of each free row. Raises: OSError."""
-    highest = min(_ephemeral_from(), 60_000) - 1
-    if highest <= LOWEST:
-        highest = 60_000
+    """Return the first ports of `count` rows of free ports, none of which is in `besides`.
+
+    Raises: OSError, InvalidConfiguration.
+    """
+    allowed = port_range()
+    candidates = allowed[: max(0, len(allowed) - in_a_row + 1)]
     chosen: list[int] = []
     taken = set(besides)
-    draw = random.SystemRandom()
-    for _ in range(_TRIES):
-        port = draw.randint(LOWEST, highest - in_a_row + 1)
+    for port in random.SystemRandom().sample(candidates, min(len(candidates), _TRIES)):
+        if len(chosen) == count:
+            break
         row = range(port, port + in_a_row)
         if taken.isdisjoint(row) and all(map(is_free, row)):
             chosen.append(port)
             taken.update(row)
-        if len(chosen) == count:
-            return chosen
-    raise OSError(f"cannot find {count} free ports between {LOWEST} and {highest} on 127.0.0.1")
+    if len(chosen) < count:
+        raise OSError(
+            f"cannot find {count * in_a_row} free ports from {allowed[0]} to {allowed[-1]} on"
+            f" 127.0.0.1; set {RANGE_VARIABLE} to a wider range"
+        )
+    return chosen
+
+
+def port_range() -> range:
+    """Return the range from which ports are chosen. Raises: InvalidConfiguration."""
+    text = os.environ.get(RANGE_VARIABLE, "").strip()
+    if not text:
+        highest = min(_ephemeral_from() - 1, _HIGHEST)
+        return range(_LOWEST, (highest if highest > _LOWEST else _HIGHEST) + 1)
+    found = re.fullmatch(r"([0-9]{1,5}) *- *([0-9]{1,5})", text)
+    if found is None or not 0 < int(found[1]) <= int(found[2]) <= _PORT_MAX:
+        raise InvalidConfiguration(
+            what=f"invalid environment variable {RANGE_VARIABLE}",
+            why=f"{text!r} is not a range of ports",
+            do="give the lowest and the highest port, as in 20000-20999",
+            read="docs/testing.md, Run several venues on one host",
+        )
+    return range(int(found[1]), int(found[2]) + 1)
 
 
 def _ephemeral_from() -> int:

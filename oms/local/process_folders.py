@@ -18,8 +18,9 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.gateway_kinds import named
+from oms.local.gateway_kinds import KINDS, named
 from oms.local.ports import free_ports
+from oms.local.venue_ports import venue_ports
 from oms.replication.journal import DiskJournal
 
 _KEPT: Final = ("core", "durability", "engine", "archive_days")  # of a node that is replaced
@@ -91,7 +92,7 @@ def make_gateway(folder: DataFolder, gateway: GatewayAddress, nodes: list[NodeAd
 
 def next_gateway(folder: DataFolder, protocol: str) -> GatewayAddress:
     name = named([*(gateway.protocol for gateway in folder.venue.gateways), protocol])[-1].name
-    port = free_ports(1, in_a_row=2)[0]  # a publisher needs two
+    (port,) = free_ports(1, besides=venue_ports(folder.venue), in_a_row=KINDS[protocol].ports)
     return GatewayAddress(name, f"{HOST}:{port}", protocol)
 
 

@@ -3,7 +3,10 @@
 import os
 import socket
 
+import pytest
+
 from oms import system
+from oms.errors import InvalidConfiguration
 from oms.local import ports
 
 
@@ -41,3 +44,21 @@ def test_connected_socket_is_no_listener() -> None:
         socket.create_connection(server.getsockname()) as client,
     ):
         assert not system.is_listening(os.getpid(), client.getsockname()[1])
+
+
+def test_the_environment_limits_the_ports(monkeypatch):
+    """With a range of one port, that port is the only possible choice."""
+    (port,) = ports.free_ports(1)
+    monkeypatch.setenv("OMS_PORTS", f" {port} - {port}")
+    assert ports.free_ports(1) == [port]
+    for wanted in ({"besides": [port]}, {"in_a_row": 2}):
+        with pytest.raises(OSError, match="set OMS_PORTS to a wider range"):
+            ports.free_ports(1, **wanted)
+
+
+@pytest.mark.parametrize("text", ["20000", "3-2", "0-10", "1-65536", "a-b", "1-2-3"])
+def test_an_invalid_range_is_rejected(monkeypatch, text):
+    """It is not replaced by the default."""
+    monkeypatch.setenv("OMS_PORTS", text)
+    with pytest.raises(InvalidConfiguration, match="is not a range of ports"):
+        ports.free_ports(1)

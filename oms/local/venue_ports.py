@@ -1,0 +1,33 @@
+"""Lists the ports that belong to a venue's processes.
+
+The port of a stopped process looks free, so whoever chooses another port must exclude these.
+"""
+
+from collections.abc import Iterable
+
+from oms.local.folder import GatewayAddress, VenueFile
+from oms.local.gateway_kinds import KINDS
+
+
+def port_of(address: str) -> int:
+    """Return the port of an address in the form `HOST:PORT`."""
+    return int(address.rpartition(":")[2])
+
+
+def gateway_ports(gateways: Iterable[GatewayAddress]) -> set[int]:
+    """Return the ports on which these gateways accept clients."""
+    return {
+        port_of(gateway.listen) + offset
+        for gateway in gateways
+        for offset in range(KINDS[gateway.protocol].ports)
+    }
+
+
+def venue_ports(venue: VenueFile) -> set[int]:
+    """Return the ports of all nodes and gateways, except those for metrics."""
+    addresses = [
+        address
+        for node in venue.nodes
+        for address in (node.raft, node.pull, node.pub, node.feed, node.router)
+    ]
+    return {port_of(address) for address in addresses if address} | gateway_ports(venue.gateways)
