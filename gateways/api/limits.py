@@ -22,23 +22,42 @@ class _Bucket(msgspec.Struct):
 
 
 class Left(NamedTuple):
-    """A bucket's state. Shape: the kind, its size, the requests left, seconds until one more."""
+    """The state of a bucket."""
 
     kind: str
-    most: int
-    left: int
-    wait_s: int
+    most: int  # The size of the bucket.
+    left: int  # The requests that may still be sent.
+    wait_s: int  # The time until another request is allowed.
+
+    @property
+    def used(self) -> int:
+        return self.most - self.left
 
 
 class Limits:
-    """`rates`: by kind, how many a second."""
+    """The buckets of all users. `rates` has the requests per second of each kind."""
 
     def __init__(self, rates: dict[str, int]) -> None:
         self._rates = rates
         self._buckets: dict[tuple[int, str], _Bucket] = {}
 
+    def size(self, kind: str) -> int:
+        """The number of requests that a full bucket allows."""
+        return self._rates[kind] * WINDOW_S
+
     def take(self, user_id: int, kind: str, now_ns: int) -> tuple[bool, Left]:
         """Count a request. Returns whether it is within the limit, and what is left."""
+        bucket = self._refill(user_id, kind, now_ns)
+        is_allowed = bucket.left >= 1
+        if is_allowed:
+            bucket.left -= 1
+        return is_allowed, self._describe(bucket, kind)
+
+    def peek(self, user_id: int, kind: str, now_ns: int) -> Left:
+        """Return what is left, without counting a request."""
+        return self._describe(self._refill(user_id, kind, now_ns), kind)
+
+    def _refill(self, user_id: int, kind: str, now_ns: int) -> _Bucket:
         rate = self._rates[kind]
         most = rate * WINDOW_S
         bucket = self._buckets.get((user_id, kind))
@@ -46,11 +65,12 @@ class Limits:
             bucket = self._buckets[user_id, kind] = _Bucket(most, now_ns)
         bucket.left = min(most, bucket.left + (now_ns - bucket.at_ns) * rate / _NS)
         bucket.at_ns = now_ns
-        may = bucket.left >= 1
-        if may:
-            bucket.left -= 1
+        return bucket
+
+    def _describe(self, bucket: _Bucket, kind: str) -> Left:
+        rate = self._rates[kind]
         wait_s = 0 if bucket.left >= 1 else max(1, math.ceil((1 - bucket.left) / rate))
-        return may, Left(kind, most, int(bucket.left), wait_s)
+        return Left(kind, rate * WINDOW_S, int(bucket.left), wait_s)
 
 
 def refusal(left: Left) -> Refusal:

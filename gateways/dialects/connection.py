@@ -16,7 +16,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.stream import Stream
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
@@ -63,15 +63,9 @@ class DialectConnection(abc.ABC):
         self.owner = self.endpoint.request(who, {}, http_request.peer)
 
     def recheck_secrets(self) -> None:
-        """End the stream if the file behind a key's secret was replaced or removed.
-
-        That revokes API keys without a change in the log, so it has to be polled.
-        """
-        try:
-            if any(self.endpoint.secret_of(who) != was for who, was in self._secrets.values()):
-                self.stream.end(End.REVOKED)
-        except Refusal:  # the key may still be valid at another gateway
-            self.stream.end(End.GONE)
+        """End the stream if the secret of a key that was used on it has changed."""
+        for who, secret in self._secrets.values():
+            self.endpoint.recheck_secret(self.stream, who, secret)
 
     async def follow(self, channel: str, **of: str) -> None:
         """Subscribe to a channel of the API; once it returns, no message of it is missed."""

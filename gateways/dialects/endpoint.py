@@ -7,14 +7,23 @@ anything that is not offered does nothing at all; every answer has the dialect's
 import re
 from collections.abc import Callable, Iterable, Mapping
 from ipaddress import ip_address
-from typing import Final
+from typing import Final, NamedTuple
 
 from oms.gateways.api import limits
 from oms.gateways.api.calls import Call, HttpRequest, NoParameters, Route, Shared, fault
 from oms.gateways.api.logins import Login
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects.table import Dialect, DialectRequest, Operation, StreamedBooks
+from oms.gateways.api.stream import End, Stream
+from oms.gateways.dialects.rate_headers import RateHeaders, Usage
+from oms.gateways.dialects.table import (
+    Dialect,
+    DialectRequest,
+    Operation,
+    Response,
+    StreamedBooks,
+    StreamedResponse,
+)
 from oms.messages.views import UserView
 
 # Requests without a key: no login has this number, and they share one limit.
@@ -27,42 +36,80 @@ _NAMED: Final = re.compile(r"\{\w+}")  # part of a path
 SecretOf = Callable[[bytes, int, str], str]  # by its file's number, user_id and key id
 
 
+class OpenedResponse(NamedTuple):
+    """The body of a response that is streamed, with the login that it is for."""
+
+    response: StreamedResponse
+    who: Login
+
+
 class DialectEndpoint:
-    """See the module's header. `secret_of`: of an API key."""
+    """Answers the requests of one dialect."""
 
     def __init__(
-        self, dialect: Dialect, shared: Shared, routes: Iterable[Route], secret_of: SecretOf
+        self,
+        dialect: Dialect,
+        shared: Shared,
+        routes: Iterable[Route],
+        secret_of: SecretOf,
+        rate_headers: RateHeaders,
     ) -> None:
         self.dialect = dialect
-        self._shared = shared
+        self.shared = shared
         self._routes = {f"{route.method} {route.path}": route for route in routes}
         self._secret_of = secret_of
-        self._shapes = {_NAMED.sub("{}", name): name for name in dialect.private}
+        self._rate_headers = rate_headers
+        self._shapes = {
+            _NAMED.sub("{}", name): name for name in (*dialect.public, *dialect.private)
+        }
         self.streamed_books: StreamedBooks = {}
 
-    async def answer(self, http_request: HttpRequest) -> tuple[int, object]:
-        """Returns HTTP's status, and what becomes JSON."""
+    async def answer(self, http_request: HttpRequest) -> Response:
+        """Carry out a request. The response's body is JSON or an `OpenedResponse`."""
+        dialect, name = self.dialect, ""
+        parameters: dict[str, str] = {}
+        headers: list[limits.Header] = []
         try:
-            return 200, await self._carry_out(http_request)
+            name, in_path = self._find_row(f"{http_request.method} /{http_request.path['rest']}")
+            parameters = dialect.read(http_request) | in_path
+            response = await self._carry_out(http_request, name, parameters, headers)
         except Refusal as refusal:
-            return self.dialect.words.refuse(refusal)
+            response = dialect.refuse(refusal, name, parameters)
         except Exception as error:  # noqa: BLE001 - the edge of one request
-            return self.dialect.words.refuse(fault(self._shared, http_request.target, error))
+            response = dialect.refuse(fault(self.shared, name, error), name, parameters)
+        return Response(response.status, response.body, [*headers, *response.headers])
 
-    async def _carry_out(self, http_request: HttpRequest) -> object:
-        name, named = self._find_row(f"{http_request.method} /{http_request.path['rest']}")
-        dialect, shared = self.dialect, self._shared
+    async def _carry_out(
+        self,
+        http_request: HttpRequest,
+        name: str,
+        parameters: dict[str, str],
+        headers: list[limits.Header],
+    ) -> Response:
+        """Log in, count the request and run its operation. `headers` receives the rate limits."""
+        dialect = self.dialect
         operation = dialect.public.get(name) or dialect.private[name]
-        said = dialect.read(http_request) | named
-        who, signed = self.log_in(http_request, said, is_public=name in dialect.public)
-        kind, now_ns = _LIMITS.get(http_request.method, "reads"), shared.clock.monotonic_ns()
-        may, left = shared.limits.take(who.asker.user.user_id, kind, now_ns)
-        if not may:
-            raise limits.refusal(left)
-        _check_parameters(operation, dialect.takes, said)
+        who, signed = self.log_in(http_request, parameters, is_public=name in dialect.public)
+        kind = operation.counts_as or _LIMITS.get(http_request.method, "reads")
+        is_allowed, usage = self.count(who, kind)
+        headers += self._rate_headers(usage)
+        if not is_allowed:
+            raise limits.refusal(usage.counted)
+        check_parameters(operation, dialect.takes, parameters)
         if not callable(operation.answer):
-            return operation.answer
-        return await operation.answer(self.request(who, said, http_request.peer, signed))
+            return Response(200, operation.answer)
+        result = await operation.answer(self.request(who, parameters, http_request.peer, signed))
+        if isinstance(result, StreamedResponse):
+            return Response(200, OpenedResponse(result, who))
+        return result if isinstance(result, Response) else Response(200, result)
+
+    def count(self, who: Login, kind: str) -> tuple[bool, Usage]:
+        """Count a request against a rate limit. Returns whether it is allowed, and the usage."""
+        shared, user_id = self.shared, who.asker.user.user_id
+        now_ns = shared.clock.monotonic_ns()
+        is_allowed, left = shared.limits.take(user_id, kind, now_ns)
+        reads = left if kind == "reads" else shared.limits.peek(user_id, "reads", now_ns)
+        return is_allowed, Usage(left, reads, shared.venue.requests.log_ns() // _MS)
 
     def _find_row(self, target: str) -> tuple[str, dict[str, str]]:
         """The dialect's row for a request, and the parameter in its path. Raises: Refusal."""
@@ -80,19 +127,19 @@ class DialectEndpoint:
         self, who: Login, said: Mapping[str, str], peer: str, signed: bytes = b""
     ) -> DialectRequest:
         """A request as the dialect's functions get it. Raises: Refusal for an unknown symbol."""
-        shared = self._shared
+        shared = self.shared
         names, symbol = shared.venue.names, said.get("symbol")
         if symbol and symbol not in names.symbols:
             raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
-        return DialectRequest(call, said, self._routes, self.streamed_books)
+        return DialectRequest(call, said, self._routes, self.streamed_books, shared.limits)
 
     def log_in(
         self, http_request: HttpRequest, said: Mapping[str, str], *, is_public: bool
     ) -> tuple[Login, bytes]:
         """The login, and the text that was signed. Raises: Refusal."""
         key_id = http_request.headers.get(self.dialect.key_header, b"").decode("latin-1")
-        venue = self._shared.venue
+        venue = self.shared.venue
         asker, number = venue.names.api_keys.get(key_id, (None, b""))
         if asker is None:
             if is_public and ip_address(http_request.peer).is_loopback:
@@ -106,11 +153,22 @@ class DialectEndpoint:
 
     def secret_of(self, who: Login) -> str:
         """The current secret of the login's API key; empty if there is none. Raises: Refusal."""
-        asker, number = self._shared.venue.names.api_keys.get(who.api_key_id, (None, b""))
+        asker, number = self.shared.venue.names.api_keys.get(who.api_key_id, (None, b""))
         return "" if asker is None else self._secret_of(number, asker.user.user_id, who.api_key_id)
 
+    def recheck_secret(self, stream: Stream, who: Login, proved_secret: str) -> None:
+        """End the stream if the file behind the secret of the login's key was replaced or removed.
 
-def _check_parameters(operation: Operation, takes: str, said: dict[str, str]) -> None:
+        That revokes API keys without a change in the log, so it has to be polled.
+        """
+        try:
+            if self.secret_of(who) != proved_secret:
+                stream.end(End.REVOKED)
+        except Refusal:  # The key may still be valid at another gateway.
+            stream.end(End.GONE)
+
+
+def check_parameters(operation: Operation, takes: str, said: dict[str, str]) -> None:
     """Refuse a request that lacks a parameter or has an unknown one. Raises: Refusal."""
     for name in operation.needs.split():
         if not said.get(name):

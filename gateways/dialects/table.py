@@ -6,14 +6,17 @@ limits, repeats and unknown outcomes are theirs, too.
 """
 
 import tomllib
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from http import HTTPStatus
 from importlib import resources
 from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
 from oms.gateways.api.calls import Call, HttpRequest, RequestParts, Route, carry_out
+from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.stream import Stream
 
 _DIGITS_MAX: Final = 18
 _NOTHING: Final[Mapping[str, object]] = {}
@@ -45,6 +48,7 @@ class DialectRequest(NamedTuple):
     parameters: Mapping[str, str]
     routes: Mapping[str, Route]
     streamed_books: StreamedBooks
+    limits: Limits
 
     async def perform(
         self, kind: type[_T], route: str, path: _Said = _NOTHING, query: _Said = _NOTHING,
@@ -65,7 +69,30 @@ class DialectRequest(NamedTuple):
         return words[self.parameters[name]]
 
 
+class Response(NamedTuple):
+    """What an operation returns if it needs another status than 200, or headers of its own."""
+
+    status: int
+    body: object = None  # It is sent as JSON. A response with status 204 has no body.
+    headers: Sequence[Header] = ()
+
+
+class StreamedResponse(NamedTuple):
+    """A response whose body is sent piece by piece, such as server-sent events.
+
+    `start` gets a stream of the request's login, subscribes to its channels, and returns the pieces
+    of the body. If it raises a Refusal, the client gets an ordinary error. The stream ends when the
+    client disconnects, its key is revoked or the gateway stops.
+    """
+
+    start: Callable[[Stream], Awaitable[AsyncIterator[bytes]]]
+    content_type: bytes = b"text/event-stream"
+
+
+# An operation's function returns a `Response`, a `StreamedResponse`, or the JSON for status 200.
 Answers = Callable[[DialectRequest], Awaitable[object]]
+# It gets a refusal, the operation's name and its parameters, and returns the status and the body.
+ErrorTranslator = Callable[[Refusal, str, Mapping[str, str]], tuple[int, object]]
 
 
 class _Error(msgspec.Struct, frozen=True):
@@ -120,30 +147,40 @@ def read_words(name: str) -> Words:
 
 
 class Operation(NamedTuple):
-    """Shape: what answers a request, or the answer if it is always the same; the parameters that it
-    must have; those that it may have.
-    """
+    """An endpoint of a dialect. The names of parameters are separated by spaces."""
 
-    answer: Answers | dict[str, object] | list[object]
-    needs: str = ""
-    takes: str = ""
+    answer: Answers | dict[str, object] | list[object]  # A function, or a constant response.
+    needs: str = ""  # The required parameters.
+    takes: str = ""  # The optional parameters.
+    counts_as: str = ""  # "orders", "cancels" or "reads". By default, the method decides.
+    is_streamed: bool = False  # It must be set if `answer` returns a `StreamedResponse`.
 
 
 class Dialect(NamedTuple):
-    """Shape: the path's prefix; by method and path, requests that anybody on the gateway's machine
-    may make, and those for logins; the function that reads parameters; parameters that all may
-    have; the header with the key id; the function that checks a signature, by the key's secret and
-    the time in ms, and returns the signed text. Reading and checking raise a Refusal.
+    """Another service's API. Its operations are named by method and path.
+
+    `read` returns a request's parameters. `check` verifies a request with the key's secret and the
+    time in milliseconds, and returns the text that was signed. Both raise a Refusal.
     """
 
-    prefix: str
-    public: Mapping[str, Operation]
+    prefix: str  # Every path starts with it.
+    public: Mapping[str, Operation]  # Clients on the gateway's machine need no key for these.
     private: Mapping[str, Operation]
     read: Callable[[HttpRequest], dict[str, str]]
-    takes: str
-    key_header: bytes
+    takes: str  # The parameters that every operation accepts.
+    key_header: bytes  # The header that carries the key ID.
     check: Callable[[HttpRequest, Mapping[str, str], str, int], bytes]
     words: Words
+    translate_error: ErrorTranslator | None = None  # By default, the error's code alone decides.
+
+    def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
+        """The response to a refused request. `name` is empty if the operation is unknown."""
+        if self.translate_error is None:
+            status, body = self.words.refuse(refusal)
+        else:
+            status, body = self.translate_error(refusal, name, parameters)
+        wait_s = refusal.retry_after_s or (1 if status == HTTPStatus.TOO_MANY_REQUESTS else 0)
+        return Response(status, body, [(b"retry-after", b"%d" % wait_s)] if wait_s else [])
 
 
 def number(said: Mapping[str, str], name: str, default: int = 0) -> int:

@@ -30,6 +30,7 @@ from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import CODES, Refusal
 
 BODY_BYTES_MAX: Final = 64 << 10
+NO_CONTENT: Final = 204
 JSON: Final = (b"content-type", b"application/json")
 NOT_KEPT: Final = (b"cache-control", b"no-store")
 PROBLEM: Final = (b"content-type", b"application/problem+json")
@@ -173,7 +174,12 @@ def reply_problem(refusal: Refusal, headers: Iterable[Header] = ()) -> Reply:
     return Reply(code.status, _encode(problem), more)
 
 
+def length_header(status: int, body: bytes) -> list[Header]:
+    """The header Content-Length, which a response with status 204 must not have."""
+    return [] if status == NO_CONTENT else [(b"content-length", b"%d" % len(body))]
+
+
 async def respond(send: Send, status: int, body: bytes, headers: Iterable[Header]) -> None:
-    whole = [(b"content-length", b"%d" % len(body)), NOT_KEPT, *headers]
+    whole = [*length_header(status, body), NOT_KEPT, *headers]
     await send({"type": "http.response.start", "status": status, "headers": whole})
     await send({"type": "http.response.body", "body": body})

@@ -15,7 +15,7 @@ from uvicorn.protocols.http import httptools_impl as uvicorns_http
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
-from oms.gateways.http.endpoint import BODY_BYTES_MAX, NOT_KEPT, Reply, reply_problem
+from oms.gateways.http.endpoint import BODY_BYTES_MAX, NOT_KEPT, Reply, length_header, reply_problem
 
 HEADER_BYTES_MAX: Final = 16 << 10  # the request's line included; beyond: refused, and closed
 HEADERS_WITHIN_S: Final = 10.0  # from connecting, or from a request's first byte; beyond: closed
@@ -232,8 +232,8 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     def _write(self, reply: Reply, *, keep_alive: bool) -> None:
         status, body, headers = reply
         self._answers[status] += 1
-        length = b"content-length", b"%d" % len(body)
-        whole = [*self.server_state.default_headers, length, NOT_KEPT, *headers]
+        length = length_header(status, body)
+        whole = [*self.server_state.default_headers, *length, NOT_KEPT, *headers]
         if not keep_alive:
             whole.append((b"connection", b"close"))
         lines = b"".join([b"%s: %s\r\n" % header for header in whole])

@@ -13,14 +13,12 @@ from functools import partial
 from typing import Final
 from urllib.parse import quote, unquote_to_bytes
 
-import msgspec
 from starlette.routing import Route as StarletteRoute
 from starlette.routing import Router, WebSocketRoute
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import Config
 from uvicorn.server import ServerState
 
-from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import others_words
 from oms.gateways.api.library_log import LibraryLog
 from oms.gateways.api.limits import Header
@@ -34,13 +32,15 @@ from oms.gateways.dialects.alpaca.stream import AlpacaConnection
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
 from oms.gateways.dialects.endpoint import DialectEndpoint, SecretOf
+from oms.gateways.dialects.rate_headers import alpaca_headers, binance_headers
 from oms.gateways.http.admin.operation_routes import operation_routes, why_not_offered
 from oms.gateways.http.admin.performing import NO_HOST, HostFacts, Performer
 from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.control_routes import NO_TEST_VENUE, ControlRoutes
 from oms.gateways.http.demo import answer_of_demo
-from oms.gateways.http.endpoint import JSON, Endpoint, Reply, read_request, respond, respond_problem
+from oms.gateways.http.dialect_routes import DialectRoute, reply_in_dialect
+from oms.gateways.http.endpoint import JSON, Endpoint, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
 from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
@@ -62,7 +62,6 @@ _NS: Final = 1_000_000_000
 _COUNTED: Final = (200, 401, 422, 429, 500, 503)  # these are 0 from the start; others come later
 _LIKELY: Final = others_words("paths")
 _CONTROL_PATHS: Final = frozenset(route.path for route in ControlRoutes(None).routes)
-_encode = msgspec.json.Encoder().encode
 Headers = Callable[[], dict[bytes, bytes]]
 
 
@@ -116,20 +115,23 @@ class HttpServer:
                 POST=partial(asked_of_demo, "demo-kill"),
             ),
         }
-        binance, alpaca = (
-            DialectEndpoint(one, shared, routes, secret_of) for one in (BINANCE, ALPACA)
-        )
+        binance = DialectEndpoint(BINANCE, shared, routes, secret_of, binance_headers)
+        alpaca = DialectEndpoint(ALPACA, shared, routes, secret_of, alpaca_headers)
         for spoken in (binance, alpaca):
-            for name in (*spoken.dialect.public, *spoken.dialect.private):
+            for name, operation in {**spoken.dialect.public, **spoken.dialect.private}.items():
                 method, _, path = name.partition(" ")
-                if "{" not in path:
+                if "{" not in path and not operation.is_streamed:
                     at = method.encode(), f"{spoken.dialect.prefix}{path}".encode()
-                    self._plain[at] = partial(_reply_in_dialect, spoken, {"rest": path[1:]})
+                    self._plain[at] = partial(reply_in_dialect, spoken, {"rest": path[1:]})
         self._router = Router(
             [
                 *(StarletteRoute(path, methods) for path, methods in paths.items()),
-                StarletteRoute(f"{BINANCE.prefix}/{{rest:path}}", _InDialect(binance)),
-                StarletteRoute(f"{ALPACA.prefix}/{{rest:path}}", _InDialect(alpaca)),
+                StarletteRoute(
+                    f"{BINANCE.prefix}/{{rest:path}}", DialectRoute(binance, service.streams)
+                ),
+                StarletteRoute(
+                    f"{ALPACA.prefix}/{{rest:path}}", DialectRoute(alpaca, service.streams)
+                ),
                 WebSocketRoute("/v1/stream", StreamRoute(shared, service.streams)),
                 *(
                     WebSocketRoute(
@@ -270,28 +272,6 @@ class _Methods:
         allowed = ", ".join(self.does)
         refusal = Refusal("METHOD_NOT_ALLOWED", f"{scope['path']} supports only {allowed}")
         await respond_problem(send, refusal, [(b"allow", allowed.encode())])
-
-
-class _InDialect:
-    """Answers the requests to all paths of a dialect."""
-
-    def __init__(self, spoken: DialectEndpoint) -> None:
-        self._spoken = spoken
-
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        try:
-            asked = await read_request(scope, receive)
-            await respond(send, *await _reply_in_dialect(self._spoken, asked.path, asked))
-        except Refusal as refusal:
-            status, body = self._spoken.dialect.words.refuse(refusal)
-            await respond(send, status, _encode(body), [JSON])
-
-
-async def _reply_in_dialect(
-    spoken: DialectEndpoint, path: dict[str, str], asked: HttpRequest
-) -> Reply:
-    status, body = await spoken.answer(asked._replace(path=path))
-    return Reply(status, _encode(body), [JSON])
 
 
 async def _serve_page(

@@ -1,0 +1,95 @@
+"""Carries the HTTP requests of a dialect: ordinary responses, and those with a streamed body."""
+
+import asyncio
+from collections.abc import AsyncIterator, Iterable
+
+import msgspec
+from starlette.types import Receive, Scope, Send
+
+from oms.gateways.api.calls import HttpRequest
+from oms.gateways.api.limits import Header
+from oms.gateways.api.logins import Login
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import End, Stream, Streams
+from oms.gateways.dialects.endpoint import DialectEndpoint, OpenedResponse
+from oms.gateways.dialects.table import Response
+from oms.gateways.http.endpoint import JSON, NO_CONTENT, NOT_KEPT, Reply, read_request, respond
+from oms.gateways.http.stream import SECRETS_PERIOD_S
+
+_encode = msgspec.json.Encoder().encode
+
+
+async def reply_in_dialect(
+    endpoint: DialectEndpoint, path: dict[str, str], request: HttpRequest
+) -> Reply:
+    """Answer a request that has not passed the router. Its operation must not be streamed."""
+    return _reply(await endpoint.answer(request._replace(path=path)))
+
+
+def _reply(response: Response) -> Reply:
+    if response.status == NO_CONTENT:
+        return Reply(NO_CONTENT, b"", [*response.headers])
+    return Reply(response.status, _encode(response.body), [JSON, *response.headers])
+
+
+class DialectRoute:
+    """Answers the requests to all paths of a dialect."""
+
+    def __init__(self, endpoint: DialectEndpoint, streams: Streams) -> None:
+        self._endpoint = endpoint
+        self._streams = streams
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        try:
+            response = await self._endpoint.answer(await read_request(scope, receive))
+            if isinstance(response.body, OpenedResponse):
+                await self._stream(response.body, response.headers, scope, receive, send)
+                return
+        except Refusal as refusal:
+            response = self._endpoint.dialect.refuse(refusal, "", {})
+        await respond(send, *_reply(response))
+
+    async def _stream(
+        self,
+        opened: OpenedResponse,
+        headers: Iterable[Header],
+        scope: Scope,
+        receive: Receive,
+        send: Send,
+    ) -> None:
+        """Send a streamed body until its stream ends. Raises: Refusal, before anything is sent."""
+        secret = self._endpoint.secret_of(opened.who)
+        with self._streams.open(opened.who) as stream:
+            stream.peer = tuple(scope.get("client") or ())
+            pieces = await opened.response.start(stream)
+            head = [(b"content-type", opened.response.content_type), NOT_KEPT, *headers]
+            await send({"type": "http.response.start", "status": 200, "headers": head})
+            watchers = [
+                asyncio.ensure_future(_end_at_disconnect(stream, receive)),
+                asyncio.ensure_future(self._end_at_revocation(stream, opened.who, secret)),
+            ]
+            try:
+                await _send_pieces(pieces, send)
+            finally:
+                for watcher in watchers:
+                    watcher.cancel()
+
+    async def _end_at_revocation(self, stream: Stream, who: Login, secret: str) -> None:
+        while not stream.over.is_set():
+            await asyncio.sleep(SECRETS_PERIOD_S)
+            self._endpoint.recheck_secret(stream, who, secret)
+
+
+async def _end_at_disconnect(stream: Stream, receive: Receive) -> None:
+    while (await receive())["type"] != "http.disconnect":
+        pass
+    stream.end(End.GONE)
+
+
+async def _send_pieces(pieces: AsyncIterator[bytes], send: Send) -> None:
+    try:
+        async for piece in pieces:
+            await send({"type": "http.response.body", "body": piece, "more_body": True})
+    except Refusal:
+        pass  # The status has been sent, so the client can only be told by the end of the body.
+    await send({"type": "http.response.body", "body": b""})
