@@ -7,7 +7,14 @@ from typing import Final
 import msgspec
 
 from oms.bounds import SOUP_PASSWORD_BYTES
-from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
+from oms.config import (
+    AccountConfig,
+    CapacityConfig,
+    FeesConfig,
+    InstrumentConfig,
+    UserConfig,
+    VenueConfig,
+)
 
 SYMBOLS: Final = ("ALDER", "BIRCH", "CEDAR", "ELM", "LARCH", "MAPLE", "OAK", "ROWAN")
 MAKERS: Final = ("MAKE1", "MAKE2", "MAKE3", "MAKE4")
@@ -15,6 +22,7 @@ TAKERS: Final = ("TAKE1", "TAKE2", "TAKE3", "TAKE4")
 SAMPLE_RATE: Final = 40  # orders a second of all robots: enough to watch, no load
 GUEST: Final = "GUEST"
 GUEST_FIRM: Final = "GST"
+BOT: Final = "BOT"  # This is the name of a user and of its account in the venue with coin pairs.
 LETTERS: Final = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"
 DEMO_ORDERS_MAX: Final = 1 << 17
 HUGE: Final = 1 << 40
@@ -83,6 +91,59 @@ def demo_config(seed: int) -> VenueConfig:
         accounts=accounts,
         users=users,
         capacity=msgspec.structs.replace(SMALL, orders_max=DEMO_ORDERS_MAX),
+    )
+
+
+def coins_config(seed: int = 1) -> VenueConfig:
+    """Build the sample configuration of ``oms up --sample coins``.
+
+    It describes a test venue with simulated traders and the pairs BTCUSDT, ETHUSDT and SOLUSDT.
+    The users BOT and GUEST each have 10,000 USDT, 1 BTC, 10 ETH and 100 SOL, and pay a fee of 0.1%.
+
+    Args:
+        seed: The seed of the simulated traders. The passwords are always random.
+
+    Returns:
+        The configuration. The passwords are in its `users`.
+    """
+    instruments = [
+        _coin_pair("BTCUSDT", price="60000", tick_size="1", lot_size="0.0001"),
+        _coin_pair("ETHUSDT", price="3000", tick_size="0.1", lot_size="0.001"),
+        _coin_pair("SOLUSDT", price="150", tick_size="0.01", lot_size="0.01"),
+    ]
+    owners = {BOT: (BOT, "BOTS"), GUEST: (GUEST_FIRM, "GUESTS")}
+    accounts = [
+        AccountConfig(
+            firm=firm,
+            participant=participant,
+            cash="10000",
+            shares={"BTCUSDT": 1, "ETHUSDT": 10, "SOLUSDT": 100},
+            fee_schedule=1,
+        )
+        for firm, participant in owners.values()
+    ]
+    return VenueConfig(
+        instruments=instruments,
+        participants=[account.participant for account in accounts],
+        accounts=[*accounts, AccountConfig(firm="FEES", participant="VENUE")],
+        users=[new_login(name, owner, [firm]) for name, (firm, owner) in owners.items()],
+        capacity=msgspec.structs.replace(SMALL, orders_max=DEMO_ORDERS_MAX),
+        fees=[FeesConfig(to="FEES", maker="10", taker="10")],
+        test_venue=True,
+        robots=SAMPLE_RATE,
+        seed=seed,
+    )
+
+
+def _coin_pair(symbol: str, *, price: str, tick_size: str, lot_size: str) -> InstrumentConfig:
+    return InstrumentConfig(
+        symbol=symbol,
+        reference_price=price,
+        tick_size=tick_size,
+        quantity_scale=len(lot_size.partition(".")[2]),
+        lot_size=lot_size,
+        price_collar_bps=8_000,
+        market_collar_bps=2_000,
     )
 
 

@@ -7,13 +7,14 @@ import contextlib
 import os
 import shlex
 from collections.abc import Mapping
+from enum import StrEnum
 from pathlib import Path
 from typing import Annotated, Final
 
 import typer
 
 from oms.admin.limits_and_fees import lowest_limit
-from oms.admin.samples import demo_config
+from oms.admin.samples import coins_config, demo_config
 from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
@@ -25,13 +26,21 @@ from oms.fix_file import read_fix_settings
 from oms.local import administering, history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.local.gateway_kinds import KINDS, new_venues_others
-from oms.local.processes import HISTORY
+from oms.local.processes import HISTORY, ROBOTS
 from oms.local.venue import LocalVenue
 
 LOGINS_FILE: Final = "first-logins.txt"
 SAMPLE_SEED: Final = 0  # of a venue without a configuration
 
 app = typer.Typer()
+
+
+class Sample(StrEnum):
+    """The sample venues."""
+
+    STOCKS = "stocks"
+    COINS = "coins"
+
 
 Venue = Annotated[
     Path, typer.Option("--data", help="The venue's data directory.", envvar="OMS_DATA")
@@ -91,6 +100,13 @@ def up(
         ),
     ] = 0,
     *,
+    sample: Annotated[
+        Sample | None,
+        typer.Option(
+            help="The sample that a new venue is created from: eight stocks, or three coin pairs"
+            " with fees and simulated traders (default: stocks)."
+        ),
+    ] = None,
     halted: Annotated[
         bool, typer.Option("--halted", help="With --from: leave the market halted.")
     ] = False,
@@ -128,6 +144,8 @@ def up(
     one_machine.check_up(data)
     source = context.get_parameter_source("nodes")
     node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
+    if sample is not None and (config is not None or backup is not None):
+        raise typer.BadParameter("it cannot be used with --config or --from", param_hint="--sample")
     if backup is not None:
         from oms.cli.restore import restore_here
 
@@ -148,9 +166,11 @@ def up(
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
-        administers=administers,
+        administers=administers, sample=sample,
     )  # fmt: skip
-    if robots:
+    if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
+        print("--robots is not needed, because this venue runs its own simulated traders")
+    elif robots:
         from oms.cli import up_robots
 
         up_robots.trade(data)
@@ -158,7 +178,7 @@ def up(
 
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
-    past_hours: int, keeps_history: bool, administers: bool,
+    past_hours: int, keeps_history: bool, administers: bool, sample: Sample | None,
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
@@ -171,6 +191,8 @@ def _up(
                 " `oms admin`"
             )
             _note_other_fix_keys(data, config_file)
+        if sample is not None:
+            print(f"--sample is ignored, because the venue in {data} already exists")
         if past_hours:
             print(f"--past is ignored, because the venue in {data} already exists")
         if administers:
@@ -183,7 +205,7 @@ def _up(
             return
     else:
         places = listening.places(listen)  # checked before anything is made
-        config = demo_config(SAMPLE_SEED) if config_file is None else load(config_file, VenueConfig)
+        config = _sample_config(sample) if config_file is None else load(config_file, VenueConfig)
         wanted = Options(
             node_count=node_count,
             others=new_venues_others(),
@@ -211,6 +233,10 @@ def _up(
         if past_hours and keeps_history:
             _wait_for_tables(data)
         _show(venue)
+
+
+def _sample_config(sample: Sample | None) -> VenueConfig:
+    return coins_config() if sample is Sample.COINS else demo_config(SAMPLE_SEED)
 
 
 def _note_other_fix_keys(data: Path, config_file: Path) -> None:
@@ -333,4 +359,5 @@ def _keep_logins(venue: LocalVenue, config: VenueConfig) -> None:
     with os.fdopen(descriptor, "w", encoding="utf-8") as file:
         file.write("user    password    accounts\n" + "\n".join(lines) + "\n")
     print(f"this is a sample venue; its users and passwords are in {path}")
-    print("to add simulated traders, run `oms up --robots`")
+    if not config.robots:
+        print("to add simulated traders, run `oms up --robots`")

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from oms.lazy_names import lazy_names
 
 if TYPE_CHECKING:
-    from oms.admin.samples import demo_config
+    from oms.admin.samples import coins_config, demo_config
     from oms.config import (
         AccountConfig,
         AccountLimitsConfig,
@@ -38,7 +38,8 @@ __all__ = [
     "AccountConfig", "AccountLimitsConfig", "CapacityConfig", "CurrencyConfig", "FeesConfig",
     "FixConfig", "FixLogin", "FixMessage", "FixSessionConfig", "InstrumentConfig", "LocalVenue",
     "NodeAddress", "Options", "RiskConfig", "SessionLimitsConfig", "StartCanceled", "Status",
-    "TickTableConfig", "UserConfig", "VenueConfig", "VenueError", "demo_config", "venue_config",
+    "TickTableConfig", "UserConfig", "VenueConfig", "VenueError", "coins_config", "demo_config",
+    "venue_config",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
@@ -51,7 +52,7 @@ _NAMES_BY_MODULE = {
     "oms.fix_config": ("FixConfig", "FixSessionConfig"),
     "oms.wire_log": ("FixMessage",),
     "oms.local.folder": ("Options",),
-    "oms.admin.samples": ("demo_config",),
+    "oms.admin.samples": ("coins_config", "demo_config"),
     "oms.local.venue": ("LocalVenue", "StartCanceled", "VenueError"),
     "oms.messages.link": ("Status",),
 }  # fmt: skip
