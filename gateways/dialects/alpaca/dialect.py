@@ -31,7 +31,7 @@ def _read_parameters(http_request: HttpRequest) -> dict[str, str]:
         raise Refusal("MALFORMED", f"the body is not valid JSON: {error}") from None
     if not isinstance(body, dict):
         raise Refusal("MALFORMED", "the body must be a JSON object")
-    said = {name: one for name, one in body.items() if one is not None}
+    said = {name: one for name, one in body.items() if one not in (None, "")}
     texts = {k: one if isinstance(one, str) else json.dumps(one) for k, one in said.items()}
     return read_query(http_request.query) | texts
 
