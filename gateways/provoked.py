@@ -16,8 +16,8 @@ from weakref import WeakSet
 import msgspec
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
-from oms.fault_files import FaultFiles
-from oms.faults.kinds import FAULTS, Reply, Wish, read_wish
+from oms.fault_files import FaultFiles, Filed
+from oms.faults.kinds import FAULTS, InvalidWish, Reply, Wish, read_wish
 from oms.faults.responses import Passed
 from oms.faults.wishes import Way, Wishes
 from oms.messages.views import Directory
@@ -41,6 +41,7 @@ class Provoked(Wishes):
         self._name = name
         self._path = run / f"{name}.sock"
         self._directory_version = 0
+        self._seen_tickets: set[str] = set()
         self._server: asyncio.AbstractServer | None = None  # until the process ends
 
     async def open(self) -> None:
@@ -56,7 +57,19 @@ class Provoked(Wishes):
         """Queue the faults that already wait for this gateway."""
         for filed in self._files.waiting():
             if self._name in filed.gateways or self._protocol in filed.protocols:
-                self.add(read_wish(filed.wish, self._protocol, [filed.wish.reason.upper()]))
+                self._queue_filed(filed)
+
+    def update_order_faults(self) -> None:
+        """A gateway misses the request for a fault while it is suspended or not ready."""
+        tickets = self._files.tickets()
+        unseen, self._seen_tickets = tickets - self._seen_tickets, tickets
+        for filed in self._files.waiting(unseen):
+            if self._protocol in filed.protocols:
+                with contextlib.suppress(InvalidWish):  # The queue is full, and the caller is told.
+                    self._queue_filed(filed)
+
+    def _queue_filed(self, filed: Filed) -> None:
+        self.add(read_wish(filed.wish, self._protocol, [filed.wish.reason.upper()]))
 
     async def _serve_test(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, ValueError):  # the test has gone, or sends no line

@@ -8,10 +8,10 @@ from typing import Final
 
 import msgspec
 
-from oms.faults.kinds import Wish
+from oms.faults.kinds import REASONS, Wish
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route
-from oms.gateways.api.order_routes import order_to_change
+from oms.gateways.api.fault_subjects import Subject, subject_of
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 
@@ -34,6 +34,8 @@ def with_faults(route: Route, wishes: Wishes) -> Route:
         return route
 
     async def handle(call: Call) -> Answer:
+        if kind != "order":
+            wishes.update_order_faults()
         wish = await _take(wishes, call, kind) if wishes.queue else None
         if wish is None:
             return await route.handle(call)
@@ -49,13 +51,16 @@ def with_faults(route: Route, wishes: Wishes) -> Route:
 
 
 async def _take(wishes: Wishes, call: Call, kind: str) -> Wish | None:
-    session_id, order_id = call.asker.session_id, 0
-    is_for_one_order = any(one.order and one.of == kind for one in wishes.waiting_for(session_id))
-    if is_for_one_order and "link_id" not in call.path:
-        order_id = int((await order_to_change(call)).order_id)
+    """Remove and return the oldest fault that can happen to this request."""
+    session_id, subject = call.asker.session_id, Subject()
+    waiting = [wish for wish in wishes.waiting_for(session_id) if wish.of == kind]
+    if any(wish.order or wish.reason in REASONS for wish in waiting):
+        subject = await subject_of(call, kind)
 
     def is_meant(wish: Wish) -> bool:
-        return wish.of == kind and (wish.order is None or wish.order.order_id == order_id)
+        if wish.of != kind or (wish.reason in REASONS and not subject.has_effect):
+            return False
+        return wish.order is None or wishes.order_id_of(wish) in subject.order_ids
 
     return wishes.take(session_id, is_meant)
 

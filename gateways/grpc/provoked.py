@@ -67,18 +67,20 @@ class StreamOutlet(Way):
     def has_faults(self) -> bool:
         return self._provoked is not None and bool(self._provoked.waiting_for(self._session_id))
 
-    def with_refusal(self, command: OrderCommand, withdraw: Callable[[], None]) -> OrderCommand:
-        """The command, marked for rejection if a fault waits for it.
+    def with_fault(
+        self, command: OrderCommand, withdraw: Callable[[], None]
+    ) -> tuple[OrderCommand, bool]:
+        """The command, marked for rejection if a fault waits for it, and whether a fault hides its
+        outcome from the client.
 
         Raises: Refusal, after calling `withdraw`, if the log has no code for the fault's reason.
         """
-        if self._provoked is None or not self._provoked.queue:
-            return command
-        wish = self._provoked.take_refusal(self._session_id, command)
-        if wish is None:
-            return command
+        provoked = self._provoked
+        wish = None if provoked is None else provoked.take_for_command(self._session_id, command)
+        if wish is None or wish.fault == "unknown":
+            return command, wish is not None
         if wish.reason in REASONS:
-            return refused(command, REASONS[wish.reason])
+            return refused(command, REASONS[wish.reason]), False
         withdraw()
         raise Refusal(wish.reason, INJECTED)
 

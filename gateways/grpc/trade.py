@@ -70,6 +70,7 @@ class Trade:
         self.over = asyncio.Event()
         self.why_over = ""  # empty: the client has ended the call, and has all answers
         self.status = StatusCode.OK
+        self.injected: Refusal | None = None  # A fault ends the call with this error.
 
     # ---- the link's listener
 
@@ -199,7 +200,7 @@ class Trade:
                     await self._learn_orders()
                 log_ns, not_after_ns = venue.requests.log_ns(), self._link.not_after_ns()
                 command = translator.command(fields, venue.names, log_ns, not_after_ns)
-                command = self._outlet.with_refusal(command, translator.withdraw)
+                command, is_unknown = self._outlet.with_fault(command, translator.withdraw)
             except Refusal as refusal:
                 name = entered_name(fields)
                 code, detail = refusal.code, refusal.detail
@@ -209,9 +210,19 @@ class Trade:
                 if self.is_revoked:
                     return
                 self._link.submit(window, [command])
+                if is_unknown:
+                    self._hide_outcome()
+                    return
         while self._has_outcomes_due(window):  # noqa: ASYNC110 - there is no signal for it
             await asyncio.sleep(_POLL_S)
         self.end("", StatusCode.OK)
+
+    def _hide_outcome(self) -> None:
+        """Carry out the fault `unknown`: the call ends before the outcome of its last request."""
+        self._stream = None
+        text = "injected fault; log in again with `after` to receive the outcome"
+        self.injected = Refusal("OUTCOME_UNKNOWN", text)
+        self.end(text)
 
     def _has_outcomes_due(self, window: Window) -> bool:
         is_delayed = self._outlet.is_holding or (self._out and self._outlet.has_faults)
@@ -305,6 +316,8 @@ class Trades:
         await outlet.abort_if_cut()
         if trade.is_revoked:
             await refuse(context, Refusal("UNKNOWN_CREDENTIALS", REVOKED))
+        if trade.injected is not None:
+            await refuse(context, trade.injected)
         if trade.status != StatusCode.OK:
             await context.abort(trade.status, trade.why_over)
 

@@ -54,6 +54,9 @@ class Host(Protocol):
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         """Inject the fault that rejects the next cancel or replace of an order."""
 
+    def note_order(self, order_ids: list[int], order: Target) -> None:
+        """Tell the faults that wait for the order that has had these IDs its present names."""
+
     def has_rule_rejection(self, order_ids: list[int]) -> bool:
         """Whether a standing rule has injected its fault for the order that has had these IDs."""
 
@@ -181,9 +184,31 @@ class Actions:
         directory, state = self.refresh(), order.state
         checks.check_open(state, f"cannot reject a {of} of order {state.order_id}")
         user = amounts.user_of(state.session_id, directory)
-        name = state.client_order_id if state.is_named else ""
-        target = Target(state.order_id, state.session_id, state.user_ref_num, name)
+        target = self._target_of(order)
         self.host.reject_request(user, target, of=of, reason=reason)
+        # A gateway follows the order only from now on, and a replace may have come in between.
+        self.refresh()
+        if state.event_seq != target.event_seq:
+            self.host.note_order(order.order_ids, self._target_of(order))
+
+    def _target_of(self, order: Tracked) -> Target:
+        state = order.state
+        name = state.client_order_id if state.is_named else ""
+        names_seq = self.tracker.names_seq
+        former_names = tuple(
+            former
+            for former, event_seq in order.client_order_ids.items()
+            if state.is_named and former != name and event_seq > names_seq
+        )
+        return Target(
+            order_id=state.order_id,
+            session_id=state.session_id,
+            user_ref_num=state.user_ref_num,
+            client_order_id=name,
+            former_names=former_names,
+            event_seq=state.event_seq,
+            is_over=state.is_over,
+        )
 
     # ---- reading
 

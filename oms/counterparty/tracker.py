@@ -41,7 +41,7 @@ class Tracked:
     entered_qty: int
     seen_seq: int  # The number of its first event that was read.
     order_ids: list[int] = field(default_factory=list)
-    client_order_ids: list[str] = field(default_factory=list)
+    client_order_ids: dict[str, int] = field(default_factory=dict)  # With the first event of each.
     fills: list[Execution] = field(default_factory=list)
     has_rejected_request: bool = False
 
@@ -152,7 +152,7 @@ class Tracker:
             order.order_ids.append(state.order_id)
             self.by_order_id[state.order_id] = order
         if state.client_order_id and state.client_order_id not in order.client_order_ids:
-            order.client_order_ids.append(state.client_order_id)
+            order.client_order_ids[state.client_order_id] = self.event_seq
         return order
 
     def _forget(self, order: Tracked) -> None:

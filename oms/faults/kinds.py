@@ -26,6 +26,9 @@ class Target(msgspec.Struct, frozen=True):
     session_id: int
     user_ref_num: int
     client_order_id: str = ""
+    former_names: tuple[str, ...] = ()  # The client order IDs that it has had earlier today.
+    event_seq: int = 0  # The other fields describe the order after this event.
+    is_over: bool = False
 
 
 class Wish(msgspec.Struct, frozen=True):

@@ -2,25 +2,38 @@
 
 `wishes.py` passes in the commands of OUCH, FIX and the gRPC stream. The rejection is an ordinary
 outcome in the log. An order whose cancel or replace is rejected stays open in every protocol.
+
+The log ignores the mark of a repeated request, and of one that names no open order. Only the
+outcome therefore shows whether the fault has happened.
 """
 
 from collections.abc import Collection
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from oms.faults.kinds import Target, Wish
+from oms.faults.kinds import Wish
 from oms.messages.commands import CancelOrder, Named, NewLink, NewOrder, OrderCommand, ReplaceOrder
-from oms.messages.enums import Policy
+from oms.messages.enums import EventKind, Policy
+from oms.messages.event_records import Event, called_as
+from oms.messages.order import REFUSALS, named_order
 
 _KINDS: Final = {
     NewOrder: "order", NewLink: "order", CancelOrder: "cancel", ReplaceOrder: "replace",
 }  # fmt: skip
+_NO_OUTCOMES: Final = frozenset((EventKind.GAP, EventKind.COMMAND_EXPIRED))  # It is sent again.
 
 
 def kind_of(command: OrderCommand) -> str:
     """The value of `Wish.of` for a command, or an empty string if no fault can reject it."""
     return _KINDS.get(type(command.request if isinstance(command, Named) else command), "")
+
+
+def is_invalid(command: OrderCommand) -> bool:
+    """Whether the gateway has already marked the command with a reason of its own."""
+    request = command.request if isinstance(command, Named) else command
+    parts = request.orders if isinstance(request, NewLink) else (request,)
+    return any(getattr(part, "refuse_reason", 0) for part in parts)
 
 
 def refused(command: OrderCommand, reason: int) -> OrderCommand:
@@ -41,32 +54,39 @@ def _refused_request(request: object, reason: int) -> NewOrder | ReplaceOrder | 
     return replace(request, refuse_reason=reason)
 
 
-class OrderNames:
-    """The names by which a client can refer to one order. Each replace adds a name."""
+class Sent(NamedTuple):
+    """Identifies a command that is on its way to the log."""
 
-    def __init__(self, order: Target) -> None:
-        self._order = order
-        self._numbers = {order.user_ref_num}
-        self._names = {order.client_order_id.encode()}
+    session_id: int
+    conn_epoch: int
+    client_seq: int
 
-    def follow(self, command: OrderCommand) -> None:
-        if kind_of(command) != "replace" or not self.is_meant_by(command):
-            return
-        if isinstance(command, Named):
-            self._names.add(command.client_order_id)
-        elif isinstance(command, ReplaceOrder):
-            self._numbers.add(command.user_ref_num)
+    @classmethod
+    def of(cls, command: OrderCommand) -> "Sent":
+        return cls(command.session_id, command.conn_epoch, command.client_seq)
 
-    def is_meant_by(self, command: OrderCommand) -> bool:
-        if isinstance(command, Named) and (meant := command.meant) is not None:
-            if meant.client_order_id:
-                return meant.client_order_id in self._names
-            return meant.order_id == self._order.order_id
-        if command.session_id != self._order.session_id:
+    def is_decided_by(self, event: Event) -> bool:
+        """Whether the event is the command's outcome, or shows that it will have none."""
+        if event.session_id != self.session_id or event.kind in _NO_OUTCOMES:
             return False
-        if isinstance(command, ReplaceOrder):
-            return command.orig_user_ref_num in self._numbers
-        return isinstance(command, CancelOrder) and command.user_ref_num in self._numbers
+        if event.kind == EventKind.SESSION_LOGGED_IN:
+            return event.conn_epoch > self.conn_epoch
+        if event.conn_epoch != self.conn_epoch:
+            return False
+        return event.kind == EventKind.SESSION_LOGGED_OUT or event.client_seq >= self.client_seq
+
+    def is_rejected_by_fault(self, reason: int, event: Event, data: bytes, offset: int) -> bool:
+        """Whether the event at `offset` rejects this command because of its mark."""
+        is_outcome = (event.session_id, event.conn_epoch, event.client_seq) == self
+        if not is_outcome or event.kind not in REFUSALS or event.reason != reason:
+            return False
+        if event.kind == EventKind.ORDER_REJECTED:
+            return True
+        # The venue itself also uses ORDER_NOT_CANCELABLE, if a request names no open order.
+        if not event.account_id or called_as(data, offset):
+            return False
+        order = named_order(data, offset)
+        return order is None or not order.is_over
 
 
 def rejects_cancel_of(wish: Wish, order_ids: Collection[int]) -> bool:

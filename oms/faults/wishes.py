@@ -7,8 +7,10 @@ most WAITING_MAX faults wait for each name.
 
 import abc
 from collections.abc import Callable, Collection, Iterable
-from typing import NamedTuple
+from dataclasses import dataclass
+from typing import Final
 
+from oms.bounds import EVENT_BYTES
 from oms.faults import refusals
 from oms.faults.kinds import (
     FAULTS,
@@ -16,14 +18,23 @@ from oms.faults.kinds import (
     WAITING_MAX,
     InvalidWish,
     Reply,
+    Target,
     Wish,
     describe,
     read_wish,
 )
 from oms.faults.logins import Logins
+from oms.faults.order_names import OrderNames
 from oms.faults.responses import Passed, pass_on
 from oms.messages.commands import OrderCommand
+from oms.messages.enums import EventKind
+from oms.messages.event_records import Event, unpack_event
 from oms.messages.views import Directory
+
+# Besides the events of orders, these can end a command or change the names of an order.
+_OTHER_EVENTS: Final = frozenset(
+    (EventKind.SESSION_LOGGED_IN, EventKind.SESSION_LOGGED_OUT, EventKind.DAY_STARTED)
+)
 
 
 class Way(abc.ABC):
@@ -56,10 +67,20 @@ class Ledger:
         del wish
         return True
 
+    def order_of(self, wish: Wish) -> Target | None:
+        """The most recent names that anybody has noted for the fault's order."""
+        return wish.order
 
-class _Waiting(NamedTuple):
+    def note_order(self, wish: Wish, order: Target) -> None:
+        """Record the names of the fault's order for the other gateways."""
+        del wish, order
+
+
+@dataclass(eq=False, slots=True)
+class _Waiting:
     wish: Wish
-    order: refusals.OrderNames | None
+    order: OrderNames | None
+    marked: refusals.Sent | None = None  # The log is about to reject this command for the fault.
 
 
 class Wishes:
@@ -123,13 +144,17 @@ class Wishes:
 
     def add(self, wish: Wish) -> None:
         """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""
+        if wish.ticket and any(one.wish.ticket == wish.ticket for one in self.queue):
+            return
         # Some may have happened at other gateways, or were dropped because their order ended.
         if wish.order is not None or len(self.queue) >= WAITING_MAX:
             self.queue = [one for one in self.queue if self._ledger.has(one.wish)]
         if sum(one.wish.user == wish.user for one in self.queue) >= WAITING_MAX:
             text = f"{WAITING_MAX:,} faults already wait for {wish.user}; cancel them with none"
             raise InvalidWish("fault", text, is_temporary=True)
-        order = None if wish.order is None else refusals.OrderNames(wish.order)
+        order = (
+            None if wish.order is None else OrderNames(self._ledger.order_of(wish) or wish.order)
+        )
         self.queue.append(_Waiting(wish, order))
 
     def drop_cancel_rejections(self, order_ids: Collection[int]) -> None:
@@ -150,7 +175,7 @@ class Wishes:
     def take(self, session_id: int, is_meant: Callable[[Wish], bool]) -> Wish | None:
         """Remove and return the session's oldest fault of a kind. The caller must apply it."""
         for one in self._of_session(session_id):
-            if is_meant(one.wish) and self._remove(one):
+            if one.marked is None and is_meant(one.wish) and self._remove(one):
                 return one.wish
         return None
 
@@ -167,25 +192,72 @@ class Wishes:
 
     def submit(self, session_id: int, commands: list[OrderCommand]) -> None:
         """Apply the waiting refusals to a client's commands on their way to the log."""
-        if not self.queue:
-            return
         for at, command in enumerate(commands):
-            wish = self.take_refusal(session_id, command)
+            wish = self.take_for_command(session_id, command)
             if wish is not None:
                 commands[at] = refusals.refused(command, REASONS[wish.reason])
 
-    def take_refusal(self, session_id: int, command: OrderCommand) -> Wish | None:
-        """Remove and return the oldest `refuse` fault that waits for this command."""
+    def take_for_command(self, session_id: int, command: OrderCommand) -> Wish | None:
+        """Return the oldest fault that waits for this command. The caller must apply it.
+
+        A fault that the log carries out stays in the queue until `read_events` sees it happen.
+        """
         kind = refusals.kind_of(command)
-        for one in self._of_session(session_id):
-            is_of_kind = one.wish.fault == "refuse" and one.wish.of == kind
-            is_of_order = one.order is None or one.order.is_meant_by(command)
-            if is_of_kind and is_of_order and self._remove(one):
+        if kind in {"cancel", "replace"}:
+            self.update_order_faults()
+        if not kind or not self.queue:
+            return None
+        of_session = self._of_session(session_id)
+        for one in of_session:
+            if one.wish.of == kind and self._claim(one, command):
                 return one.wish
-        for one in self._of_session(session_id):
-            if one.order is not None:
-                one.order.follow(command)
+        for one in of_session if kind == "replace" else ():
+            if one.order is not None and self._is_for_order(one, command):
+                one.order.note_replace(command)
         return None
+
+    def _claim(self, one: _Waiting, command: OrderCommand) -> bool:
+        """Whether a fault of the command's kind now belongs to that command."""
+        if one.marked is not None or not self._is_for_order(one, command):
+            return False
+        if one.wish.fault != "refuse" or one.wish.reason not in REASONS:
+            return self._remove(one)
+        if not self._ledger.has(one.wish):
+            self.queue.remove(one)
+        elif not refusals.is_invalid(command):
+            one.marked = refusals.Sent.of(command)
+        return one.marked is not None
+
+    def _is_for_order(self, one: _Waiting, command: OrderCommand) -> bool:
+        if one.order is None:
+            return True
+        one.order.learn(self._ledger.order_of(one.wish) or one.order.order)
+        return one.order.is_meant_by(command)
+
+    def order_id_of(self, wish: Wish) -> int:
+        """The present ID of the fault's order, which a replace in OUCH can change."""
+        order = self._ledger.order_of(wish)
+        return 0 if order is None else order.order_id
+
+    def update_order_faults(self) -> None:
+        """Queue the faults for single orders of which this gateway has not been told."""
+
+    def read_events(self, data: bytes) -> None:
+        """Settle the marked commands and follow the orders, before any client sees these events."""
+        watching = [one for one in self.queue if one.marked or one.order]
+        for offset in range(0, len(data) if watching else 0, EVENT_BYTES):
+            if data[offset] < EventKind.TRADE or data[offset] in _OTHER_EVENTS:
+                event = unpack_event(data, offset)
+                for one in watching:
+                    self._read_event(one, event, data, offset)
+
+    def _read_event(self, one: _Waiting, event: Event, data: bytes, offset: int) -> None:
+        if one.order is not None and one.order.follow(event, data, offset):
+            self._ledger.note_order(one.wish, one.order.order)
+        if one.marked is not None and one.marked.is_decided_by(event):
+            marked, one.marked = one.marked, None
+            if marked.is_rejected_by_fault(REASONS[one.wish.reason], event, data, offset):
+                self._remove(one)
 
     def _of_session(self, session_id: int) -> list[_Waiting]:
         return [one for one in self.queue if one.wish.user in self._logins.names_of(session_id)]

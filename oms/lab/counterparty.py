@@ -76,6 +76,10 @@ class LabHost:
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._provoke(user, "refuse", reason=reason, of=of, order=order)
 
+    def note_order(self, order_ids: list[int], order: Target) -> None:
+        """A fault in memory follows its order from the moment at which it is injected."""
+        del order_ids, order
+
     def has_rule_rejection(self, order_ids: list[int]) -> bool:
         return not self._noted_ids.isdisjoint(order_ids)
 

@@ -229,6 +229,7 @@ class Market:
         self._check_user(user)
         wish = Wish(user, fault, ms, reason, of=of, order=order)
         self._wishes.use_directory(self._venue.directory.views)
+        self._venue.before_events = self._wishes.read_events
         told = self._wishes.hear(wish, self._wires)
         if told.why_not:
             raise refused(

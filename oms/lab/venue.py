@@ -134,6 +134,7 @@ class Venue(Clock):
         self._glances = 0
         self._is_happening = False
         self.before_wait: Callable[[], None] | None = None  # watches a program
+        self.before_events: Callable[[bytes], None] | None = None  # It sees them before clients.
         self.after_events: Callable[[], None] | None = None  # It wakes the standing rules.
         self._waiting: list[Command] = []
         self._is_busy = False
@@ -369,6 +370,8 @@ class Venue(Clock):
         if self.tape is not None:
             self.tape.notice_entry(self.engine)
         self.keep_moment()
+        if self.before_events is not None:
+            self.before_events(events)
         self._deliver_events(events)
         if self.after_events is not None:
             self.after_events()

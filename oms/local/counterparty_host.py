@@ -81,6 +81,12 @@ class CounterpartyHost:
     def reject_request(self, user: str, order: Target, *, of: str, reason: str) -> None:
         self._venue.provoke(user, "refuse", reason=reason, of=of, order=order)
 
+    def note_order(self, order_ids: list[int], order: Target) -> None:
+        files = FaultFiles(self._venue.folder.run)
+        for filed in files.waiting():
+            if filed.wish.order is not None and filed.wish.order.order_id in order_ids:
+                files.note_order(filed.wish, order)
+
     def has_rule_rejection(self, order_ids: list[int]) -> bool:
         """A waiting fault also counts, because the process can be killed before it notes one."""
         files = FaultFiles(self._venue.folder.run)

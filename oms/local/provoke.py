@@ -8,13 +8,13 @@ import msgspec
 
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.fault_files import FaultFiles, Filed
-from oms.faults.kinds import FAULTS, PROTOCOL_NAMES, Reply, Wish
+from oms.faults.kinds import FAULTS, PROTOCOL_NAMES, REASONS, Reply, Wish
 from oms.local.folder import DataFolder, open_unchecked
 from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
 _VAGUE: Final = {"user": 1, "gateway": 2}  # If all gateways reject a fault, these say the least.
-_ONE_SESSION: Final = {"http", "grpc"}  # A user has the same session in both protocols.
+_OF_API: Final = ("grpc", "http")  # Only these protocols have reasons that the log lacks.
 _READ: Final = "docs/fault-injection.md, Inject a fault"
 
 
@@ -59,7 +59,7 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
         raise NotInjected("user", why)
     files = FaultFiles(folder.run)
     if when != "now":
-        wish = files.add(wish, found, effect, () if at else _protocols_of(folder, wish, found))
+        wish = files.add(wish, found, effect, () if at else _protocols_of(wish))
     elif wish.fault == "none" and not at:  # A gateway that is down would resume these faults.
         for filed in files.waiting():
             if _name_of(filed.wish) == _name_of(wish):
@@ -97,12 +97,11 @@ def fix_sessions(folder: DataFolder) -> set[int]:
     }
 
 
-def _protocols_of(folder: DataFolder, wish: Wish, gateways: list[str]) -> tuple[str, ...]:
-    """The protocols by which a request for the fault's order can arrive, if it has an order."""
+def _protocols_of(wish: Wish) -> tuple[str, ...]:
+    """The protocols in which a fault for one order waits, because any of them can cancel it."""
     if wish.order is None:
         return ()
-    protocols = {str(one.protocol) for one in folder.venue.gateways if one.name in gateways}
-    return tuple(sorted(protocols | _ONE_SESSION if protocols & _ONE_SESSION else protocols))
+    return tuple(PROTOCOL_NAMES) if wish.reason.upper() in REASONS else _OF_API
 
 
 def _describe(filed: Filed) -> str:

@@ -41,7 +41,7 @@ LOGINS = {
     "binance-key": (Binance, "user", OF_REST),
     "grpc-token": (lambda p: Grpc(p, p.bearer), "user", OF_UNARY),
     "grpc-signature": (lambda p: Grpc(p, p.signature), "user", OF_UNARY),
-    "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", GENERAL - {"half"}),
+    "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", OF_REST - {"half"}),
 }  # fmt: skip
 
 
@@ -81,7 +81,9 @@ def shows_close(client, inject):
 
 def shows_unknown(client, inject):
     inject()
-    assert [client.enter(), client.enter()] == ["unknown", "ok"]
+    assert client.enter() == "unknown"
+    if not isinstance(client, GrpcStream):  # The fault has ended that call.
+        assert client.enter() == "ok"
 
 
 def shows_rejections(client, inject):
@@ -139,7 +141,7 @@ def test_a_fault_happens_or_is_rejected(venue, person, login):
             assert client.enter() == "ok"
             if fault in possible:
                 shows(client, inject)
-            elif (login, fault) != ("grpc-stream", "unknown"):  # That waits for a unary call.
+            else:
                 with pytest.raises(QuorateError, match=r"available only for|is not connected"):
                     inject()
         assert venue.waiting_faults() == []
