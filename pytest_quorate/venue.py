@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from oms.local.fix_settings import FixLogin
     from oms.local.venue import LocalVenue
 
-pytest_plugins = ["pytest_quorate.unused_faults"]
+pytest_plugins = ["pytest_quorate.bot", "pytest_quorate.unused_faults"]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
 _RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()

@@ -34,6 +34,9 @@ def run_bot(
     which it can reach only the venue. If no namespace can be created, the bot is not started.
     The command exits with the bot's exit code.
 
+    Any other program finds the venue's address and the key in the environment variables
+    QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET.
+
     Example: oms run-bot --as ALICE -- python bot.py
     """
     require_linux("run-bot", "a network namespace")

@@ -10,6 +10,7 @@ from types import FunctionType
 from typing import Final, cast
 
 from oms.client.orders import AnyEvent
+from pytest_quorate import bot as bot_plugin
 from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
@@ -36,11 +37,18 @@ below. Import each name from the module under which it is listed. For introducti
 subclasses of `Order` that add the methods `outcome` and `wait`."""
 _OF_FIXTURES: Final = "Installing Quorate makes these fixtures available in every pytest run."
 _FIXTURES: Final = (
-    "market", "moving_market", "venue", "venue_admin", "venue_client", "venue_config",
-    "venue_counterparty", "venue_fix",
-    "venue_logins",
+    "market", "moving_market", "venue", "venue_admin", "venue_bot", "venue_client", "venue_config",
+    "venue_counterparty", "venue_fix", "venue_logins",
 )  # fmt: skip
-_FIXTURE_TYPES: Final = ("AdminFailed", "Administrator", "ClientMaker", "FixLoginMaker")
+_FIXTURE_TYPES: Final = (
+    "AdminFailed",
+    "Administrator",
+    "Bot",
+    "BotFailed",
+    "BotStarter",
+    "ClientMaker",
+    "FixLoginMaker",
+)
 _UNPACKED: Final = re.compile(r"^(?:\*<class '|(?:typing\.)?Unpack\[|\*)([\w.]+)(?:'>|\])?$")
 _TYPE_VARIABLE: Final = re.compile(r"~_?(\w+)")
 _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
@@ -60,7 +68,7 @@ def page() -> str:
 
 def _fixtures() -> Iterator[str]:
     yield from ("## pytest fixtures", _OF_FIXTURES)
-    members = vars(lab_plugin) | vars(venue_plugin)
+    members = vars(bot_plugin) | vars(lab_plugin) | vars(venue_plugin)
     for name in _FIXTURES:
         yield from (f"### Fixture {name}", *parse(inspect.unwrap(members[name]).__doc__).markdown())
     for name in _FIXTURE_TYPES:
@@ -73,7 +81,9 @@ def _public_members(kind: type) -> dict[str, object]:
     """Return the methods and properties that a class defines, or inherits from a private base."""
     members: dict[str, object] = {}
     for base in kind.__mro__:
-        if base.__module__.startswith("oms.") and (base is kind or not _is_public(base)):
+        if base.__module__.startswith(("oms.", "pytest_quorate.")) and (
+            base is kind or not _is_public(base)
+        ):
             for name, member in vars(base).items():
                 if not name.startswith("_") and _function(member) is not None:
                     members.setdefault(name, member)

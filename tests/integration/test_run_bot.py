@@ -142,7 +142,7 @@ def test_connections_that_a_bot_leaves_open_end_without_a_word(caplog) -> None:
                     return 3
 
             bot = Bot()
-            assert asyncio.run(launch._serve(door, [gateway.getsockname()], bot)) == 3
+            assert asyncio.run(launch._serve(door, [gateway.getsockname()], bot, "127.0.0.1")) == 3
             bot.passed_on[0].close()
     assert not caplog.records
 
