@@ -38,13 +38,14 @@ async def bars(call: Call) -> Answer:
     instrument_id, date = venue.instrument(call.path["symbol"]).instrument_id, wanted.trading_date
     from_ns, length = since_ns(wanted.since), wanted.minutes
     if date is None or date == str(venue.trading_date):
-        minutes, day_seq = await venue.minutes(call.path["symbol"]), venue.reader.day_seq
+        tape, day_seq = await venue.history.tape(call.path["symbol"]), venue.reader.day_seq
         first_ns = 0 if length == _DAY else from_ns
-        newest = reversed(minutes.bars.values())
-        newest = takewhile(lambda at: at.event_seq >= day_seq and at.start_ns >= first_ns, newest)
+        newest = takewhile(
+            lambda bar: bar.event_seq >= day_seq and bar.start_ns >= first_ns, reversed(tape.bars)
+        )
         rows = [*newest][::-1]
         _, price_scale, quantity_scale = venue.names.label(instrument_id)
-        return Answer(_write(rows, from_ns, length, price_scale, quantity_scale, minutes.seq))
+        return Answer(_write(rows, from_ns, length, price_scale, quantity_scale, tape.seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
     return Answer(_write(rows, from_ns, length, _E4, _E4, 0))
 
@@ -55,7 +56,7 @@ async def statistics(call: Call) -> Answer:
     _, *scales = venue.names.label(venue.instrument(symbol).instrument_id)
     until_ns = venue.requests.log_ns()
     since_ns = until_ns - _DAY * MINUTE_NS
-    minutes = (await venue.minutes(symbol)).bars.values()
+    minutes = (await venue.history.tape(symbol)).bars
     whole = functools.reduce(join, (one for one in minutes if one.start_ns > since_ns), None)
     if whole is not None:  # A split or an operator can set the last price without a trade.
         whole = whole._replace(close=venue.last_price(symbol) or whole.close)
@@ -84,10 +85,10 @@ def _write(
             start_ns = next(iter(joined), start_ns)
         joined[start_ns] = join(joined.get(start_ns), row)
     said = []
-    for start_ns, (_, *prices, qty, _, _) in joined.items():
+    for start_ns, bar in joined.items():
         if start_ns < from_ns:
             continue
-        open_, high, low, close = (write_decimal(price, price_scale) for price in prices)
-        quantity = write_decimal(qty, quantity_scale)
+        open_, high, low, close = (write_decimal(price, price_scale) for price in bar[1:5])
+        quantity = write_decimal(bar.qty, quantity_scale)
         said.append(c.Bar(write_time(start_ns), open_, high, low, close, quantity))
     return c.Bars(said, str(seq))

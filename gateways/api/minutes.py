@@ -1,27 +1,51 @@
-"""Sums up an instrument's trades of each minute, of today and the day before.
+"""Public trades and the bars that add them up, in integers.
 
-Called by `bars.py`, whose requests make it read new events. Bounds: MINUTES_MAX minutes with
-trades, the newest. After a trade was busted, all events are read again without it.
+Used by `tape.py` and `stored_trades.py`, which produce them, and by their readers. Pure. The units
+of prices and quantities are those of the producer.
 """
 
-import asyncio
 from typing import Final, NamedTuple
 
-from oms.bounds import EVENT_BYTES
-from oms.gateways.api.channels import Channel
-from oms.messages.enums import EventKind
-from oms.messages.event_records import pick, unpack_auction
-
 MINUTE_NS: Final = 60_000_000_000
-MINUTES_MAX: Final = 2_880
-_TRADE: Final = int(EventKind.TRADE)
-_CALL_TRADE: Final = int(EventKind.AUCTION_TRADE)
-_BUST: Final = int(EventKind.TRADE_BUST)
-_FIELDS: Final = pick("kind", "event_seq", "topic_seq", "timestamp_ns", "price", "qty", "match_id")
+DAY_MINUTES: Final = 1_440
+DAY_NS: Final = DAY_MINUTES * MINUTE_NS
+MINUTES_MAX: Final = 2_880  # of one instrument, in a gateway's memory or in one response
+FOREVER: Final = (1 << 63) - 1  # an upper bound for times and IDs that excludes nothing
+
+
+class Trade(NamedTuple):
+    """A trade as market data publishes it. An auction is one trade, which has no taker."""
+
+    trade_id: int
+    time_ns: int
+    price: int
+    qty: int
+    value: int
+    taker_side: str | None
+
+
+class TradeRange(NamedTuple):
+    """Inclusive bounds for the times and IDs of trades, and the order in which they are wanted."""
+
+    since_ns: int = 0
+    until_ns: int = FOREVER
+    from_id: int = 0
+    to_id: int = FOREVER
+    newest_first: bool = False
+
+    def contains(self, trade: Trade) -> bool:
+        is_in_period = self.since_ns <= trade.time_ns <= self.until_ns
+        return is_in_period and self.from_id <= trade.trade_id <= self.to_id
+
+    def after(self, trade_id: int) -> "TradeRange":
+        """The part of the range that follows this trade, in the range's order."""
+        if self.newest_first:
+            return self._replace(to_id=trade_id - 1)
+        return self._replace(from_id=trade_id + 1)
 
 
 class Bar(NamedTuple):
-    """Shape: start in ns, prices and quantity in units, last event, sum of price times quantity."""
+    """The trades of an interval. `value` is the sum of price times quantity."""
 
     start_ns: int
     open: int
@@ -29,64 +53,41 @@ class Bar(NamedTuple):
     low: int
     close: int
     qty: int
-    event_seq: int = 0
     value: int = 0
+    trade_count: int = 0
+    first_id: int = 0
+    last_id: int = 0
+    taker_buy_qty: int = 0
+    taker_buy_value: int = 0
+    event_seq: int = 0  # of the last trade, if the bar was made from events
+
+
+def bar_of(trade: Trade, start_ns: int, event_seq: int = 0) -> Bar:
+    """A bar with only this trade."""
+    trade_id, _, price, qty, value, taker_side = trade
+    bought = (qty, value) if taker_side == "BUY" else (0, 0)
+    prices = (price, price, price, price)
+    return Bar(start_ns, *prices, qty, value, 1, trade_id, trade_id, *bought, event_seq)
 
 
 def join(bar: Bar | None, more: Bar) -> Bar:
+    """Add two bars, which may come in either order. The result keeps the start of `bar`."""
     if bar is None:
         return more
+    first = more if more.first_id < bar.first_id else bar
+    last = bar if more.last_id < bar.last_id else more
     return Bar(
-        bar.start_ns, bar.open, max(bar.high, more.high), min(bar.low, more.low), more.close,
-        bar.qty + more.qty, more.event_seq, bar.value + more.value,
-    )  # fmt: skip
-
-
-class Minutes:
-    """See the module's header."""
-
-    def __init__(self) -> None:
-        self.bars: dict[int, Bar] = {}  # by start
-        self.seq = 0  # the topic's number of the last event that was read
-        self._busted: dict[int, tuple[int, int]] = {}  # event_seq and quantity, by match_id
-        self._last_match_id = 0  # of the last trade or auction that was read
-        self._turn = asyncio.Lock()
-
-    async def read_on(self, channel: Channel) -> None:
-        """Read all events that the channel has by now. Raises: Refusal."""
-        async with self._turn:
-            until = channel.seq
-            while self.seq < until:
-                data = (await channel.past(self.seq + 1)).data
-                if not data:
-                    return
-                self._add_trades(data)
-
-    def _add_trades(self, data: bytes) -> None:
-        for offset in range(0, len(data), EVENT_BYTES):
-            kind, seq, topic_seq, time_ns, price, qty, match_id = _FIELDS.unpack_from(data, offset)
-            self.seq = max(self.seq, topic_seq)
-            if kind == _BUST and match_id not in self._busted:
-                self._busted[match_id] = seq, qty
-                self.bars, self.seq, self._last_match_id = {}, 0, 0
-                return
-            if kind == _CALL_TRADE:
-                qty, price, _, match_id = unpack_auction(data, offset)
-                qty -= self._busted_in_auction(match_id=match_id, event_seq=seq)
-            elif kind != _TRADE:
-                continue
-            self._last_match_id = match_id
-            if qty and match_id not in self._busted:
-                start_ns = time_ns - time_ns % MINUTE_NS
-                trade = Bar(start_ns, price, price, price, price, qty, seq, price * qty)
-                self.bars[start_ns] = join(self.bars.get(start_ns), trade)
-                if len(self.bars) > MINUTES_MAX:
-                    del self.bars[next(iter(self.bars))]
-
-    def _busted_in_auction(self, *, match_id: int, event_seq: int) -> int:
-        """An auction is published as one total, whose match_id follows those of its trades."""
-        return sum(
-            qty
-            for busted_id, (bust_seq, qty) in self._busted.items()
-            if self._last_match_id < busted_id < match_id and bust_seq > event_seq
-        )
+        bar.start_ns,
+        first.open,
+        max(bar.high, more.high),
+        min(bar.low, more.low),
+        last.close,
+        bar.qty + more.qty,
+        bar.value + more.value,
+        bar.trade_count + more.trade_count,
+        first.first_id,
+        last.last_id,
+        bar.taker_buy_qty + more.taker_buy_qty,
+        bar.taker_buy_value + more.taker_buy_value,
+        last.event_seq,
+    )

@@ -169,6 +169,10 @@ class PastDays:
             raise Refusal("NOT_YET", "the reporting database is still being built", retry_after_s=1)
 
     @property
+    def exists(self) -> bool:
+        return self._tables.exists()
+
+    @property
     def is_offered(self) -> bool:
         """Whether the tables exist, or will be written when they are needed."""
         return self._tables.exists() or self.is_on_demand()

@@ -20,7 +20,6 @@ from oms.gateways.api.channel_table import ChannelTable
 from oms.gateways.api.channels import Channel, MarketContent
 from oms.gateways.api.gateway_logins import GatewayLogins
 from oms.gateways.api.live_orders import LiveOrders
-from oms.gateways.api.minutes import Minutes
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
@@ -30,6 +29,7 @@ from oms.gateways.api.reader import EventReader
 from oms.gateways.api.repeats import Repeats
 from oms.gateways.api.requests import Outcome, Requests
 from oms.gateways.api.text import write_time
+from oms.gateways.api.trade_history import TradeHistory
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
@@ -83,7 +83,7 @@ class Venue:
         self._channels = ChannelTable(
             self.reader, self.requests, self.questions, self._live_orders, lambda: self.names, log
         )
-        self._minutes: dict[str, Minutes] = {}  # by symbol
+        self.history = TradeHistory(self.reader, self.past_days, self.instrument, self.market)
         self.repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
         self.reader.handlers[int(EventKind.DAY_STARTED)] = self._day_started
         self.reader.event_seq = link.events.event_seq
@@ -481,12 +481,6 @@ class Venue:
 
     async def market(self, symbol: str) -> Channel:
         return await self._channels.market(symbol, self.instrument(symbol).instrument_id)
-
-    async def minutes(self, symbol: str) -> Minutes:
-        channel = await self.market(symbol)
-        found = self._minutes.setdefault(symbol, Minutes())
-        await found.read_on(channel)
-        return found
 
     async def trades(self, symbol: str) -> list[c.Trade]:
         channel = await self.market(symbol)

@@ -215,7 +215,7 @@ class RestReader:
     async def _check_bars(self, symbol):
         """The routes of bars and statistics add up these minutes."""
         truth, of = self._truth, world.instrument_id(symbol)
-        bars = [*(await self._venue.minutes(symbol)).bars.values()]
+        bars = [*(await self._venue.history.tape(symbol)).bars]
         volume, days = sum(one.qty for one in bars), [day[of] for day in truth.volumes]
         older = {sum(days[first:-2]) for first in range(len(days))}  # A gateway may have these.
         if volume - sum(days[-2:]) not in older:

@@ -1,0 +1,307 @@
+"""An instrument's public trades and bars of any period, across trading days.
+
+Called by `bars.py` and the dialects. The newest part comes from the nodes (`tape.py`), and the part
+before it from the reporting database (`stored_trades.py`). Amounts are in units of 0.0001. If the
+start of a period is not available, the request is rejected; it never silently starts later.
+"""
+
+import asyncio
+import sqlite3
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import closing
+from fractions import Fraction
+from functools import partial
+from typing import Final, NamedTuple, TypeVar
+
+from oms.gateways.api import stored_trades
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.minutes import DAY_NS, FOREVER, MINUTE_NS, Bar, Trade, TradeRange
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.stored_trades import Split
+from oms.gateways.api.tape import EventsGoneError, Start, Tape
+from oms.gateways.api.text import write_time
+from oms.history.standings import factors_of
+from oms.messages.views import InstrumentView
+
+STORED_BARS_MAX: Final = 200_000  # of all instruments together, which stay in memory
+SHORT_PAGES_MAX: Final = 8_192
+_T = TypeVar("_T")
+
+
+class _StoredPage(NamedTuple):
+    """What a page of stored trades depends on."""
+
+    instrument_id: int
+    wanted: TradeRange
+    limit: int
+    bust_seq: int
+
+
+class _StoredDay(NamedTuple):
+    """What the stored bars of one UTC day depend on."""
+
+    instrument_id: int
+    since_ns: int
+    before_ns: int
+    step_ns: int
+    bust_seq: int
+
+
+class TradeHistory:
+    """The trades of all instruments. Every method can raise a Refusal."""
+
+    def __init__(
+        self,
+        reader: EventReader,
+        past_days: PastDays,
+        instrument: Callable[[str], InstrumentView],
+        market: Callable[[str], Awaitable[Channel]],
+    ) -> None:
+        self._reader = reader
+        self._past_days = past_days
+        self._instrument = instrument
+        self._market = market
+        self._tapes: dict[str, Tape] = {}
+        self._stored_seq = 0  # The reporting database is known to have this event.
+        self._first_stored_ns = FOREVER
+        self._short_pages: dict[_StoredPage, list[Trade]] = {}
+        self._stored_bars: dict[_StoredDay, list[Bar]] = {}  # least recently used first
+        self._stored_bar_count = 0
+        self._splits: dict[str, tuple[Fraction, list[Split]]] = {}  # with their product
+
+    async def tape(self, symbol: str) -> Tape:
+        """The instrument's tape, with all events that the gateway has read."""
+        channel = await self._market(symbol)
+        if symbol not in self._tapes:
+            self._tapes[symbol] = Tape(lambda: self._reader.day_seq)
+        await self._tapes[symbol].read_on(channel)
+        return self._tapes[symbol]
+
+    async def available_since(self, symbol: str) -> int:
+        """The earliest start of a period that is not rejected."""
+        tape = await self.tape(symbol)
+        start_ns = self._start(symbol, tape, max(tape.trades_start, tape.bars_start)).time_ns
+        return 0 if not start_ns or self._past_days.is_offered else start_ns
+
+    # ---- trades
+
+    async def trades(self, symbol: str, wanted: TradeRange, limit: int) -> list[Trade]:
+        """The first `limit` trades of the range."""
+        while True:
+            try:
+                return await self._trades(symbol, wanted, limit)
+            except EventsGoneError:
+                continue  # The tape now starts later, and the reporting database has the rest.
+
+    async def _trades(self, symbol: str, wanted: TradeRange, limit: int) -> list[Trade]:
+        tape, channel = await self.tape(symbol), await self._market(symbol)
+        start = self._start(symbol, tape, tape.trades_start)
+        on_tape = wanted._replace(since_ns=max(wanted.since_ns, start.time_ns))
+        factors = self._factors(symbol)
+        recent = [_scale_trade(one, *factors) for one in await tape.trades(channel, on_tape, limit)]
+        if tape.trades_start.time_ns > start.time_ns:
+            raise EventsGoneError
+        is_page_full = wanted.newest_first and len(recent) == limit
+        if is_page_full or wanted.since_ns >= start.time_ns or tape.has_all_from(wanted.from_id):
+            return recent
+        is_open_ended = wanted.newest_first and not wanted.since_ns and not wanted.from_id
+        if not self._has_older(symbol, start, is_required=not is_open_ended):
+            return recent
+        older = wanted._replace(until_ns=min(wanted.until_ns, start.time_ns - 1))
+        room = limit - len(recent) if wanted.newest_first else limit
+        instrument_id = self._instrument(symbol).instrument_id
+        query = _StoredPage(instrument_id, older, room, tape.older_bust_seq)
+        stored = await self._stored_page(query, start.event_seq)
+        return recent + stored if wanted.newest_first else (stored + recent)[:limit]
+
+    async def _stored_page(self, query: _StoredPage, min_seq: int) -> list[Trade]:
+        """Short pages are kept: the last trade of a quiet instrument is a long way back."""
+        trades = self._short_pages.get(query)
+        if trades is None:
+            read = partial(
+                stored_trades.trades,
+                instrument_id=query.instrument_id,
+                wanted=query.wanted,
+                limit=query.limit,
+            )
+            trades = await self._read(read, max(min_seq, query.bust_seq))
+        if len(trades) <= 1:
+            self._short_pages[query] = trades
+            if len(self._short_pages) > SHORT_PAGES_MAX:
+                del self._short_pages[next(iter(self._short_pages))]
+        return trades
+
+    # ---- bars
+
+    async def bars(self, symbol: str, wanted: TradeRange, step_ns: int) -> AsyncIterator[Bar]:
+        """The bars that start in the range's period, whose bounds must be those of steps.
+
+        `step_ns` is a whole number of minutes that divides a day. No bar extends over two steps,
+        but a step can have several bars, which the caller joins.
+        """
+        tape = await self.tape(symbol)
+        start, factors = self._bars_start(symbol, tape), self._factors(symbol)
+        first_ns = max(wanted.since_ns, start.time_ns - start.time_ns % MINUTE_NS)
+        recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
+        bust_seq = tape.older_bust_seq
+        if wanted.newest_first:
+            for bar in reversed(recent):
+                yield _scale_bar(bar, *factors)
+        is_required = not wanted.newest_first or wanted.since_ns > 0
+        if wanted.since_ns < start.time_ns and self._has_older(
+            symbol, start, is_required=is_required
+        ):
+            async for bar in self._older_bars(symbol, wanted, step_ns, start, bust_seq):
+                yield bar
+        if not wanted.newest_first:
+            for bar in recent:
+                yield _scale_bar(bar, *factors)
+
+    def _bars_start(self, symbol: str, tape: Tape) -> Start:
+        """A full tape drops a bar each minute. Its start is rounded to a day, so that the stored
+        bars of the day before can be kept.
+        """
+        start = self._start(symbol, tape, tape.bars_start)
+        if not tape.has_dropped_bars or not self._past_days.is_offered:
+            return start
+        midnight_ns = start.time_ns + -start.time_ns % DAY_NS
+        later = (bar.event_seq for bar in tape.bars if bar.start_ns >= midnight_ns)
+        return Start(midnight_ns, next(later, tape.bars[-1].event_seq))
+
+    async def _older_bars(
+        self, symbol: str, wanted: TradeRange, step_ns: int, start: Start, bust_seq: int
+    ) -> AsyncIterator[Bar]:
+        min_seq = max(start.event_seq, bust_seq)
+        if self._first_stored_ns == FOREVER:
+            self._first_stored_ns = await self._read(stored_trades.first_trade_ns, min_seq)
+        first_ns = max(wanted.since_ns, self._first_stored_ns)
+        last_ns = min(wanted.until_ns, start.time_ns - 1)
+        instrument_id = self._instrument(symbol).instrument_id
+        order = -1 if wanted.newest_first else 1
+        for day_ns in range(first_ns - first_ns % DAY_NS, last_ns + 1, DAY_NS)[::order]:
+            before_ns = min(day_ns + DAY_NS, start.time_ns)
+            day = _StoredDay(instrument_id, day_ns, before_ns, step_ns, bust_seq)
+            for bar in (await self._bars_of_day(day, min_seq))[::order]:
+                if wanted.since_ns <= bar.start_ns <= wanted.until_ns:
+                    yield bar
+
+    async def _bars_of_day(self, day: _StoredDay, min_seq: int) -> list[Bar]:
+        """Bots ask for the same days again and again, so their bars are kept."""
+        kept = self._stored_bars
+        bars = kept.get(day)
+        if bars is None:
+            read = partial(
+                stored_trades.bars,
+                instrument_id=day.instrument_id,
+                since_ns=day.since_ns,
+                before_ns=day.before_ns,
+                step_ns=day.step_ns,
+            )
+            bars = await self._read(read, min_seq)
+        if kept.pop(day, None) is None:
+            self._stored_bar_count += len(bars) + 1
+        kept[day] = bars
+        while self._stored_bar_count > STORED_BARS_MAX:
+            self._stored_bar_count -= len(kept.pop(next(iter(kept)))) + 1
+        return bars
+
+    # ---- the previous day and splits
+
+    async def last_trade_before_today(self, symbol: str) -> Trade | None:
+        tape = await self.tape(symbol)
+        day_seq = self._reader.day_seq
+        closing_bar = next((bar for bar in reversed(tape.bars) if bar.event_seq < day_seq), None)
+        if closing_bar is not None:
+            wanted = TradeRange(to_id=closing_bar.last_id, newest_first=True)
+        elif not tape.has_dropped_bars:
+            wanted = TradeRange(to_id=tape.first_id - 1, newest_first=True)
+        elif self._past_days.is_offered:
+            read = partial(stored_trades.last_id_before, event_seq=day_seq)
+            wanted = TradeRange(
+                to_id=await self._read(read, tape.bars[0].event_seq), newest_first=True
+            )
+        else:
+            return None
+        return next(iter(await self.trades(symbol, wanted, 1)), None)
+
+    async def splits(self, symbol: str) -> list[Split]:
+        """The instrument's splits, oldest first. Only the reporting database has their times."""
+        view = self._instrument(symbol)
+        product = Fraction(view.new_shares, view.old_shares)
+        known_product, known = self._splits.get(symbol, (None, []))
+        if product == known_product:
+            return known
+        # Splits that cancel each other out are not worth starting the database's writer for.
+        if product == 1 and known_product is None and not self._past_days.exists:
+            return []
+        if not self._past_days.is_offered:
+            text = f"adjusting for the splits of {symbol} requires the reporting database"
+            raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
+        min_seq = 0 if product == 1 and known_product is None else self._reader.event_seq
+        read = partial(stored_trades.splits, instrument_id=view.instrument_id)
+        known = await self._read(read, min_seq)
+        self._splits[symbol] = product, known
+        return known
+
+    # ---- the two sources
+
+    def _start(self, symbol: str, tape: Tape, start: Start) -> Start:
+        """A tape without any event cannot tell whether the nodes have dropped some."""
+        view = self._instrument(symbol)
+        if tape.seq or not view.last_price:
+            return start
+        return Start(self._reader.time_ns, self._reader.event_seq)
+
+    def _has_older(self, symbol: str, start: Start, *, is_required: bool) -> bool:
+        """Whether trades before the tape's start can be read."""
+        is_offered = self._past_days.is_offered
+        if is_required and not is_offered:
+            text = (
+                f"trades of {symbol} before {write_time(start.time_ns)} require the reporting"
+                " database, which this gateway does not have; request a later start"
+            )
+            raise Refusal("NOT_OFFERED", text)
+        return is_offered
+
+    async def _read(self, read: Callable[[sqlite3.Connection], _T], min_seq: int) -> _T:
+        """Call `read` in a thread, once the reporting database has the event `min_seq`."""
+
+        def connect_and_read() -> _T:
+            with closing(self._past_days.connect()) as db:
+                return read(db)
+
+        if min_seq > self._stored_seq:
+            try:
+                await self._past_days.catch_up(min_seq, is_fresh=False)
+            except Refusal as refusal:
+                text = "the reporting database does not have the requested trades yet"
+                raise Refusal(refusal.code, text, retry_after_s=1) from None
+            self._stored_seq = max(self._stored_seq, min_seq)
+        try:
+            return await asyncio.to_thread(connect_and_read)
+        except sqlite3.Error as error:
+            self._stored_seq = 0
+            text = f"cannot read the reporting database: {error}"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from error
+
+    def _factors(self, symbol: str) -> tuple[int, int]:
+        view = self._instrument(symbol)
+        return factors_of((view.price_scale, view.quantity_scale))
+
+
+def _scale_trade(trade: Trade, price_factor: int, qty_factor: int) -> Trade:
+    """Convert to units of 0.0001, in which a value already is."""
+    return trade._replace(price=trade.price * price_factor, qty=trade.qty * qty_factor)
+
+
+def _scale_bar(bar: Bar, price_factor: int, qty_factor: int) -> Bar:
+    return bar._replace(
+        open=bar.open * price_factor,
+        high=bar.high * price_factor,
+        low=bar.low * price_factor,
+        close=bar.close * price_factor,
+        qty=bar.qty * qty_factor,
+        taker_buy_qty=bar.taker_buy_qty * qty_factor,
+    )
