@@ -86,6 +86,7 @@ class Call(msgspec.Struct, frozen=True):
     peer: str
     within_ms: int = ENTER_WITHIN_MS  # the request takes effect within this time or never
     headers: Mapping[bytes, bytes] = {}  # HTTP's, by names in lower case
+    cancel_id: str = ""  # The ID under which a dialect's cancel request is logged, if it has one.
 
     @property
     def asker(self) -> Asker:

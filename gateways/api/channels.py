@@ -66,7 +66,7 @@ class AccountContent:
         happened = self.states.apply(data, offset)
         if not is_sent:
             return None
-        return describe.order_event(happened, self._channel, self._names())
+        return describe.order_event(happened, self._channel, self._names(), data, offset)
 
 
 class MarketContent:

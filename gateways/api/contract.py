@@ -135,6 +135,8 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
     cum_value: str | None = None  # The exact sum of price times quantity of its executions.
     stop_type: fields.OrdType | None = None  # A stop order's type before it was triggered.
+    triggered_at: str | None = None
+    released_at: str | None = None  # When it ceased to be dormant.
 
 
 class Link(msgspec.Struct, frozen=True, kw_only=True):
@@ -196,6 +198,8 @@ class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", ta
     cause: str | None = None  # the exact cause of a cancel, a restatement or a rejection
     last_fee: str | None = None  # This and `liquidity` belong to an execution.
     liquidity: str | None = None
+    orig_client_order_id: str | None = None  # The order's ID before a replace that changed it.
+    cancel_id: str | None = None  # The client's ID for the cancel request, if it had one.
 
 
 class OrderEvents(msgspec.Struct, frozen=True):

@@ -24,10 +24,13 @@ from oms.messages.order import (
     CANCELED,
     EXECUTED,
     REFUSALS,
+    REPLACED,
     RESTATED,
     Happened,
     OrderState,
     StoredOrder,
+    cancel_name,
+    previous_name,
 )
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import trip_text
@@ -79,6 +82,8 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
         is_hidden=state.is_hidden, is_dormant=state.is_dormant,
         cum_value=_value(state, label),
+        triggered_at=write_time(state.elected_ns) if state.elected_ns else None,
+        released_at=write_time(state.released_ns) if state.released_ns else None,
         link_id=str(state.link_id) if state.link_id else None,
         link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
     )  # fmt: skip
@@ -144,7 +149,10 @@ def execution(fill: Fill, account_id: int, names: Names) -> c.Execution:
     )  # fmt: skip
 
 
-def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
+def order_event(
+    happened: Happened, channel: str, names: Names, data: bytes, offset: int
+) -> c.OrderEvent:
+    """An order's event, whose record is at `offset` in `data`."""
     event, state = happened.event, happened.order
     is_trade = event.kind in {EXECUTED, BUSTED}
     _, price_scale, quantity_scale = names.label(event.instrument_id)
@@ -161,6 +169,8 @@ def order_event(happened: Happened, channel: str, names: Names) -> c.OrderEvent:
         cause=_cause(event),
         last_fee=write_decimal(event.fee, MONEY_DIGITS) if is_trade else None,
         liquidity=words.LIQUIDITIES[event.reason] if event.kind == EXECUTED else None,
+        orig_client_order_id=previous_name(data, offset) if event.kind == REPLACED else None,
+        cancel_id=cancel_name(data, offset) if event.kind == CANCELED else None,
     )  # fmt: skip
 
 

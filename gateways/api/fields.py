@@ -38,7 +38,7 @@ TimeInForce: TypeAlias = Literal[
 ]
 PostOnly: TypeAlias = Literal["CANCEL", "SLIDE"]
 SelfTrade: TypeAlias = Literal["CANCEL_NEWEST", "CANCEL_OLDEST", "CANCEL_BOTH", "DECREMENT"]
-Trigger: TypeAlias = Literal["LAST_TRADE", "BEST_PRICE"]
+Trigger: TypeAlias = Literal["LAST_TRADE", "BEST_PRICE", "IF_TOUCHED"]
 LinkRole: TypeAlias = Literal["ENTRY", "LEG"]
 OrdStatus: TypeAlias = Literal[
     "NEW", "PARTIALLY_FILLED", "FILLED", "CANCELED", "REJECTED", "EXPIRED"

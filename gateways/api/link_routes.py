@@ -44,7 +44,9 @@ async def _cancel(call: Call) -> Answer:
     that is already canceled also succeeds.
     """
     link_id = id_in_path(call, "link_id")
-    return Answer(await links.cancel(call.venue, call.asker, link_id, call.within_ms))
+    return Answer(
+        await links.cancel(call.venue, call.asker, link_id, call.within_ms, call.cancel_id)
+    )
 
 
 _BY_ID: Final = "/v1/links/{link_id}"

@@ -46,19 +46,26 @@ async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
     return await _describe(venue, await _states_with(venue, asker, link_id, reads=True), link_id)
 
 
-async def cancel(venue: Venue, asker: Asker, link_id: int, within_ms: int) -> c.Link:
+async def cancel(
+    venue: Venue, asker: Asker, link_id: int, within_ms: int, cancel_id: str
+) -> c.Link:
     """Cancel all open orders of a link, by canceling one of its legs. Raises: Refusal."""
     states = await _states_with(venue, asker, link_id, reads=False)
     for order in reversed(states.of_link(link_id)):  # The legs come first.
         if order.is_over:
             continue
         outcome = await venue.requests.submit(
-            asker, translate.cancel_order(), meant=translate.refer_to(order), within_ms=within_ms
+            asker,
+            translate.cancel_order(),
+            client_order_id=cancel_id,
+            meant=translate.refer_to(order),
+            within_ms=within_ms,
         )
         if not outcome.reason:
             return await _describe(venue, states, link_id)
         if not order.is_over:  # Otherwise it has just ended, and the other leg may still be open.
             raise await venue.refused(asker, outcome, order=order)
+        cancel_id = ""  # The log takes an ID only once.
     link = await _describe(venue, states, link_id)
     causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
     last = max(causes, key=lambda one: one.event_seq, default=None)

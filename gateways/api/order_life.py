@@ -36,7 +36,7 @@ async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvent
         if is_it:
             happened = orders.apply(data, offset)
             now = happened.order
-            events.append(describe.order_event(happened, channel.name, venue.names))
+            events.append(describe.order_event(happened, channel.name, venue.names, data, offset))
     return c.OrderEvents(events)
 
 

@@ -122,7 +122,7 @@ async def _cancel(call: Call) -> Answer:
     Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
     """
     order = await order_to_change(call)
-    return Answer(await call.venue.cancel(call.asker, order, call.within_ms))
+    return Answer(await call.venue.cancel(call.asker, order, call.within_ms, call.cancel_id))
 
 
 async def _cancel_by_name(call: Call) -> Answer:

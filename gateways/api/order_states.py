@@ -7,6 +7,7 @@ closed orders, FILLS_MAX executions, REQUESTS_MAX requests with ids: the newest.
 from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator
 from copy import copy
+from itertools import takewhile
 from typing import Final
 
 import msgspec
@@ -15,13 +16,24 @@ from sortedcontainers import SortedDict
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import OrdStatus
 from oms.messages.event_records import Event
-from oms.messages.order import BUSTED, EXECUTED, Happened, Orders, OrderState, named_order, recall
+from oms.messages.order import (
+    BUSTED,
+    EXECUTED,
+    REPLACED,
+    Happened,
+    Orders,
+    OrderState,
+    named_order,
+    previous_name,
+    recall,
+)
 from oms.messages.terms import TERMS
 from oms.messages.views import OrderView
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
 REQUESTS_MAX: Final = 10_000
+SUFFIX_MARK: Final = "~"  # A dialect can append data to a client order ID behind this character.
 # A row that was converted from the reporting database of 0.13.0 lacks these fields. A GTT order's
 # expiry in `terms` counts from `entered_ns`, so the two must come from the same source.
 _NOT_CONVERTED: Final = frozenset(
@@ -50,6 +62,8 @@ class OrderStates(Orders):
         self._requests: OrderedDict[tuple[int, str], OrderState] = OrderedDict()
         # Likewise: orders that were live when this began, and had no recent event.
         self._older: dict[tuple[int, str], OrderState] = {}
+        # The IDs of the orders whose client order ID has a suffix, by the part before that.
+        self._by_stem: dict[str, set[int]] = {}
 
     def apply(self, data: bytes, offset: int) -> Happened:
         """Take the next event of the account; the records that lead it stand before it."""
@@ -61,6 +75,8 @@ class OrderStates(Orders):
             self._mark_busted(event)
         if has_ended:
             self._note_closed(order)
+        if is_renamed and event.kind == REPLACED:
+            self._forget_stem(order.order_id, previous_name(data, offset) or "")
         if is_renamed:
             self._note_request(order)
         return happened
@@ -72,7 +88,7 @@ class OrderStates(Orders):
             order = self.by_id.get(self._closed[0])
             if order is not None and order.event_seq >= before_seq:
                 break
-            self.by_id.pop(self._closed.popleft(), None)
+            self._drop_oldest()
         while self.fills and self.fills[0].event.event_seq < before_seq:
             self.fills.popleft()
 
@@ -84,10 +100,12 @@ class OrderStates(Orders):
         order = self.by_id.get(found.order_id)
         if order is None:
             self.by_id[found.order_id] = found
+            self._note_stem(found)
             if found.is_over:
                 self._note_closed(found)
         elif not order.has_terms:
             recall(order, data, offset)
+            self._note_stem(order)
             if order.session_id and not order.is_over:  # It was adopted without its name.
                 self._older[order.session_id, order.client_order_id] = order
 
@@ -121,6 +139,7 @@ class OrderStates(Orders):
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
                 setattr(order, name, getattr(then, name))
+        self._note_stem(order)
         if not order.is_over:
             self._older[order.session_id, order.client_order_id] = order
             self.add(order)
@@ -185,7 +204,36 @@ class OrderStates(Orders):
                 return self.by_id.get(then.order_id)
         return None
 
+    def with_suffix(self, stem: str) -> Iterator[OrderState]:
+        """The orders whose client order ID is `stem` with a suffix, the newest first."""
+        order_ids = sorted(self._by_stem.get(stem, ()), reverse=True)
+        orders = filter(None, map(self.by_id.get, order_ids))
+        return (one for one in orders if one.client_order_id.startswith(stem + SUFFIX_MARK))
+
+    def fills_of(self, order: OrderState) -> list[Fill]:
+        """An order's fills in their order. Only the fills since its entry are examined."""
+        recent = takewhile(lambda one: one.event.event_seq >= order.first_seq, reversed(self.fills))
+        return [one for one in recent if one.event.order_id == order.order_id][::-1]
+
+    def _note_stem(self, order: OrderState) -> None:
+        stem, mark, _ = order.client_order_id.partition(SUFFIX_MARK)
+        if mark:
+            self._by_stem.setdefault(stem, set()).add(order.order_id)
+
+    def _forget_stem(self, order_id: int, client_order_id: str) -> None:
+        stem = client_order_id.partition(SUFFIX_MARK)[0]
+        if stem in self._by_stem:
+            self._by_stem[stem].discard(order_id)
+            if not self._by_stem[stem]:
+                del self._by_stem[stem]
+
+    def _drop_oldest(self) -> None:
+        order = self.by_id.pop(self._closed.popleft(), None)
+        if order is not None:
+            self._forget_stem(order.order_id, order.client_order_id)
+
     def _note_request(self, order: OrderState) -> None:
+        self._note_stem(order)
         key = order.session_id, order.client_order_id
         self._requests[key] = copy(order)
         self._requests.move_to_end(key)
@@ -195,7 +243,7 @@ class OrderStates(Orders):
     def _note_closed(self, order: OrderState) -> None:
         self._closed.append(order.order_id)
         if len(self._closed) > CLOSED_MAX:
-            self.by_id.pop(self._closed.popleft(), None)
+            self._drop_oldest()
 
     def _mark_busted(self, event: Event) -> None:
         for fill in reversed(self.fills):

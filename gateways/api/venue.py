@@ -224,12 +224,18 @@ class Venue:
         await self.requests.submit(asker, query, meant=meant, within_ms=within_ms)
         return changes_nothing()
 
-    async def cancel(self, asker: Asker, order: c.Order, within_ms: int) -> c.Order:
+    async def cancel(
+        self, asker: Asker, order: c.Order, within_ms: int, cancel_id: str = ""
+    ) -> c.Order:
         state, states = await self._known_state(asker, order)
         if state.status != OrdStatus.CANCELED:
             request = translate.cancel_order()
             outcome = await self.requests.submit(
-                asker, request, meant=translate.refer_to(state), within_ms=within_ms
+                asker,
+                request,
+                client_order_id=cancel_id,
+                meant=translate.refer_to(state),
+                within_ms=within_ms,
             )
             state = states.by_id.get(state.order_id, state)
             if outcome.reason and state.status != OrdStatus.CANCELED:

@@ -38,7 +38,8 @@ FindOrder = Callable[[str], OrderState | None]
 def event_of(data: bytes, offset: int, names: Names) -> pb.OrderEvent:
     kind = data[offset]
     if kind in ORDER_EVENTS:
-        message: pb.OrderEvent = to_message(describe.order_event(happened(data, offset), "", names))
+        event = describe.order_event(happened(data, offset), "", names, data, offset)
+        message: pb.OrderEvent = to_message(event)
     else:
         message = pb.OrderEvent(event=EventKind(kind).name)
         order = named_order(data, offset) if kind == EventKind.ORDER_STATUS else None

@@ -115,6 +115,8 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     link_bits: int = 0
     is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
     elected_type: int = 0  # The type that a stop order had when it was triggered; 0: not seen.
+    elected_ns: int = 0  # When a stop order was triggered; 0: not seen.
+    released_ns: int = 0  # When a dormant order began to work; 0: not seen.
 
     @property
     def link(self) -> Membership:
@@ -255,6 +257,20 @@ def read_event(data: bytes, offset: int) -> tuple[Event, OrderName | None]:
     return event, name
 
 
+def previous_name(data: bytes, offset: int) -> str | None:
+    """The client order id that an order had before this replace, if it has got another."""
+    own, meant = names_at(data, offset)
+    if own is None or meant is None or own.client_order_id == meant.client_order_id:
+        return None
+    return words.text(meant.client_order_id) or None
+
+
+def cancel_name(data: bytes, offset: int) -> str | None:
+    """The id of the request behind this cancel, if it had one of its own."""
+    own, meant = names_at(data, offset)
+    return (words.text(own.client_order_id) or None) if own and meant else None
+
+
 def happened(data: bytes, offset: int) -> Happened:
     """Read an event by itself, without knowledge of the order's earlier events."""
     event, name = read_event(data, offset)
@@ -375,6 +391,9 @@ def change(
     if kind == RESTATED and event.reason == _ELECTED:  # its terms still have the type before
         order.ord_type = _ELECTED_AS.get(order.ord_type, order.ord_type)
         order.elected_type = _TYPE_BEFORE.get((order.ord_type, bool(order.terms.trail)), 0)
+        order.elected_ns = event.timestamp_ns
+    elif kind == RESTATED and event.reason == _RELEASED:
+        order.released_ns = event.timestamp_ns
     if kind != BUSTED:
         order.is_dormant = bool(event.flags & _DORMANT)
     settle(order)

@@ -143,7 +143,7 @@ def compare_log(
     event = now.event
     scale = names.label(event.instrument_id).quantity_scale
     line = event_line(data, offset, LogNames.of(names.directory), scale)
-    said = describe.order_event(now, "", names)
+    said = describe.order_event(now, "", names, data, offset)
     assert line.account == today.account
     assert line.symbol == today.symbol or not event.instrument_id
     if event.kind in REFUSALS:

@@ -1,0 +1,41 @@
+"""Finds the position that an account had directly after one of its fills.
+
+The dialects' streams call this module. A node knows only the present position, so the later fills
+are subtracted from it. One question to a node serves all the fills that precede its answer.
+"""
+
+from decimal import Decimal
+from itertools import takewhile
+
+from oms.gateways.api import contract as c
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.table import DialectRequest
+from oms.messages.enums import Side
+
+
+class PositionTracker:
+    """The positions after the recent fills of one account."""
+
+    def __init__(self) -> None:
+        self._by_seq: dict[int, Decimal] = {}
+
+    async def after(self, request: DialectRequest, event: c.OrderEvent) -> Decimal:
+        """The position in the order's instrument after an `EXECUTED` event. Raises: Refusal."""
+        seq = int(event.order.seq)
+        if seq in self._by_seq:
+            return self._by_seq.pop(seq)
+        venue = request.call.venue
+        account_id = venue.account_id(request.call.asker, queries.own_account(request))
+        account = await venue.account(account_id, seq)
+        await venue.wait_for_seq(int(account.seq))
+        states = await venue.orders_of(request.call.asker, account_id)
+        positions = {one.symbol: Decimal(one.qty) for one in account.positions}
+        self._by_seq.clear()
+        for fill in takewhile(lambda one: one.event.event_seq > seq, reversed(states.fills)):
+            later = fill.event
+            if later.event_seq <= int(account.seq) and not fill.is_busted:
+                symbol, _, scale = venue.names.label(later.instrument_id)
+                self._by_seq[later.event_seq] = position = positions.get(symbol, Decimal())
+                quantity = later.qty if later.side == Side.BUY else -later.qty
+                positions[symbol] = position - Decimal(quantity).scaleb(-scale)
+        return positions.get(event.order.symbol, Decimal())
