@@ -23,11 +23,11 @@ def term_options(terms: Terms) -> list[Option]:
     """The optional fields that Enter and Replace share, in the order of their tags."""
     if terms is NO_TERMS:  # most orders have none
         return []
-    waits = bool(terms.stop_price or terms.trail)  # then the field for the trigger is sent, too
+    has_trigger = bool(terms.stop_price or terms.trail or terms.is_if_touched)
     return [
         Option(tag, field.write(terms))
         for tag, field in _FIELDS.items()
-        if getattr(terms, field.name) or (waits and tag == Tag.STOP_TRIGGER)
+        if getattr(terms, field.name) or (has_trigger and tag == Tag.STOP_TRIGGER)
     ]
 
 
@@ -42,7 +42,7 @@ def terms_of_message(display_code: int, appendage: bytes) -> Terms:
     if not appendage and not is_hidden:
         return NO_TERMS
     said = {tag: value for tag, value in parse_appendage(appendage) if isinstance(value, int)}
-    terms = {field.name: field.read(said[tag]) for tag, field in _FIELDS.items() if tag in said}
+    terms = _read_fields(said)
     is_peg_shown = bool(terms.get("peg")) and not is_hidden
     min_qty = said.get(Tag.MIN_QTY, 0)  # only Enter has it, and a fill-or-kill order's is its size
     return replace(
@@ -52,15 +52,21 @@ def terms_of_message(display_code: int, appendage: bytes) -> Terms:
 
 def restated_terms(terms: Terms, said: Mapping[int, int]) -> Terms:
     """The terms with the values of a Restated message's optional fields."""
-    changed = {field.name: field.read(said[tag]) for tag, field in _FIELDS.items() if tag in said}
-    return replace(terms, min_qty=said.get(Tag.MIN_QTY, terms.min_qty), **changed)
+    return replace(terms, min_qty=said.get(Tag.MIN_QTY, terms.min_qty), **_read_fields(said))
+
+
+def _read_fields(said: Mapping[int, int]) -> dict[str, object]:
+    terms = {field.name: field.read(said[tag]) for tag, field in _FIELDS.items() if tag in said}
+    if Tag.STOP_TRIGGER in said:  # This field has two terms.
+        terms["is_if_touched"] = said[Tag.STOP_TRIGGER] == ord("T")
+    return terms
 
 
 def without_stop(terms: Terms, triggered: Terms) -> Terms:
     """Remove the stop terms if they only repeat those of a triggered order, which has no stop."""
     if _stop_of(terms) != _stop_of(triggered):
         return terms
-    return replace(terms, stop_price=0, trail=0, is_stop_on_best=False)
+    return replace(terms, stop_price=0, trail=0, is_stop_on_best=False, is_if_touched=False)
 
 
 def with_present_stop(terms: Terms, waiting: Terms) -> Terms:
@@ -75,6 +81,12 @@ def with_present_stop(terms: Terms, waiting: Terms) -> Terms:
 
 def _stop_of(terms: Terms) -> tuple[int, int]:
     return price_units(terms.stop_price or "0"), price_units(terms.trail or "0")
+
+
+def _trigger_code(terms: Terms) -> int:
+    if terms.is_if_touched and terms.is_stop_on_best:
+        raise ValueError("is_if_touched cannot be combined with is_stop_on_best")
+    return ord("T" if terms.is_if_touched else "B" if terms.is_stop_on_best else "L")
 
 
 def _price_type_code(peg: str) -> int:
@@ -102,8 +114,6 @@ _FIELDS: Final = {
     Tag.EXPIRE_TIME: _Field("lives_s", lambda t: whole_number(t.lives_s, "lives_s")),
     Tag.AIQ_STRATEGY: _Field("self_trade", lambda t: _self_trade_code(t.self_trade), chr),
     Tag.STOP_PRICE: _Field("stop_price", lambda t: limit_units(t.stop_price), PriceUnits),
-    Tag.STOP_TRIGGER: _Field(
-        "is_stop_on_best", lambda t: ord("B" if t.is_stop_on_best else "L"), ord("B").__eq__
-    ),
+    Tag.STOP_TRIGGER: _Field("is_stop_on_best", _trigger_code, ord("B").__eq__),
     Tag.STOP_TRAIL: _Field("trail", lambda t: limit_units(t.trail), PriceUnits),
 }

@@ -51,6 +51,8 @@ class Terms(msgspec.Struct, frozen=True):
             cancels the older order, and "decrement" reduces both. The OUCH codes "W", "O" and "D"
             are also accepted. The default is the account's mode.
         is_peg_shown: Whether a pegged order is displayed. By default it is hidden.
+        is_if_touched: Whether the stop order waits for a better price, as a take-profit does. A
+            purchase is triggered by a trade at or below the stop price, and a sale at or above it.
     """
 
     min_qty: int = 0
@@ -65,6 +67,7 @@ class Terms(msgspec.Struct, frozen=True):
     peg_offset: int | str = 0
     self_trade: str = ""
     is_peg_shown: bool = False
+    is_if_touched: bool = False
 
     def __repr__(self) -> str:
         return object_text(self, [name for name in self.__struct_fields__ if getattr(self, name)])

@@ -239,7 +239,8 @@ def _check_stops(scene: Scene, what: str, *, trade: int, best: int, is_bid: bool
         is_buy, price = stop.side == Side.BUY, trade
         if stop.trigger == Trigger.BEST_PRICE:
             price = 0 if is_buy == is_bid else best
-        if price and (price >= stop.stop_price if is_buy else price <= stop.stop_price):
+        waits_for_rise = is_buy != (stop.trigger == Trigger.IF_TOUCHED)
+        if price and (price >= stop.stop_price if waits_for_rise else price <= stop.stop_price):
             raise rejected(
                 Cause.TRIGGERS_STOP,
                 what=what,

@@ -60,7 +60,7 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         post_only: The post-only mode.
         expire_ns: The expiry time (GTD) or lifetime (GTT), in nanoseconds.
         stop_price: The stop price.
-        trigger: What triggers a stop order, either "LAST_TRADE" or "BEST_PRICE".
+        trigger: What triggers a stop order, which is "LAST_TRADE", "BEST_PRICE" or "IF_TOUCHED".
         trail: The distance of a trailing stop.
         peg_offset: The offset of a pegged order.
         link_id: The ID of the order's link. It is 0 for a rejected link, and for a bust after

@@ -77,7 +77,7 @@ TERMS: Final = (
     ),
     Term(
         "trigger", Unit.CODE, 201, words=words.TRIGGERS, stays=True,
-        letters=_letters_by_code("LB", Trigger.LAST_TRADE, Trigger.BEST_PRICE),
+        letters=_letters_by_code("LBT", *Trigger),
     ),
     Term("expire_ns", Unit.TIME, 15, b"126"),
     Term("peg_offset", Unit.PRICE, 7, b"211", _I32_MAX, RejectReason.BAD_PEG),

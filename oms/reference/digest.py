@@ -17,6 +17,7 @@ from oms.reference.instrument import Instrument, Pegs, Stops
 from oms.reference.money import KeyedPosting, Position
 from oms.reference.order import Order
 from oms.reference.state import Account, Limits, Session, Venue
+from oms.reference.stop_terms import waits_for_rise
 from oms.reference.users import Participant, User
 
 COLLAR_IN_TICKS = 1 << 30  # bit of a collar in ticks, not basis points
@@ -355,7 +356,7 @@ def in_their_places(stops: Stops) -> list[Order]:
 
 def _place_of_stop(o: Order) -> tuple[bool, int, bool, int]:
     is_buy = o.side == Side.BUY
-    price = o.stop_price if is_buy else -o.stop_price
+    price = o.stop_price if waits_for_rise(o.side, o.trigger) else -o.stop_price
     return (o.trail > 0, o.trigger, not is_buy, 0 if o.trail else price)
 
 

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import LINK_ORDERS_MAX
-from oms.messages.enums import Phase, TimeInForce
+from oms.messages.enums import Phase, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
 from oms.reference import fees, limits, link_holds, matcher, risk
 from oms.reference.codes import BUY, LIMIT, SELL
@@ -160,6 +160,8 @@ def _are_swapped(legs: Sequence[Order]) -> bool:
     limit = next((leg for leg in legs if not leg.is_waiting()), None)
     stop = next((leg for leg in legs if leg.is_waiting()), None)
     if limit is None or stop is None or (limit.side == BUY) != (stop.side == BUY):
+        return False
+    if stop.trigger == Trigger.IF_TOUCHED:  # Both legs wait on the same side of the market.
         return False
     return limit.price >= stop.stop_price if limit.side == BUY else limit.price <= stop.stop_price
 

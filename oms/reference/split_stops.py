@@ -34,14 +34,17 @@ def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
     instrument, is_buy = its.instrument, order.side == BUY
     limit = stop_terms.moved_along(instrument, order) if order.trail else order.price
     limit = its.price_of(limit, is_down=is_buy)
-    stop = its.price_of(order.stop_price, is_down=not is_buy)
+    is_rise = stop_terms.waits_for_rise(order.side, order.trigger)
+    stop = its.price_of(order.stop_price, is_down=not is_rise)
     market = _market_price(venue, its, order)
-    was_reached = market >= order.stop_price if is_buy else market <= order.stop_price
+    was_reached = market >= order.stop_price if is_rise else market <= order.stop_price
     is_waiting = market and not was_reached and not order.is_elected
-    if is_waiting and its.price_of(market, is_down=not is_buy) == stop:
-        moved = (ticks.price_up if is_buy else ticks.price_down)(instrument, stop)
+    if is_waiting and its.price_of(market, is_down=not is_rise) == stop:
+        moved = (ticks.price_up if is_rise else ticks.price_down)(instrument, stop)
         rounded = ticks.price_floor if is_buy else ticks.price_ceil
         stop, limit = moved, rounded(instrument, limit + moved - stop)
+    if order.trigger == Trigger.IF_TOUCHED:  # Its limit may be on either side of the stop price.
+        return StopPrices(stop, limit)
     return StopPrices(stop, max(limit, stop) if is_buy else min(limit, stop))
 
 

@@ -9,7 +9,7 @@ STOPS: Final = [
     Change(
         "stop off by one", "a stop price that a print just reaches elects nothing", "stops.pxd",
         "level.price < reached", "level.price <= reached",
-        "if (level.price > reached) if is_buy else (level.price < reached):",
+        "if (level.price > reached) if is_rise else (level.price < reached):",
     ),
     Change(
         "stop reached already", "a buy is let in to wait for the last price", "stop_terms.pxd",

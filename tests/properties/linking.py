@@ -87,6 +87,9 @@ class Linking:
                 trail=rng.choice((2, 5)) * instrument.tick_size if is_trailing else 0,
                 trigger=rng.choice((Trigger.LAST_TRADE, Trigger.LAST_TRADE, Trigger.BEST_PRICE)),
             )  # fmt: skip
+            if not is_trailing and rng.random() < 0.2:
+                price = tick_tables.stepped(instrument, middle, -toward * rng.choice((1, 2, 5)))
+                leg = replace(leg, trigger=Trigger.IF_TOUCHED, stop_price=price, price=price)
         elif rng.random() < 0.2:
             leg = replace(leg, post_only=rng.choice(list(PostOnly)))
         elif rng.random() < 0.2:

@@ -13,15 +13,17 @@ from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.state import Venue
+from oms.reference.stop_terms import waits_for_rise
 from tests.properties import tick_tables
 
 STOP_SHARE = 0.12
 TRAILING_SHARE = 0.4  # of those
 ODD_FIELDS: dict[str, tuple[int, ...]] = {
     "stop_price": (0, -1, 1, PRICE_MAX, PRICE_MAX + 1, (1 << 63) - 1, -(1 << 63)),
-    "trigger": (0, 1, 2, 255),
+    "trigger": (0, 1, 2, 3, 255),
     "trail": (0, 1, 2, PRICE_MAX, PRICE_MAX + 1, (1 << 32) - 1),
 }
+TRIGGERS = (Trigger.LAST_TRADE, *Trigger)
 LASTING = (TimeInForce.DAY, TimeInForce.DAY, TimeInForce.GTC)
 
 
@@ -36,7 +38,10 @@ def as_stop(rng: Random, venue: Venue, instrument: Instrument, order: c.NewOrder
     """The same order, waiting: for a price that is a little beyond the market, as a rule."""
     is_limit = rng.random() < 0.5
     is_trailing = rng.random() < TRAILING_SHARE
-    stop_price = _stop_price(rng, venue, instrument, order.side)
+    trigger = rng.choice(TRIGGERS)
+    if is_trailing and trigger == Trigger.IF_TOUCHED and rng.random() < 0.9:
+        trigger = Trigger.LAST_TRADE
+    stop_price = _stop_price(rng, venue, instrument, order.side, trigger)
     away = rng.choice((0, 0, 1, 2, 5, -1))
     limit = tick_tables.stepped(instrument, stop_price, away if order.side == Side.BUY else -away)
     lasts = order.time_in_force in {TimeInForce.GTD, TimeInForce.GTT} or rng.random() < 0.02
@@ -51,7 +56,7 @@ def as_stop(rng: Random, venue: Venue, instrument: Instrument, order: c.NewOrder
         display_qty=order.display_qty if rng.random() < 0.02 else 0,
         display=order.display if rng.random() < 0.1 else ord("Y"),
         stop_price=0 if is_trailing and rng.random() < 0.6 else stop_price,
-        trigger=rng.choice((Trigger.LAST_TRADE, Trigger.LAST_TRADE, Trigger.BEST_PRICE)),
+        trigger=trigger,
         trail=_trail(rng, instrument) if is_trailing else 0,
     )
 
@@ -77,7 +82,7 @@ def as_replace(
     instrument = venue.instruments[order.instrument_id - 1]
     stop_price = rng.choice((0, order.stop_price, 0))
     if rng.random() < 0.4:
-        stop_price = _stop_price(rng, venue, instrument, order.side)
+        stop_price = _stop_price(rng, venue, instrument, order.side, order.trigger)
     return msgspec.structs.replace(
         replace,
         time_in_force=rng.choice(LASTING) if replace.expire_ns == 0 else replace.time_in_force,
@@ -91,10 +96,10 @@ def as_replace(
     )
 
 
-def _stop_price(rng: Random, venue: Venue, instrument: Instrument, side: int) -> int:
+def _stop_price(rng: Random, venue: Venue, instrument: Instrument, side: int, trigger: int) -> int:
     top = venue.book(instrument.instrument_id).top()
     near = [p for p in (top.bid_price, top.ask_price, instrument.last_price) if p]
     near.append(instrument.reference() or 100 * instrument.tick_size)
     price = rng.choice(near)
     away = rng.choice((1, 1, 2, 3, 4, 6, 9, 0, -2))
-    return tick_tables.stepped(instrument, price, away if side == Side.BUY else -away)
+    return tick_tables.stepped(instrument, price, away if waits_for_rise(side, trigger) else -away)

@@ -11,7 +11,7 @@ from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.lab.wire import Latency, Wire
 from oms.messages import commands as c
 from oms.messages import links
-from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce
+from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce, Trigger
 from oms.messages.words import NS_PER_S
 from oms.wire.ouch_messages import PRICE_MARKET
 from tests.readers import own_terms
@@ -176,7 +176,7 @@ class ClientReader:
             "display_qty": truth.shares(terms.display_qty, of),
             "peg_offset": truth.price(terms.peg_offset, of),
             "trail": truth.price(terms.trail, of),
-            "trigger": terms.is_stop_on_best,
+            "trigger": Trigger.IF_TOUCHED if terms.is_if_touched else terms.is_stop_on_best,
             "link_id": order.link.link_id if order.link else 0,
             "link_role": _role(order),
             "is_dormant": order.is_dormant,
@@ -219,8 +219,9 @@ def _terms(command, peg=""):
     terms = Terms(
         min_qty=command.min_qty, display_qty=command.display_qty, is_hidden=is_hidden,
         is_post_only=bool(command.post_only), lives_s=command.expire_ns // NS_PER_S,
-        stop_price=PriceUnits(command.stop_price), is_stop_on_best=bool(command.trigger),
-        trail=PriceUnits(command.trail),
+        stop_price=PriceUnits(command.stop_price), trail=PriceUnits(command.trail),
+        is_stop_on_best=command.trigger == Trigger.BEST_PRICE,
+        is_if_touched=command.trigger == Trigger.IF_TOUCHED,
         peg=peg, peg_offset=PriceUnits(command.peg_offset),
         self_trade=SELF_TRADES[command.self_trade], is_peg_shown=bool(peg) and not is_hidden,
     )  # fmt: skip

@@ -7,7 +7,7 @@ nothing. oms/reference/split_stops.py has the rule.
 from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
 from oms._core.books.link_table cimport Link, entry_slot, is_leg, link_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order
-from oms._core.books.triggers cimport Stop
+from oms._core.books.triggers cimport Stop, waits_for_rise
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.checks.link_holds cimport Claim, cash_for, largest_buy, leg_claims, needs_of
 from oms._core.checks.refusals cimport market_at
@@ -31,25 +31,30 @@ cdef inline StopPrices stop_prices_in(
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
     cdef bint is_buy = order.side == SIDE_BUY
+    cdef bint is_rise = waits_for_rise(is_buy, stop.trigger)
     cdef int64_t limit = moved_along(state, instrument, order, stop) if stop.trail else order.price
     cdef int64_t market = state.levels.levels[instrument.book.ladders[is_buy].best].price
-    cdef int64_t rounded = valid_in(state, its, stop.price, not is_buy)
+    cdef int64_t rounded = valid_in(state, its, stop.price, not is_rise)
     cdef StopPrices prices
     prices.stop = rounded
     limit = valid_in(state, its, limit, is_buy)
     if stop.trigger != TRIGGER_BEST_PRICE:
         market = market_at(state, instrument, its.instrument_id, is_buy, stop.trigger)
     if (
-        market and (market < stop.price if is_buy else market > stop.price) and not stop.is_elected
-        and valid_in(state, its, market, not is_buy) == rounded
+        market and (market < stop.price if is_rise else market > stop.price) and not stop.is_elected
+        and valid_in(state, its, market, not is_rise) == rounded
     ):
-        if is_buy:
+        if is_rise:
             prices.stop = price_ceil(state, instrument, rounded + 1)
-            limit = price_floor(state, instrument, limit + prices.stop - rounded)
         else:
             prices.stop = price_floor(state, instrument, rounded - 1)
+        if is_buy:
+            limit = price_floor(state, instrument, limit + prices.stop - rounded)
+        else:
             limit = price_ceil(state, instrument, limit + prices.stop - rounded)
-    prices.limit = max(limit, prices.stop) if is_buy else min(limit, prices.stop)
+    prices.limit = limit
+    if stop.trigger != TRIGGER_IF_TOUCHED:
+        prices.limit = max(limit, prices.stop) if is_buy else min(limit, prices.stop)
     return prices
 
 

@@ -9,17 +9,17 @@ from libc.stdint cimport uint32_t
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.order_pool cimport Order
-from oms._core.books.triggers cimport Triggers, Watch
+from oms._core.books.triggers cimport Triggers, Watch, waits_for_rise
 
 cdef enum:
-    LADDERS_OF_STOPS = 4
-    THE_QUEUE = 8
+    LADDERS_OF_STOPS = 6
+    THE_QUEUE = 10
 
 cdef struct StopWalk:
     const Triggers* triggers
     LevelWalk levels
     uint32_t instrument_id
-    uint32_t ladder  # ladders begun, from 4 on lists of trailing stops; 8: the queue
+    uint32_t ladder  # ladders begun, then lists of trailing stops, then the queue
     uint32_t at  # in the list
 
 
@@ -53,7 +53,7 @@ cdef inline void begin_ladder(StopWalk* walk) noexcept nogil:
     level_start(
         &walk.levels, &walk.triggers.levels,
         &walk.triggers.watches[walk.instrument_id].books[walk.ladder >> 1].ladders[
-            walk.ladder & 1 ^ 1
+            waits_for_rise(not walk.ladder & 1, walk.ladder >> 1)
         ],
     )
 

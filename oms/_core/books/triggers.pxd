@@ -40,7 +40,7 @@ cdef struct Trailing:
 
 # The stop orders of an instrument.
 cdef struct Watch:
-    Book books[2]  # by Trigger; buys are on the ask side, where the lowest price comes first
+    Book books[3]  # by Trigger; orders that wait for a rise are on the ask side
     Trailing trailing[4]  # by Trigger and side; trailing stops are in no book
     uint32_t trailing_count  # orders in these lists
     uint32_t reserved
@@ -94,8 +94,9 @@ cdef inline void triggers_open(
 cdef inline void triggers_close(Triggers* triggers, uint32_t instrument_count) noexcept nogil:
     cdef uint32_t i, which
     for i in range(1, instrument_count + 1):
-        for which in range(4):
+        for which in range(6):
             ladder_close(&triggers.watches[i].books[which >> 1].ladders[which & 1])
+        for which in range(4):
             free(triggers.watches[i].trailing[which].slots)
     levels_close(&triggers.levels)
     free(triggers.elected)
@@ -149,9 +150,14 @@ cdef inline void collect(
     triggers.elected[at].slot = slot
 
 
-cdef inline uint32_t stop_ladder(uint32_t side) noexcept nogil:
-    """The ladder of a stop order: buys are among asks, where the lowest price comes first."""
-    return side_of(side) ^ 1
+cdef inline bint waits_for_rise(bint is_buy, uint8_t trigger) noexcept nogil:
+    """Whether the market must rise to reach the order's stop price."""
+    return is_buy != (trigger == TRIGGER_IF_TOUCHED)
+
+
+cdef inline uint32_t stop_ladder(uint32_t side, uint8_t trigger) noexcept nogil:
+    """An order that waits for a rise is among the asks, where the lowest price comes first."""
+    return waits_for_rise(side == SIDE_BUY, trigger)
 
 
 cdef inline void park(
@@ -161,7 +167,7 @@ cdef inline void park(
     cdef Order* order = &orders[slot]
     cdef const Stop* stop = &triggers.stops[slot]
     cdef Watch* watch = &triggers.watches[order.instrument_id]
-    cdef uint32_t book_side = stop_ladder(order.side)
+    cdef uint32_t book_side = stop_ladder(order.side, stop.trigger)
     cdef uint32_t level_slot = level_at(
         &triggers.levels, &watch.books[stop.trigger].ladders[book_side], book_side, price_key,
         stop.price,
@@ -265,7 +271,7 @@ cdef inline void unpark(Triggers* triggers, Order* orders, uint32_t slot) noexce
         level_drop(
             &triggers.levels,
             &triggers.watches[order.instrument_id].books[stop.trigger].ladders[
-                stop_ladder(order.side)
+                stop_ladder(order.side, stop.trigger)
             ],
             order.level,
         )

@@ -177,6 +177,7 @@ cdef inline bint are_legs_swapped(const NewLink* link) noexcept nogil:
     if (
         link.records[limit].ord_type != TYPE_LIMIT or link.records[stop].ord_type == TYPE_LIMIT
         or (link.records[link.count - 1].side == SIDE_BUY) != is_buy
+        or link.records[stop].trigger == TRIGGER_IF_TOUCHED
     ):
         return False
     if is_buy:

@@ -10,7 +10,7 @@ from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
     ORDER_HAS_FEES, ORDER_PEG, ORDER_STOP, Order, fees_of, is_lasting,
 )
-from oms._core.books.triggers cimport Stop, Watch
+from oms._core.books.triggers cimport Stop, Watch, waits_for_rise
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport exposure_of
@@ -19,7 +19,7 @@ from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport is_side_restricted
 from oms._core.checks.risk_replace cimport slot_of
 from oms._core.checks.stop_terms cimport (
-    best_to_trade_with, has_limit, is_stop, is_trailing, is_valid_price, start_of, stops_in,
+    best_to_trade_with, is_beyond_limit, is_stop, is_trailing, is_valid_price, start_of, stops_in,
 )
 from oms._core.checks.terms cimport Terms, collar_distance
 from oms._core.checks.ticks cimport price_ceil, price_floor, tick_at
@@ -238,7 +238,7 @@ cdef inline void measure_stop(
     ):
         wrong_price(state, instrument, said, REJECT_STOP_OFF_TICK, refusal)
         return
-    if has_limit(case.ord_type) and (record.price < said if case.is_buy else record.price > said):
+    if is_beyond_limit(case.ord_type, case.is_buy, trigger, said, record.price):
         refusal.reason = REJECT_STOP_BEYOND_LIMIT
         refusal.needed = said
         refusal.limit = record.price
@@ -271,7 +271,7 @@ cdef inline int64_t market_at(
     cdef int64_t last = instrument.last_price
     if trigger == TRIGGER_BEST_PRICE:
         return best_to_trade_with(state, instrument, is_buy)
-    if is_buy:
+    if waits_for_rise(is_buy, trigger):
         return max(last, <int64_t>watch.high)
     if watch.low and (last == 0 or watch.low < last):
         return watch.low

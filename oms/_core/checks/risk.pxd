@@ -90,7 +90,7 @@ cdef inline uint8_t check_entry(
         return REJECT_BAD_ORDER_TYPE
     if not is_for_phase(state, instrument, record, ord_type):
         return REJECT_BAD_ORDER_TYPE
-    if has_bad_fields(record, ord_type, stop):
+    if has_bad_fields(state, record, ord_type, stop):
         return REJECT_BAD_ORDER_TYPE
     if is_expire_time_bad(record, state.numbers.last_timestamp):
         return REJECT_BAD_EXPIRE_TIME

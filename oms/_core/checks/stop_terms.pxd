@@ -5,7 +5,7 @@ the stop terms of the original of a replace, else NULL.
 """
 
 from oms._core.books.order_pool cimport Order, is_lasting
-from oms._core.books.triggers cimport Stop, Watch
+from oms._core.books.triggers cimport Stop, Watch, waits_for_rise
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.terms cimport Terms, collar_distance, collar_price
 from oms._core.checks.ticks cimport is_on_tick, price_ceil, price_floor
@@ -53,7 +53,7 @@ cdef inline bint is_peg_bad(const OrderRecord* record) noexcept nogil:
 
 
 cdef inline bint has_bad_fields(
-    const OrderRecord* record, uint8_t ord_type, const Stop* stop
+    const State* state, const OrderRecord* record, uint8_t ord_type, const Stop* stop
 ) noexcept nogil:
     """Whether a field is set that this type of order does not have, or not like this."""
     if (record.trail and not is_trailing(ord_type)) or (record.peg_offset and not is_peg(ord_type)):
@@ -62,10 +62,23 @@ cdef inline bint has_bad_fields(
         return record.stop_price != 0 or record.trigger != 0
     if stop != NULL and record.trigger and record.trigger != stop.trigger:
         return True
+    if record.trigger == TRIGGER_IF_TOUCHED and (
+        is_trailing(ord_type) or state.numbers.rule_version < RULES_IF_TOUCHED
+    ):
+        return True
     return (
         not is_lasting(record.time_in_force) or record.time_in_force >= TIF_AT_THE_OPEN
         or record.min_qty != 0
-        or record.trigger > TRIGGER_BEST_PRICE
+        or record.trigger > TRIGGER_IF_TOUCHED
+    )
+
+
+cdef inline bint is_beyond_limit(
+    uint8_t ord_type, bint is_buy, uint8_t trigger, int64_t stop_price, int64_t limit
+) noexcept nogil:
+    """Whether the limit is on the wrong side of the stop price. IF_TOUCHED allows both sides."""
+    return has_limit(ord_type) and trigger != TRIGGER_IF_TOUCHED and (
+        limit < stop_price if is_buy else limit > stop_price
     )
 
 
@@ -88,7 +101,7 @@ cdef inline bint is_reached(
     if trigger == TRIGGER_BEST_PRICE:
         best = best_to_trade_with(state, instrument, is_buy)
         return best != 0 and (best >= price if is_buy else best <= price)
-    if is_buy:
+    if waits_for_rise(is_buy, trigger):
         return instrument.last_price >= price or watch.high >= price
     return (instrument.last_price != 0 and instrument.last_price <= price) or (
         watch.low != 0 and watch.low <= price
@@ -174,7 +187,7 @@ cdef inline bint is_stop_bad(
         return True
     if not is_valid_price(state, instrument, said) and (said or ord_type != TYPE_TRAILING_STOP):
         return True
-    if has_limit(ord_type) and (record.price < said if is_buy else record.price > said):
+    if is_beyond_limit(ord_type, is_buy, trigger, said, record.price):
         return True
     terms.stop_price = said
     if is_trailing(ord_type):

@@ -145,7 +145,7 @@ cdef inline void read_stop(State* state, Reader* reader, uint32_t slot) noexcept
     expect(reader, order.flags & ~<uint32_t>(ORDER_COLD | ORDER_DORMANT) == ORDER_STOP)
     expect(reader, not (order.flags & ORDER_DORMANT and stop.is_elected))
     expect(reader, is_within(stop.price, PRICE_MAX))
-    expect(reader, stop.trigger <= TRIGGER_BEST_PRICE)
+    expect(reader, stop.trigger <= (TRIGGER_BEST_PRICE if stop.trail else TRIGGER_IF_TOUCHED))
     expect(
         reader,
         is_stop(stop.ord_type) and is_lasting(order.time_in_force)

@@ -49,7 +49,7 @@ cdef inline int broken_watch(State* state, Sums* sums, uint32_t instrument_id) n
         ):
             return 61
         if not stop.is_elected and (
-            stop.trigger != (walk.ladder >> 1 & 1)
+            stop.trigger != (walk.ladder % LADDERS_OF_STOPS) >> 1
             or (order.side == SIDE_BUY) != (walk.ladder & 1 == 0)
             or (stop.trail != 0) != (walk.ladder >= LADDERS_OF_STOPS)
             or (broken_trailing(state, slot) if stop.trail else not is_parked(state, slot))

@@ -31,6 +31,7 @@ cdef enum:
     RULES_RESTORE = 9  # The state includes the history that RESTORE has begun.
     RULES_BACKUP_KEYS = 9  # Users can have backup keys.
     RULES_PROTECT_STOPS = 9  # The rest of a triggered stop order stays in the book.
+    RULES_IF_TOUCHED = 9  # A stop order can have the trigger IF_TOUCHED.
     RULES_LAST_PRICE = 9  # A bust restores the last price, and orders do not prevent setting it.
     RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
     RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.

@@ -154,20 +154,20 @@ cdef inline int compare_elected(const void* left, const void* right) noexcept no
 
 
 cdef inline uint64_t collect_ladder(
-    State* state, uint32_t instrument_id, uint8_t trigger, bint is_buy, uint32_t reached,
+    State* state, uint32_t instrument_id, uint8_t trigger, bint is_rise, uint32_t reached,
     uint64_t at,
 ) noexcept nogil:
     """Collect the orders that a price triggers. Returns `at` plus their number."""
     cdef Triggers* triggers = &state.triggers
     cdef Watch* watch = &triggers.watches[instrument_id]
     cdef uint32_t base = base_of(state, instrument_id)
-    cdef Ladder* ladder = &watch.books[trigger].ladders[is_buy]
+    cdef Ladder* ladder = &watch.books[trigger].ladders[is_rise]
     cdef Level* level
     cdef uint32_t level_slot, slot
     while reached and ladder.best:
         level_slot = ladder.best
         level = &triggers.levels.levels[level_slot]
-        if (level.price > reached) if is_buy else (level.price < reached):
+        if (level.price > reached) if is_rise else (level.price < reached):
             break
         slot = level.head
         while slot:
@@ -192,6 +192,8 @@ cdef inline void elect(State* state, uint32_t instrument_id) noexcept nogil:
     if watch.count:
         count = collect_ladder(state, instrument_id, TRIGGER_LAST_TRADE, True, watch.high, count)
         count = collect_ladder(state, instrument_id, TRIGGER_LAST_TRADE, False, watch.low, count)
+        count = collect_ladder(state, instrument_id, TRIGGER_IF_TOUCHED, True, watch.high, count)
+        count = collect_ladder(state, instrument_id, TRIGGER_IF_TOUCHED, False, watch.low, count)
         best = state.levels.levels[instrument.book.ladders[1].best].price
         count = collect_ladder(state, instrument_id, TRIGGER_BEST_PRICE, True, best, count)
         best = state.levels.levels[instrument.book.ladders[0].best].price

@@ -267,4 +267,5 @@ def _stop_or_peg_text(order: views.OrderView, scale: int) -> str:
         return ""
     trails = f" trail {price_text(order.trail, scale)}" if order.trail else ""
     watches = "best price" if order.trigger == Trigger.BEST_PRICE else "last trade"
-    return f" stop {price_text(order.stop_price, scale)}{trails} by {watches}"
+    kind = "if touched" if order.trigger == Trigger.IF_TOUCHED else "stop"
+    return f" {kind} {price_text(order.stop_price, scale)}{trails} by {watches}"

@@ -121,6 +121,7 @@ class AtTheDoor(Player):
             display_qty=command.display_qty, is_hidden=command.display == ord("N"),
             is_post_only=command.post_only == PostOnly.CANCEL,
             stop_price=PriceUnits(command.stop_price),
+            is_if_touched=command.trigger == Trigger.IF_TOUCHED,
             is_stop_on_best=command.trigger == Trigger.BEST_PRICE, trail=PriceUnits(command.trail),
             peg=PEGS.get(ord_type, ""), peg_offset=PriceUnits(command.peg_offset),
             self_trade=SELF.get(command.self_trade, ""),
