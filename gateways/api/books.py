@@ -17,6 +17,7 @@ from oms.messages.event_records import pick
 from oms.messages.link import Records, ReplayEvents
 from oms.messages.views import BookView, LevelView
 from oms.process_log import Log, trace_of
+from oms.wire.itch_book import ItchBook
 
 INSTRUMENT_ID_MAX: Final = 0xFFFF  # market data has no books of instruments above that
 _SEQ: Final = pick("event_seq")
@@ -53,6 +54,16 @@ class Books:
 
     async def best_levels(self, instrument_id: int, levels: int) -> tuple[BookView, int]:
         """So many levels of a book, and the last event in them. Raises: Refusal."""
+        book = await self.present(instrument_id)
+        bids, asks = (
+            [] if book is None else
+            [LevelView(*level) for level in iter_unpack("<qqq", book.levels_since(is_ask))][:levels]
+            for is_ask in (False, True)
+        )  # fmt: skip
+        return BookView(instrument_id, bids, asks), self._market.heard_seq
+
+    async def present(self, instrument_id: int) -> ItchBook | None:
+        """Today's book, which later events change, or None if there is none. Raises: Refusal."""
         async with self._turn:
             if self._order is None:
                 self._order = EventOrder(self._events.events_base + 1)
@@ -68,10 +79,4 @@ class Books:
             raise Refusal("INTERNAL", SEE_LOG)
         symbol = self._symbol_of(instrument_id).decode().rstrip()
         day = self._market.days.get(self._market.newest)
-        book = None if day is None else day.books.books.get(symbol)
-        bids, asks = (
-            [] if book is None else
-            [LevelView(*level) for level in iter_unpack("<qqq", book.levels_since(is_ask))][:levels]
-            for is_ask in (False, True)
-        )  # fmt: skip
-        return BookView(instrument_id, bids, asks), self._market.heard_seq
+        return None if day is None else day.books.books.get(symbol)

@@ -54,6 +54,7 @@ class Stream:
         self._credentials: set[Credential] = set()
         self._channels: dict[str, _Subscription] = {}
         self._watched: dict[str, None] = {}  # channels that send a latest state
+        self._readers: dict[str, int] = {}  # The user that subscribed to each account's channel.
         self._out: deque[bytes] = deque()
         self._unsent_bytes = 0
         self._is_awake = asyncio.Event()
@@ -115,7 +116,7 @@ class Stream:
     async def obey(self, text: bytes) -> None:
         """Subscribe or unsubscribe as the client asks; errors are answered on the stream."""
         try:
-            await self._change_subscriptions(read_json(text, _DECODER))
+            await self.change_subscriptions(read_json(text, _DECODER))
         except Refusal as refusal:
             self.refuse(refusal)
         except Exception as error:  # noqa: BLE001 - the edge of one stream
@@ -125,14 +126,15 @@ class Stream:
     def refuse(self, refusal: Refusal) -> None:
         self.say(_encode(m.StreamError(refusal.code, refusal.detail)))
 
-    async def _change_subscriptions(self, asked: m.Subscribe) -> None:
+    async def change_subscriptions(self, asked: m.Subscribe) -> None:
+        """Subscribe or unsubscribe, and confirm it on the stream. Raises: Refusal."""
         field = "account" if asked.channel in _OF_ACCOUNTS else "symbol"
         what = getattr(asked, field)
         if what is None and asked.channel != "cluster":
             raise Refusal("MALFORMED", f"{field} is required for channel {asked.channel}")
         name = asked.channel if asked.channel == "cluster" else f"{asked.channel}:{what}"
         if asked.op == "unsubscribe":
-            self._leave(name)
+            self.leave(name)
             self.say(_encode(m.Unsubscribed(name)))
         elif len(self._channels) + len(self._watched) >= self.most:
             text = f"a connection can subscribe to at most {self.most} channels"
@@ -143,10 +145,16 @@ class Stream:
             self.say(_encode(m.Subscribed(name, str(self._shared.venue.seq))))
         else:
             await self._subscribe(name, what, asked)
+        if asked.channel in _OF_ACCOUNTS and self.follows(name):
+            self._readers[name] = self.who.asker.user.user_id
+
+    def follows(self, name: str) -> bool:
+        """Whether the stream is subscribed to the channel with that name."""
+        return name in self._channels or name in self._watched
 
     async def _subscribe(self, name: str, what: str, asked: m.Subscribe) -> None:
         venue = self._shared.venue
-        self._leave(name)
+        self.leave(name)
         if asked.channel == "orders":
             channel = await venue.account_channel(self.who.asker, what)
         else:
@@ -157,7 +165,9 @@ class Stream:
         await channel.listen(subscription, after, begin)
         self._channels[name] = subscription
 
-    def _leave(self, name: str) -> None:
+    def leave(self, name: str) -> None:
+        """Unsubscribe from a channel without a confirmation."""
+        self._readers.pop(name, None)
         subscription = self._channels.pop(name, None)
         if subscription is not None:
             subscription.channel.leave(subscription)
@@ -177,16 +187,18 @@ class Stream:
         asker = names.asker_by_id(self.who.asker.user.user_id)
         if asker is not None:  # later subscriptions are checked against the current permissions
             self.who = self.who._replace(asker=asker)
-        for name in (*self._channels, *self._watched):
-            kind, _, account = name.partition(":")
-            rights = 0 if asker is None else asker.rights.get(names.account_id(account), 0)
-            if kind in _OF_ACCOUNTS and not topics.may_read(rights):
-                self._leave(name)
+        for name, user_id in list(self._readers.items()):
+            reader, account_id = (
+                names.asker_by_id(user_id),
+                names.account_id(name.partition(":")[2]),
+            )
+            if reader is None or not topics.may_read(reader.rights.get(account_id, 0)):
+                self.leave(name)
                 self.refuse(Refusal("NOT_ENTITLED", f"the user may no longer read {name}"))
 
     def close(self) -> None:
         for name in (*self._channels, *self._watched):
-            self._leave(name)
+            self.leave(name)
 
 
 class _Subscription:

@@ -87,13 +87,13 @@ class Venue:
         self.repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
         self.reader.handlers[int(EventKind.DAY_STARTED)] = self._day_started
         self.reader.event_seq = link.events.event_seq
-        self._books = Books(link.events, self.questions, log)
+        self.books = Books(link.events, self.questions, log)
         link.read_events(self._take_events)
         self.directory_changed(directory)
 
     def _take_events(self, data: bytes) -> None:
         self.reader.read(data)
-        self._books.hear(data)
+        self.books.hear(data)
 
     def directory_changed(self, directory: DirectoryIndex) -> None:
         self.names = Names(directory.views, self.gateway)
@@ -482,7 +482,7 @@ class Venue:
         instrument_id = self.instrument(symbol).instrument_id
         if instrument_id > INSTRUMENT_ID_MAX:
             return await self.book(symbol, levels, 0)
-        found, seq = await self._books.best_levels(instrument_id, levels)
+        found, seq = await self.books.best_levels(instrument_id, levels)
         return describe.book(found, self.names, seq)
 
     async def market(self, symbol: str) -> Channel:

@@ -17,6 +17,7 @@ from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_messages import Subscribe
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
@@ -30,9 +31,9 @@ JsonMessage = dict[str, Any]  # type: ignore[explicit-any]  # JSON
 
 
 class DialectConnection(abc.ABC):
-    """See the module's header."""
+    """The base class of a dialect's WebSockets."""
 
-    is_packed = False  # its messages are bytes, and no text
+    is_packed = False  # Its messages are sent as binary frames, and not as text.
 
     def __init__(
         self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
@@ -54,6 +55,23 @@ class DialectConnection(abc.ABC):
     def messages(self) -> AsyncIterator[bytes]:
         """What goes to the client, until the stream ends."""
 
+    def close(self) -> None:  # noqa: B027 - A connection without tasks has nothing to do.
+        """Stop the connection's tasks. The gateway calls this once the connection has ended."""
+
+    def public_request(self) -> DialectRequest:
+        """A request for market data, with the key from the handshake. Raises: Refusal."""
+        who, _ = self.endpoint.log_in(self.http_request, {}, is_public=True)
+        self.stream.depend_on(who)
+        return self.endpoint.request(who, {}, self.http_request.peer)
+
+    def act_as(self, request: DialectRequest) -> DialectRequest:
+        """Subscribe with this request's login from now on. Returns it with its present rights."""
+        who = request.call.who
+        assert isinstance(who, Login)
+        asker = request.call.venue.names.asker_by_id(who.asker.user.user_id)
+        self.stream.who = who._replace(asker=asker or who.asker)
+        return self.endpoint.request(self.stream.who, {}, self.http_request.peer)
+
     async def log_in(self, http_request: HttpRequest, said: Mapping[str, str]) -> None:
         """Log the connection in with a request's key. Raises: Refusal."""
         who, _ = self.endpoint.log_in(http_request, said, is_public=False)
@@ -70,6 +88,11 @@ class DialectConnection(abc.ABC):
     async def follow(self, channel: str, **of: str) -> None:
         """Subscribe to a channel of the API; once it returns, no message of it is missed."""
         await self.stream.obey(encode({"op": "subscribe", "channel": channel} | of))
+
+    async def subscribe(self, channel: str, **of: str) -> None:
+        """Like `follow`, but an error is raised and not sent on the stream. Raises: Refusal."""
+        request = msgspec.convert({"op": "subscribe", "channel": channel} | of, Subscribe)
+        await self.stream.change_subscriptions(request)
 
 
 async def wait_for_answer(request: DialectRequest, happened_ms: int) -> None:

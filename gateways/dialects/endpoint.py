@@ -21,7 +21,6 @@ from oms.gateways.dialects.table import (
     DialectRequest,
     Operation,
     Response,
-    StreamedBooks,
     StreamedResponse,
 )
 from oms.messages.views import UserView
@@ -62,7 +61,6 @@ class DialectEndpoint:
         self._shapes = {
             _NAMED.sub("{}", name): name for name in (*dialect.public, *dialect.private)
         }
-        self.streamed_books: StreamedBooks = {}
 
     async def answer(self, http_request: HttpRequest) -> Response:
         """Carry out a request. The response's body is JSON or an `OpenedResponse`."""
@@ -132,7 +130,7 @@ class DialectEndpoint:
         if symbol and symbol not in names.symbols:
             raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
-        return DialectRequest(call, said, self._routes, self.streamed_books, shared.limits)
+        return DialectRequest(call, said, self._routes, shared.limits)
 
     def log_in(
         self, http_request: HttpRequest, said: Mapping[str, str], *, is_public: bool
@@ -168,7 +166,7 @@ class DialectEndpoint:
             stream.end(End.GONE)
 
 
-def check_parameters(operation: Operation, takes: str, said: dict[str, str]) -> None:
+def check_parameters(operation: Operation, takes: str, said: Mapping[str, str]) -> None:
     """Refuse a request that lacks a parameter or has an unknown one. Raises: Refusal."""
     for name in operation.needs.split():
         if not said.get(name):

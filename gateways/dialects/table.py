@@ -7,6 +7,7 @@ limits, repeats and unknown outcomes are theirs, too.
 
 import tomllib
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass
 from http import HTTPStatus
 from importlib import resources
 from typing import Final, NamedTuple, TypeVar
@@ -25,29 +26,21 @@ _T = TypeVar("_T", bound=msgspec.Struct)
 _W = TypeVar("_W")
 
 
-Side = list[tuple[str, str]]  # price and quantity, the best first
+@dataclass(eq=False, kw_only=True)
+class ServiceRefusal(Refusal):
+    """A refusal that names the service's own error, because only its dialect can raise it."""
 
-
-class BookSnapshot(NamedTuple):
-    """A book as it was sent to a client."""
-
-    seq: int
-    bids: Side
-    asks: Side
-
-
-StreamedBooks = dict[str, dict[object, BookSnapshot]]  # by symbol and who watches
+    number: int
+    text: str
+    status: int = 400
 
 
 class DialectRequest(NamedTuple):
-    """One request. Shape: it without its parts, its parameters under their names, the API's routes
-    by method and path, the books that are watched.
-    """
+    """A request to a dialect, after its login."""
 
-    call: Call
+    call: Call  # It has the login and the venue, but no parameters.
     parameters: Mapping[str, str]
-    routes: Mapping[str, Route]
-    streamed_books: StreamedBooks
+    routes: Mapping[str, Route]  # The routes of the venue's own API, by method and path.
     limits: Limits
 
     async def perform(
@@ -127,6 +120,11 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         own = {"code": refusal.code, "detail": detail}
         return error.status, {"code": error.number, self.says: text or detail, "quorate": own}
 
+    def error(self, refusal: Refusal, number: int, text: str) -> dict[str, object]:
+        """The body of an error with the service's number and text."""
+        own = {"code": refusal.code, "detail": refusal.detail}
+        return {"code": number, self.says: text, "quorate": own}
+
     def read_order(self, request: "DialectRequest") -> dict[str, object]:
         """An order entry in the common API's words. Raises: Refusal."""
         said = request.parameters
@@ -175,7 +173,10 @@ class Dialect(NamedTuple):
 
     def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
         """The response to a refused request. `name` is empty if the operation is unknown."""
-        if self.translate_error is None:
+        body: object
+        if isinstance(refusal, ServiceRefusal):
+            status, body = refusal.status, self.words.error(refusal, refusal.number, refusal.text)
+        elif self.translate_error is None:
             status, body = self.words.refuse(refusal)
         else:
             status, body = self.translate_error(refusal, name, parameters)

@@ -1,6 +1,8 @@
 """Carries the HTTP requests of a dialect: ordinary responses, and those with a streamed body."""
 
 import asyncio
+import contextlib
+import logging
 from collections.abc import AsyncIterator, Iterable
 
 import msgspec
@@ -69,7 +71,7 @@ class DialectRoute:
                 asyncio.ensure_future(self._end_at_revocation(stream, opened.who, secret)),
             ]
             try:
-                await _send_pieces(pieces, send)
+                await _send_pieces(stream, pieces, send)
             finally:
                 for watcher in watchers:
                     watcher.cancel()
@@ -80,16 +82,21 @@ class DialectRoute:
             self._endpoint.recheck_secret(stream, who, secret)
 
 
+def is_worth_logging(record: logging.LogRecord) -> bool:
+    """False for uvicorn's complaint about a body that `_send_pieces` has left unfinished."""
+    return record.msg != "ASGI callable returned without completing response."
+
+
 async def _end_at_disconnect(stream: Stream, receive: Receive) -> None:
     while (await receive())["type"] != "http.disconnect":
         pass
     stream.end(End.GONE)
 
 
-async def _send_pieces(pieces: AsyncIterator[bytes], send: Send) -> None:
-    try:
+async def _send_pieces(stream: Stream, pieces: AsyncIterator[bytes], send: Send) -> None:
+    """Send the body. It is left unfinished if it was interrupted, so that clients reconnect."""
+    with contextlib.suppress(Refusal):
         async for piece in pieces:
             await send({"type": "http.response.body", "body": piece, "more_body": True})
-    except Refusal:
-        pass  # The status has been sent, so the client can only be told by the end of the body.
-    await send({"type": "http.response.body", "body": b""})
+        if not stream.over.is_set():
+            await send({"type": "http.response.body", "body": b""})

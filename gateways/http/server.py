@@ -39,7 +39,7 @@ from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.control_routes import NO_TEST_VENUE, ControlRoutes
 from oms.gateways.http.demo import answer_of_demo
-from oms.gateways.http.dialect_routes import DialectRoute, reply_in_dialect
+from oms.gateways.http.dialect_routes import DialectRoute, is_worth_logging, reply_in_dialect
 from oms.gateways.http.endpoint import JSON, Endpoint, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
@@ -163,6 +163,7 @@ class HttpServer:
         config.load()
         uvicorns = logging.getLogger("uvicorn.error")
         uvicorns.handlers, uvicorns.propagate = [LibraryLog(self._log, "http")], False
+        uvicorns.addFilter(is_worth_logging)
         make = partial(
             BoundedHttp, self._find, self._answers, self._outlet, self._heads, config=config,
             server_state=self._state, app_state={}, _loop=self._loop,

@@ -4,6 +4,8 @@ Called by the server for each connection.
 """
 
 import asyncio
+from contextlib import closing
+from http import HTTPStatus
 from typing import Final
 
 import msgspec
@@ -15,7 +17,7 @@ from oms.gateways.api.stream import End, Stream, Streams
 from oms.gateways.api.stream_messages import StreamError
 from oms.gateways.dialects.connection import DialectConnection
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
-from oms.gateways.http.endpoint import asked_of, login_of
+from oms.gateways.http.endpoint import JSON, asked_of, login_of, respond
 from oms.gateways.revocation import REVOKED
 
 SUBPROTOCOL: Final = "quorate"  # of browsers, which cannot set headers: the token is the next one
@@ -70,17 +72,22 @@ class DialectStreamRoute:
         with self._streams.open(ANYBODY) as stream:
             stream.peer = tuple(scope.get("client") or ())
             connection = self._talk(self._spoken, stream, asked_of(scope))
-            try:
-                await connection.begin()
-            except Refusal:
-                await send({"type": "websocket.close"})  # before it is accepted: 403
-                return
-            await send({"type": "websocket.accept"})
-            checking = asyncio.ensure_future(_recheck_secrets(connection))
-            try:
-                await _talk(stream, connection, receive, send)
-            finally:
-                checking.cancel()
+            with closing(connection):
+                await self._serve(connection, receive, send)
+
+    async def _serve(self, connection: DialectConnection, receive: Receive, send: Send) -> None:
+        try:
+            await connection.begin()
+        except Refusal as refusal:
+            error = self._spoken.dialect.refuse(refusal, "", {}).body
+            await respond(send, HTTPStatus.FORBIDDEN, _encode(error), [JSON])
+            return
+        await send({"type": "websocket.accept"})
+        checking = asyncio.ensure_future(_recheck_secrets(connection))
+        try:
+            await _talk(connection.stream, connection, receive, send)
+        finally:
+            checking.cancel()
 
 
 async def _recheck_secrets(connection: DialectConnection) -> None:

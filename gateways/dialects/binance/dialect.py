@@ -12,8 +12,9 @@ from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance.lists import LISTS
-from oms.gateways.dialects.binance.market import MARKET, WORDS
+from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.binance.orders import ORDERS
+from oms.gateways.dialects.binance.public import MARKET
 from oms.gateways.dialects.table import Dialect, number
 
 AHEAD_MS: Final = 1_000  # that a request's clock may be

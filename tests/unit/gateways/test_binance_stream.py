@@ -7,7 +7,8 @@ import pytest
 import websockets.asyncio.client as ws
 
 from oms.gateways.api import stream as api_stream
-from oms.gateways.dialects.binance.market import INTERVALS, WORDS
+from oms.gateways.dialects.binance.klines import INTERVALS
+from oms.gateways.dialects.binance.market import WORDS
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, ask, with_others
@@ -90,7 +91,7 @@ def test_a_stream_that_is_not_offered_is_refused_by_name() -> None:
             await stream.send(b'{"method": "SUBSCRIBE", "params": ["ack@kline_1m"], "id": 3}')
             assert (await until(stream, id=3))["error"]["code"] == -1121
             await stream.send(b"nonsense")
-            assert (await until(stream, id=None))["error"]["code"] == -1100
+            assert (await until(stream, id=None))["error"]["code"] == 3
 
     play(scenario)
 

@@ -1,0 +1,116 @@
+"""Order book snapshots and updates in Binance's form.
+
+Both are read from the gateway's copy of the public books, and numbered by the book's last market
+data message. The numbers are therefore the same at every gateway, and no client's state affects
+another client. An update lists every level that was touched, also if its quantity is the same
+again, so that it continues a snapshot from any moment that it covers.
+"""
+
+from datetime import date
+from itertools import islice
+from struct import iter_unpack
+from typing import Final
+
+from oms.gateways.api.books import INSTRUMENT_ID_MAX
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import write_decimal
+from oms.gateways.api.venue import Venue
+from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.connection import JsonMessage
+from oms.gateways.dialects.table import DialectRequest
+from oms.gateways.itch.days import PLACES
+from oms.wire.itch_book import ItchBook
+
+LEVELS: Final = 100
+LEVELS_MAX: Final = 5_000
+_LEVEL: Final = "<qqq"  # The price, the quantity and the number of orders.
+Side = list[tuple[str, str]]  # Prices and quantities, with the best price first.
+
+
+def update_id(message_number: int) -> int:
+    """Shorten the number of a market data message, so that JavaScript can represent it."""
+    session, place = divmod(message_number, PLACES)
+    if not session:
+        return 0
+    day = date.fromisoformat(str(session // 100))
+    return day.toordinal() * PLACES + place
+
+
+async def order_book(request: DialectRequest) -> object:
+    venue = request.call.venue
+    (symbol,) = market.symbols_asked_for(request)
+    levels = market.row_limit(request, LEVELS, LEVELS_MAX)
+    if venue.leader.leader_id is None:
+        await venue.book(symbol, 1, 0)  # This fails if the gateway is cut off from every node.
+    return await snapshot(venue, symbol, levels)
+
+
+async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
+    """The best levels of a book. Raises: Refusal."""
+    if venue.instrument(symbol).instrument_id > INSTRUMENT_ID_MAX:
+        found = await venue.book(symbol, levels, 0)
+        bids, asks = ([(one.price, one.qty) for one in side] for side in (found.bids, found.asks))
+        return {"lastUpdateId": int(found.seq), "bids": bids, "asks": asks}
+    book = await _present_book(venue, symbol)
+    bids, asks = (
+        _write_side(venue, symbol, _levels(book, is_ask=is_ask, most=levels))
+        for is_ask in (False, True)
+    )
+    return {"lastUpdateId": update_id(book.number), "bids": bids, "asks": asks}
+
+
+class DepthUpdates:
+    """One subscriber's position in the changes of a book."""
+
+    def __init__(self, venue: Venue, symbol: str) -> None:
+        self._venue = venue
+        self._symbol = symbol
+        self._book = ItchBook(symbol)
+        self._number = 0  # The last market data message that the subscriber knows.
+
+    async def start(self) -> None:
+        """Start at the book's present state. Raises: Refusal."""
+        if self._venue.instrument(self._symbol).instrument_id > INSTRUMENT_ID_MAX:
+            text = f"depth updates exist only for the first {INSTRUMENT_ID_MAX:,} instruments"
+            raise Refusal("NOT_OFFERED", text)
+        self._book = await _present_book(self._venue, self._symbol)
+        self._number = self._book.number
+
+    async def next_update(self) -> JsonMessage | None:
+        """The changes since the last update, if there are any. Raises: Refusal."""
+        book = await _present_book(self._venue, self._symbol)
+        if book.number <= self._number:
+            return None
+        bids, asks = (self._changed_levels(book, is_ask=is_ask) for is_ask in (False, True))
+        update = {"U": update_id(self._number) + 1, "u": update_id(book.number)}
+        self._book, self._number = book, book.number
+        return update | {"b": bids, "a": asks}
+
+    def _changed_levels(self, book: ItchBook, *, is_ask: bool) -> Side:
+        changed = _levels(book, is_ask=is_ask, since=self._number + 1)
+        if book is not self._book:  # A new day has a new book, which lacks the old book's levels.
+            standing = _levels(self._book, is_ask=is_ask)
+            touched = _levels(self._book, is_ask=is_ask, since=self._number + 1)
+            changed = dict.fromkeys(standing | touched, 0) | changed
+            changed = dict(sorted(changed.items(), reverse=not is_ask))
+        return _write_side(self._venue, self._symbol, changed)
+
+
+async def _present_book(venue: Venue, symbol: str) -> ItchBook:
+    return await venue.books.present(venue.instrument(symbol).instrument_id) or ItchBook(symbol)
+
+
+def _levels(
+    book: ItchBook, *, is_ask: bool, since: int = 0, most: int | None = None
+) -> dict[int, int]:
+    """Quantities by price. With `since`, the levels that changed, including the emptied ones."""
+    records = iter_unpack(_LEVEL, book.levels_since(is_ask, since))
+    return {price: qty for price, qty, _ in islice(records, most)}
+
+
+def _write_side(venue: Venue, symbol: str, levels: dict[int, int]) -> Side:
+    view = venue.instrument(symbol)
+    return [
+        (write_decimal(price, view.price_scale), write_decimal(qty, view.quantity_scale))
+        for price, qty in levels.items()
+    ]

@@ -1,0 +1,180 @@
+"""Describes the venue's instruments and limits for Binance's `exchangeInfo`.
+
+A value that passes a published filter is not rejected by the rule that the filter describes.
+"""
+
+import math
+from decimal import Decimal
+from typing import Final
+
+from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.gateways.api.limits import WINDOW_S, Limits
+from oms.gateways.api.text import write_decimal
+from oms.gateways.api.venue import Venue
+from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.queries import now_ms, plain
+from oms.gateways.dialects.table import DialectRequest
+from oms.messages.records import RULES_OF_LINKS
+from oms.messages.views import InstrumentView, TickTableView
+
+MONEY_DIGITS: Final = 4
+# Clients keep money in fixed-point numbers, and NautilusTrader's end just above this value.
+NOTIONAL_MAX: Final = 9_000_000_000
+TICK_REACH: Final = 2  # The published tick is valid up to at least this multiple of the price.
+_NO_UPPER_LIMIT: Final = "1000000"  # A multiplier for the side that the collar does not limit.
+_BASIS_POINTS: Final = 10_000
+_PERMISSION: Final = "SPOT"
+_BOOLEANS: Final = {"true": True, "false": False, "True": True, "False": False}
+_TRAILING_DELTA: Final[dict[str, object]] = {
+    "filterType": "TRAILING_DELTA",
+    "minTrailingAboveDelta": 1,
+    "maxTrailingAboveDelta": _BASIS_POINTS - 1,
+    "minTrailingBelowDelta": 1,
+    "maxTrailingBelowDelta": _BASIS_POINTS - 1,
+}
+
+
+async def exchange_info(request: DialectRequest) -> object:
+    parameters = request.parameters
+    market.refuse_combination(request, "permissions", "symbol", "symbols")
+    market.refuse_combination(request, "symbolStatus", "symbol", "symbols")
+    symbols = market.symbols_asked_for(request) if _asks_for_spot(request) else []
+    shows_sets = "showPermissionSets" not in parameters or request.word(
+        "showPermissionSets", _BOOLEANS
+    )
+    permission_sets = {"permissionSets": [[_PERMISSION]] if shows_sets else []}
+    return {
+        "timezone": "UTC",
+        "serverTime": now_ms(request),
+        "rateLimits": [weight_limit(request.limits), _order_limit(request.limits)],
+        "exchangeFilters": [],
+        "symbols": [_describe(request.call.venue, symbol) | permission_sets for symbol in symbols],
+    }
+
+
+def _asks_for_spot(request: DialectRequest) -> bool:
+    text = request.parameters.get("permissions", _PERMISSION)
+    is_list = text.startswith("[")
+    return _PERMISSION in (market.name_list(request, "permissions") if is_list else [text])
+
+
+def weight_limit(limits: Limits) -> dict[str, object]:
+    """The limit on reads. Clients expect it per minute, although its bucket refills sooner."""
+    return {
+        "rateLimitType": "REQUEST_WEIGHT",
+        "interval": "MINUTE",
+        "intervalNum": 1,
+        "limit": limits.size("reads"),
+    }
+
+
+def _order_limit(limits: Limits) -> dict[str, object]:
+    return {
+        "rateLimitType": "ORDERS",
+        "interval": "SECOND",
+        "intervalNum": WINDOW_S,
+        "limit": limits.size("orders"),
+    }
+
+
+def _describe(venue: Venue, symbol: str) -> dict[str, object]:
+    view = venue.instrument(symbol)
+    base, quote = market.assets(venue.names, symbol)
+    has_lists = venue.names.directory.rule_version >= RULES_OF_LINKS
+    return {
+        "symbol": symbol,
+        "status": market.status_of(venue, symbol),
+        "baseAsset": base,
+        "baseAssetPrecision": view.quantity_scale,
+        "quoteAsset": quote,
+        "quotePrecision": view.price_scale,
+        "quoteAssetPrecision": view.price_scale,
+        "baseCommissionPrecision": view.quantity_scale,
+        "quoteCommissionPrecision": MONEY_DIGITS,
+        "orderTypes": list(market.WORDS.types),
+        "icebergAllowed": True,
+        "ocoAllowed": has_lists,
+        "otoAllowed": has_lists,
+        "opoAllowed": False,
+        "quoteOrderQtyMarketAllowed": True,
+        "allowTrailingStop": True,
+        "cancelReplaceAllowed": True,
+        "amendAllowed": True,
+        "pegInstructionsAllowed": False,
+        "isSpotTradingAllowed": True,
+        "isMarginTradingAllowed": False,
+        "filters": _filters(venue, symbol, view),
+        "permissions": [_PERMISSION],
+        "defaultSelfTradePreventionMode": "EXPIRE_TAKER",
+        "allowedSelfTradePreventionModes": ["EXPIRE_TAKER"],
+    }
+
+
+def _filters(venue: Venue, symbol: str, view: InstrumentView) -> list[dict[str, object]]:
+    table = venue.names.ticks.get(view.tick_table)
+    if table is None:
+        tick, highest = view.tick_size, PRICE_MAX
+    else:
+        tick, highest = common_tick(table, venue.last_price(symbol) or view.reference_price)
+    tick_text = write_decimal(tick, view.price_scale)
+    lot_text = write_decimal(view.lot_size, view.quantity_scale)
+    filters: list[dict[str, object]] = [
+        {
+            "filterType": "PRICE_FILTER",
+            "minPrice": tick_text,
+            "maxPrice": write_decimal(highest - highest % tick, view.price_scale),
+            "tickSize": tick_text,
+        },
+        {
+            "filterType": "LOT_SIZE",
+            "minQty": lot_text,
+            "maxQty": write_decimal(
+                ORDER_QTY_MAX - ORDER_QTY_MAX % view.lot_size, view.quantity_scale
+            ),
+            "stepSize": lot_text,
+        },
+        _notional_filter(venue, Decimal(tick_text) * Decimal(lot_text)),
+        _TRAILING_DELTA,
+    ]
+    if view.price_collar_bps:
+        filters.append(_collar_filter(Decimal(view.price_collar_bps) / _BASIS_POINTS))
+    return filters
+
+
+def common_tick(table: TickTableView, price: int) -> tuple[int, int]:
+    """One tick for a tick table, and the highest price up to which all its multiples are valid.
+
+    Binance has only one tick for a symbol. Without a price, the tick is valid in the whole table.
+    """
+    rows = list(zip(table.prices, table.ticks, strict=True))
+    reach = price * TICK_REACH or PRICE_MAX
+    tick = math.lcm(*(step for start, step in rows if start <= reach))
+    return tick, next((start - 1 for start, step in rows if tick % step), PRICE_MAX)
+
+
+def _notional_filter(venue: Venue, smallest: Decimal) -> dict[str, object]:
+    """The venue has no minimum value, and the maximum is the default limit of its accounts."""
+    largest = Decimal(NOTIONAL_MAX)
+    if default_limits := venue.names.directory.default_limits:
+        _, max_order_value, *_ = default_limits
+        largest = min(largest, Decimal(max_order_value).scaleb(-MONEY_DIGITS))
+    return {
+        "filterType": "NOTIONAL",
+        "minNotional": plain(smallest),
+        "applyMinToMarket": False,
+        "maxNotional": plain(largest),
+        "applyMaxToMarket": True,
+        "avgPriceMins": 0,
+    }
+
+
+def _collar_filter(width: Decimal) -> dict[str, object]:
+    """The price collar, which limits only how high a bid and how low an offer may be."""
+    return {
+        "filterType": "PERCENT_PRICE_BY_SIDE",
+        "bidMultiplierUp": plain(1 + width),
+        "bidMultiplierDown": "0",
+        "askMultiplierUp": _NO_UPPER_LIMIT,
+        "askMultiplierDown": plain(max(Decimal(0), 1 - width)),
+        "avgPriceMins": 0,
+    }

@@ -1,0 +1,166 @@
+"""Binance's tickers: the last and best prices, and the statistics of a period.
+
+A rolling period starts on a whole minute. If it has no trades, all its prices are the last price.
+"""
+
+import asyncio
+import re
+from collections.abc import Awaitable, Callable
+from decimal import Decimal
+from typing import Final
+
+from oms.gateways.api import contract as c
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import write_decimal
+from oms.gateways.dialects import history
+from oms.gateways.dialects.binance import klines, market
+from oms.gateways.dialects.connection import JsonMessage
+from oms.gateways.dialects.queries import plain
+from oms.gateways.dialects.table import Answers, DialectRequest
+from oms.messages.words import NS_PER_MS
+
+AVERAGE_MINUTES: Final = 5
+SYMBOLS_MAX: Final = 100  # The limit of the endpoints that require a list of symbols.
+_AVERAGE_DIGITS: Final = 8
+_PERCENT_DIGITS: Final = 3
+_MINUTE_NS: Final = 60_000_000_000
+_WINDOW: Final = re.compile(r"([1-9][0-9]?)([mhd])")
+_UNITS: Final = {"m": (1, 59), "h": (60, 23), "d": (1_440, 7)}  # The minutes, and the most units.
+_IS_MINI: Final = {"FULL": False, "MINI": True}
+_CHANGES: Final = ("priceChange", "priceChangePercent", "weightedAvgPrice")
+_NO_LEVEL: Final = c.Level("0", "0", 0)
+
+Ticker = Callable[[DialectRequest, str], Awaitable[JsonMessage]]
+
+
+def for_symbols(ticker: Ticker, *, needs_symbols: bool = False) -> Answers:
+    """An endpoint that returns one ticker for `symbol`, and otherwise a list of tickers."""
+
+    async def answer(request: DialectRequest) -> object:
+        if needs_symbols and not request.parameters.keys() & {"symbol", "symbols"}:
+            raise wrong_field("symbol", "or symbols is required", code="MISSING")
+        symbols = market.symbols_asked_for(request)
+        if needs_symbols and len(symbols) > SYMBOLS_MAX:
+            raise Refusal("MALFORMED", f"symbols must have at most {SYMBOLS_MAX} names")
+        if "symbol" in request.parameters:
+            return await ticker(request, symbols[0])
+        return await asyncio.gather(*(ticker(request, symbol) for symbol in symbols))
+
+    return answer
+
+
+def _last_price(request: DialectRequest, symbol: str) -> str:
+    venue = request.call.venue
+    return write_decimal(venue.last_price(symbol), venue.instrument(symbol).price_scale)
+
+
+async def price_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+    return {"symbol": symbol, "price": _last_price(request, symbol)}
+
+
+async def book_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+    route = "GET /v1/instruments/{symbol}/book"
+    book = await request.perform(c.Book, route, {"symbol": symbol}, {"depth": 1})
+    bid, ask = (side[0] if side else _NO_LEVEL for side in (book.bids, book.asks))
+    return {
+        "symbol": symbol,
+        "bidPrice": bid.price,
+        "bidQty": bid.qty,
+        "askPrice": ask.price,
+        "askQty": ask.qty,
+    }
+
+
+async def day_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+    """The statistics of the last 24 hours, with the best prices and the neighboring trades."""
+    ticker = await window_ticker(request, symbol, "1d")
+    if _is_mini(request):
+        return ticker
+    opened_ns = ticker["openTime"] * NS_PER_MS
+    before = await history.latest_trade(request, symbol, until_ns=opened_ns - 1)
+    latest = await history.latest_trade(request, symbol)
+    neighbors = {
+        "prevClosePrice": "0" if before is None else plain(before.price),
+        "lastQty": "0" if latest is None else plain(latest.qty),
+    }
+    return ticker | neighbors | await book_ticker(request, symbol)
+
+
+async def rolling_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+    return await window_ticker(request, symbol, request.parameters.get("windowSize", "1d"))
+
+
+async def window_ticker(request: DialectRequest, symbol: str, window: str) -> JsonMessage:
+    """The statistics of a period that ends now. `window` is a length such as `4h`."""
+    now_ns = request.call.venue.requests.log_ns()
+    since_ns = now_ns - now_ns % _MINUTE_NS - _window_minutes(window) * _MINUTE_NS
+    return await _statistics(request, symbol, since_ns, now_ns)
+
+
+def _window_minutes(window: str) -> int:
+    if match := _WINDOW.fullmatch(window):
+        minutes, most = _UNITS[match[2]]
+        if int(match[1]) <= most:
+            return int(match[1]) * minutes
+    raise market.invalid_parameter("windowSize", "must be 1m to 59m, 1h to 23h, or 1d to 7d")
+
+
+async def trading_day_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+    """The statistics of the present calendar day in the request's time zone."""
+    day = klines.read_interval("1d", market.read_time_zone(request.parameters.get("timeZone", "0")))
+    since_ns = day.start_of(request.call.venue.requests.log_ns())
+    return await _statistics(request, symbol, since_ns, day.shift(since_ns, 1) - 1)
+
+
+def _is_mini(request: DialectRequest) -> bool:
+    return "type" in request.parameters and request.word("type", _IS_MINI)
+
+
+async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> history.Candle:
+    since_ns = max(since_ns, await history.available_since(request, symbol))
+    found = await history.summary(request, symbol, since_ns=since_ns)
+    return found or klines.empty_candle(since_ns, Decimal(_last_price(request, symbol)))
+
+
+def _average(candle: history.Candle) -> str:
+    return plain(round(candle.value / candle.qty, _AVERAGE_DIGITS) if candle.qty else candle.close)
+
+
+async def _statistics(
+    request: DialectRequest, symbol: str, since_ns: int, until_ns: int
+) -> JsonMessage:
+    candle = await _summary(request, symbol, since_ns)
+    last_price = Decimal(_last_price(request, symbol)) or candle.close
+    change = last_price - candle.open
+    percent = round(100 * change / (candle.open or 1), _PERCENT_DIGITS)
+    ticker = {
+        "symbol": symbol,
+        "priceChange": plain(change),
+        "priceChangePercent": plain(percent + 0),  # The addition removes the sign of a zero.
+        "weightedAvgPrice": _average(candle),
+        "openPrice": plain(candle.open),
+        "highPrice": plain(candle.high),
+        "lowPrice": plain(candle.low),
+        "lastPrice": plain(last_price),
+        "volume": plain(candle.qty),
+        "quoteVolume": plain(candle.value),
+        "openTime": since_ns // NS_PER_MS,
+        "closeTime": until_ns // NS_PER_MS,
+        "firstId": candle.first_id,
+        "lastId": candle.last_id,
+        "count": candle.trade_count,
+    }
+    left_out = _CHANGES if _is_mini(request) else ()
+    return {name: value for name, value in ticker.items() if name not in left_out}
+
+
+async def average_price(request: DialectRequest, symbol: str) -> JsonMessage:
+    """The volume-weighted average price of the last minutes, and the time of the last trade."""
+    now_ns = request.call.venue.requests.log_ns()
+    since_ns = now_ns - now_ns % _MINUTE_NS - AVERAGE_MINUTES * _MINUTE_NS
+    latest = await history.latest_trade(request, symbol)
+    return {
+        "mins": AVERAGE_MINUTES,
+        "price": _average(await _summary(request, symbol, since_ns)),
+        "closeTime": 0 if latest is None else latest.time_ns // NS_PER_MS,
+    }

@@ -1,0 +1,129 @@
+"""Public trades in Binance's form, singly and aggregated."""
+
+from collections.abc import Iterable
+from itertools import groupby
+from typing import Final
+
+from oms.gateways.dialects import history
+from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.connection import JsonMessage
+from oms.gateways.dialects.history import PublicTrade
+from oms.gateways.dialects.queries import plain
+from oms.gateways.dialects.table import DialectRequest, number
+from oms.messages.words import NS_PER_MS
+
+_PAGE: Final = 1_000  # The number of trades that are read at a time.
+
+
+def period_ns(request: DialectRequest) -> tuple[int, int]:
+    """The inclusive bounds that `startTime` and `endTime` give. Raises: Refusal."""
+    since_ns = number(request.parameters, "startTime") * NS_PER_MS
+    end_ms = number(request.parameters, "endTime", history.FOREVER)
+    return min(since_ns, history.FOREVER), min((end_ms + 1) * NS_PER_MS - 1, history.FOREVER)
+
+
+def is_buyer_maker(trade: PublicTrade) -> bool:
+    """An auction has no taker, so its buyers count as makers."""
+    return trade.taker_side != "BUY"
+
+
+async def _start_ns(request: DialectRequest, symbol: str) -> int:
+    """The earliest time of a list. `fromId=0` asks for the oldest trades that are available."""
+    if "startTime" not in request.parameters and number(request.parameters, "fromId", 1) == 0:
+        return await history.available_since(request, symbol)
+    return period_ns(request)[0]
+
+
+async def list_trades(request: DialectRequest) -> object:
+    """The trades from `fromId` on, or else the latest ones."""
+    (symbol,) = market.symbols_asked_for(request)
+    is_latest = "fromId" not in request.parameters
+    found = await history.trades(
+        request,
+        symbol,
+        limit=market.row_limit(request),
+        since_ns=await _start_ns(request, symbol),
+        from_id=number(request.parameters, "fromId"),
+        newest_first=is_latest,
+    )
+    return [
+        {
+            "id": trade.trade_id,
+            "price": plain(trade.price),
+            "qty": plain(trade.qty),
+            "quoteQty": plain(trade.value),
+            "time": trade.time_ns // NS_PER_MS,
+            "isBuyerMaker": is_buyer_maker(trade),
+            "isBestMatch": True,
+        }
+        for trade in (reversed(found) if is_latest else found)
+    ]
+
+
+def aggregate(trades: Iterable[PublicTrade]) -> list[JsonMessage]:
+    """Join consecutive trades that one command made at one price and for one side.
+
+    An aggregate has the ID of its last trade, so that the next ID lies in the next aggregate.
+    """
+    rows = []
+    for _, group in groupby(trades, key=lambda one: (one.time_ns, one.price, one.taker_side)):
+        first, *others = group
+        ids = [trade.trade_id for trade in (first, *others)]
+        rows.append(
+            {
+                "a": max(ids),
+                "p": plain(first.price),
+                "q": plain(sum((trade.qty for trade in others), first.qty)),
+                "f": min(ids),
+                "l": max(ids),
+                "T": first.time_ns // NS_PER_MS,
+                "m": is_buyer_maker(first),
+                "M": True,
+            }
+        )
+    return rows
+
+
+async def list_aggregates(request: DialectRequest) -> object:
+    """The aggregates from `fromId` or `startTime` on, or else the latest ones."""
+    (symbol,) = market.symbols_asked_for(request)
+    parameters, most = request.parameters, market.row_limit(request)
+    since_ns, until_ns = await _start_ns(request, symbol), period_ns(request)[1]
+    is_latest = "fromId" not in parameters and "startTime" not in parameters
+    least_id = number(parameters, "fromId")
+    if least_id:  # The first aggregate may begin with earlier trades of the same moment.
+        first = await history.trades(request, symbol, limit=1, from_id=least_id)
+        if not first:
+            return []
+        since_ns = max(since_ns, first[0].time_ns)
+    trades: list[PublicTrade] = []
+    while True:
+        page = await history.trades(
+            request,
+            symbol,
+            limit=_PAGE,
+            since_ns=since_ns,
+            until_ns=until_ns,
+            from_id=trades[-1].trade_id + 1 if trades and not is_latest else 0,
+            to_id=trades[-1].trade_id - 1 if trades and is_latest else history.FOREVER,
+            newest_first=is_latest,
+        )
+        trades += page
+        rows = [row for row in aggregate(trades) if row["a"] >= least_id]
+        if len(page) < _PAGE or len(rows) > most:  # Only the last aggregate can be incomplete.
+            return rows[:most][::-1] if is_latest else rows[:most]
+
+
+async def trades_between(
+    request: DialectRequest, symbol: str, since_ns: int, until_ns: int
+) -> list[PublicTrade]:
+    """All trades of a short period, the oldest first. Raises: Refusal."""
+    trades: list[PublicTrade] = []
+    while True:
+        from_id = trades[-1].trade_id + 1 if trades else 0
+        page = await history.trades(
+            request, symbol, limit=_PAGE, since_ns=since_ns, until_ns=until_ns, from_id=from_id
+        )
+        trades += page
+        if len(page) < _PAGE:
+            return trades
