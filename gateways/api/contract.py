@@ -44,6 +44,7 @@ class LinkedOrder(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     trigger: fields.Trigger | None = None  # for stop orders; the default is LAST_TRADE
     trail: fields.Decimal | None = None  # for trailing stops: the distance from the market's price
     peg_offset: fields.SignedDecimal | None = None
+    note: fields.Note | None = None
 
 
 class OrderEntry(LinkedOrder, frozen=True, kw_only=True):
@@ -77,6 +78,7 @@ class OrderChange(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     stop_price: fields.Decimal | None = None
     trail: fields.Decimal | None = None
     peg_offset: fields.SignedDecimal | None = None
+    note: fields.Note | None = None
     enter_within_ms: Annotated[int, Meta(ge=1, le=ENTER_WITHIN_MS)] = ENTER_WITHIN_MS
 
 
@@ -129,6 +131,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     trigger: fields.Trigger | None = None  # for stop orders
     trail: str | None = None
     peg_offset: str | None = None
+    note: str | None = None
     is_triggered: bool = False  # a stop order that has entered the book
     link_id: str | None = None
     link_role: fields.LinkRole | None = None

@@ -80,7 +80,7 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         fee=write_decimal(state.fee, MONEY_DIGITS), ord_status=_STATUSES[state.status],
         reason=state.reason or None, created_at=write_time(state.created_ns),
         updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
-        is_hidden=state.is_hidden, is_dormant=state.is_dormant,
+        is_hidden=state.is_hidden, is_dormant=state.is_dormant, note=state.note or None,
         cum_value=_value(state, label),
         triggered_at=write_time(state.elected_ns) if state.elected_ns else None,
         released_at=write_time(state.released_ns) if state.released_ns else None,

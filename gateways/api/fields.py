@@ -21,6 +21,7 @@ Decimal: TypeAlias = Annotated[str, _form(_DIGITS, f"{_DECIMAL}108.05", "108.05"
 SignedDecimal: TypeAlias = Annotated[str, _form(f"-?{_DIGITS}", f"{_DECIMAL}-0.05", "-0.05")]
 _ID: Final = "1 to 64 printable ASCII characters without spaces"
 ClientOrderId: TypeAlias = Annotated[str, _form(r"[!-~]{1,64}", _ID, "mm-1")]
+Note: TypeAlias = Annotated[str, _form(r"[!-~]{1,24}", _ID.replace("64", "24"), "grid-7")]
 _NOW: Final = "2026-12-21T14:30:00Z"
 Time: TypeAlias = Annotated[str, _form(TIME[1:-1], f"a time in UTC, such as {_NOW}", _NOW)]
 _DAY: Final = "a date in the form YYYYMMDD"

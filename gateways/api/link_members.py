@@ -15,7 +15,6 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import fields, translate
 from oms.gateways.api.names import Names
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.messages import kept_terms
 from oms.messages.commands import LinkName, NewLink, NewOrder
 from oms.messages.links import link_policy
 from oms.messages.records import RULES_OF_LINKS
@@ -73,7 +72,10 @@ class LinkRequest(NamedTuple):
     def command(self, orders: Sequence[NewOrder], log_ns: Callable[[], int]) -> NewLink:
         """The command for the translated orders, still without its session and its deadline."""
         names = tuple(
-            LinkName(member.name.encode(), kept_terms.text_of(order, member.name, log_ns=log_ns))
+            LinkName(
+                member.name.encode(),
+                translate.entry_echo(order, member.name, member.order.note, log_ns),
+            )
             for member, order in zip(self.members, orders, strict=True)
         )
         return NewLink(0, 0, 0, 0, self.policy, tuple(orders), names)

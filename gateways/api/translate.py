@@ -5,6 +5,7 @@ venue's units becomes a command with the reason, so that its refusal is an outco
 every other. Fields that contradict each other are refused here, by name.
 """
 
+from collections.abc import Callable
 from typing import Final
 
 from oms.bounds import ORDER_QTY_MAX
@@ -20,6 +21,7 @@ from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce
 from oms.messages.order import OrderState
 from oms.messages.reasons import RejectReason
 from oms.messages.records import RULES_OF_STATED_TYPES
+from oms.messages.signed import ECHO_BYTES_MAX
 from oms.messages.terms import STAYING, TERMS, Unit, asked_by
 from oms.messages.views import InstrumentView
 from oms.messages.words import NS_PER_MS
@@ -193,14 +195,28 @@ def replace_order(change: OrderChange, order: OrderState, names: Names) -> Repla
     )  # fmt: skip
 
 
-def echo_of(request: ReplaceOrder, name: str, order: OrderState) -> bytes:
+def entry_echo(request: NewOrder, name: str, note: str | None, log_ns: Callable[[], int]) -> bytes:
+    """A new order's terms and its note, for the log to repeat. Raises: Refusal."""
+    return _if_it_fits(kept_terms.text_of(request, name, log_ns=log_ns, note=note or ""))
+
+
+def _if_it_fits(echo: bytes) -> bytes:
+    if len(echo) > ECHO_BYTES_MAX:
+        raise wrong_field("note", "is too long for an order with so many attributes")
+    return echo
+
+
+def echo_of(request: ReplaceOrder, name: str, order: OrderState, note: str | None = None) -> bytes:
     """The changed order's terms, for the log to repeat; `name`: its new id, if it gets one."""
-    if order.has_others_text:
+    if order.has_others_text or not (name or order.client_order_id):
+        if note:
+            raise wrong_field("note", "cannot be set for an order of another protocol")
         return b""
     before = order.terms
     if order.ord_type == OrdType.TRAILING_STOP_LIMIT:  # The text shows if the request has none.
         before = before._replace(stop_price=0)
-    return kept_terms.text_of(request, name or order.client_order_id, before)
+    called = name or order.client_order_id
+    return _if_it_fits(kept_terms.text_of(request, called, before, note=note or order.note))
 
 
 def is_entry_of(request: NewOrder, then: OrderState) -> bool:
@@ -221,6 +237,7 @@ def is_as_wanted(change: OrderChange, then: OrderState, instrument: InstrumentVi
     named = (
         (change.order_qty, lambda text: max(units.quantity(text), then.traded), then.order_qty),
         (change.price if is_price_kept else None, units.price, then.price + then.trailed_by),
+        (change.note, str, then.note),
         (change.expire_at, read_time, terms.expire_ns),
         (change.time_in_force, TimeInForce.__getitem__, then.time_in_force),
     )

@@ -34,7 +34,6 @@ from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.leader_view import LeaderView
-from oms.messages import kept_terms
 from oms.messages.commands import NewOrder, OrderStatusQuery, ReplaceOrder
 from oms.messages.enums import Entitlement, EventKind, OrdStatus, OrdType, Phase
 from oms.messages.event_records import pick
@@ -152,7 +151,7 @@ class Venue:
             asker,
             request,
             client_order_id=name,
-            echo=kept_terms.text_of(request, name, log_ns=self.requests.log_ns),
+            echo=translate.entry_echo(request, name, entry.note, self.requests.log_ns),
             within_ms=entry.enter_within_ms,
         )
         if outcome.reason:
@@ -181,7 +180,8 @@ class Venue:
         name = change.client_order_id or ""
         outcome = await self.requests.submit(
             asker, request, client_order_id=name, meant=translate.refer_to(state),
-            echo=translate.echo_of(request, name, state), within_ms=change.enter_within_ms,
+            echo=translate.echo_of(request, name, state, change.note),
+            within_ms=change.enter_within_ms,
         )  # fmt: skip
         if outcome.reason:  # perhaps the first of two equal requests was still on its way
             is_today = outcome.reason == "CLIENT_ORDER_ID_USED"

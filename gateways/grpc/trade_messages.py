@@ -20,7 +20,6 @@ from oms.gateways.api.requests import Request
 from oms.gateways.grpc.messages import to_message
 from oms.gateways.grpc.methods import part
 from oms.grpc import quorate_pb2 as pb
-from oms.messages import kept_terms
 from oms.messages.commands import Named, NewLink
 from oms.messages.enums import EventKind, NameOption
 from oms.messages.event_records import pick
@@ -82,7 +81,7 @@ class Translator:
                 return self._new_link(bracket, names, log_ns, not_after_ns)
             account_id = self._account_id(names, entry.account)
             request = translate.new_order(entry, account_id, names.symbols.get(entry.symbol))
-            echo = kept_terms.text_of(request, name, log_ns=lambda: log_ns)
+            echo = translate.entry_echo(request, name, entry.note, lambda: log_ns)
         elif "change" in said:
             whole = part(said, "change")
             change = convert(part(whole, "change"), c.OrderChange)
@@ -94,7 +93,7 @@ class Translator:
             translate.check_changeable(order)
             request = translate.replace_order(change, order, names)
             meant = translate.refer_by_name(order_name)
-            echo = translate.echo_of(request, name, order)
+            echo = translate.echo_of(request, name, order, change.note)
         elif "cancel" in said:
             request = translate.cancel_order()
             meant = translate.refer_by_name(_order_name(part(said, "cancel")))

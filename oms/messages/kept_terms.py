@@ -5,6 +5,9 @@ request that enters or changes such an order. A node replays today's events and 
 to a gateway; thanks to the text it can change an order of an earlier day, too, also one by rules
 before version 7. Promises: terms that another protocol's request may have changed since are
 ignored.
+
+The text can end with the order's note. It is written as one more number, with a plus sign, because
+older gateways read every word as a number and ignore those beyond the terms that they know.
 """
 
 import zlib
@@ -17,6 +20,7 @@ from oms.messages.event_records import OrderTerms
 from oms.messages.terms import NO_TERMS, STAYING, TERMS, asked_by
 
 _BEGINS: Final = b"API "
+_BEFORE_NOTE: Final = b" +"
 _LAST: Final = frozenset((int(TimeInForce.GTC), int(TimeInForce.GTD), int(TimeInForce.GTT)))
 _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
@@ -27,6 +31,7 @@ class KeptTerms(NamedTuple):
 
     terms: OrderTerms
     is_hidden: bool
+    note: str = ""
 
 
 def text_of(
@@ -34,15 +39,16 @@ def text_of(
     called: str,
     before: OrderTerms = NO_TERMS,
     log_ns: Callable[[], int] | None = None,
+    note: str = "",
 ) -> bytes:
     """The text to send along; empty: the order ends with its day, or its id is not known. The
     replace of a trailing stop always has a text, because its event is ambiguous (`order.py`).
 
     `called`: the order's id once the request has succeeded. `before`: the terms that a replace
     leaves as they are where it gives none. `log_ns`: returns the log's time, from which on a GTT
-    order lives.
+    order lives. An order with a `note` always has a text.
     """
-    if not called or not (request.time_in_force in _LAST or before.trail):
+    if not called or not (request.time_in_force in _LAST or before.trail or note):
         return b""
     terms = asked_by(request) | {
         name: getattr(request, name) or getattr(before, name) for name in STAYING
@@ -50,7 +56,8 @@ def text_of(
     if request.time_in_force == _GTT and log_ns is not None:
         terms["expire_ns"] += log_ns()
     numbers = (_checksum_of_id(called), int(request.display == _HIDES), *terms.values())
-    return _BEGINS + b" ".join(b"%d" % number for number in numbers)
+    text = _BEGINS + b" ".join(b"%d" % number for number in numbers)
+    return text + _BEFORE_NOTE + b"%d" % int.from_bytes(note.encode()) if note else text
 
 
 def read(text: bytes, name: str) -> KeptTerms | None:
@@ -59,12 +66,19 @@ def read(text: bytes, name: str) -> KeptTerms | None:
     """
     if not text.startswith(_BEGINS):
         return None
+    text, _, note = text.partition(_BEFORE_NOTE)
     mark, is_hidden, *terms = (int(number) for number in text.removeprefix(_BEGINS).split())
     if mark != _checksum_of_id(name):
         return None
     names = (term.name for term in TERMS)  # an older gateway wrote fewer
     known = dict(zip(names, terms, strict=False))
-    return KeptTerms(NO_TERMS._replace(**known), bool(is_hidden))
+    return KeptTerms(NO_TERMS._replace(**known), bool(is_hidden), _read_note(note))
+
+
+def _read_note(digits: bytes) -> str:
+    """Only ASCII is written, but a client of another protocol can send any text to echo."""
+    number = int(digits) if digits.isdigit() else 0
+    return number.to_bytes((number.bit_length() + 7) // 8).decode("ascii", "replace")
 
 
 def is_of_others(text: bytes) -> bool:

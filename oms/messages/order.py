@@ -114,6 +114,7 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     link_id: int = 0  # This and `link_bits` are the fields of `link`.
     link_bits: int = 0
     is_dormant: bool = False  # It is open, but waits for its link's entry or for its auction.
+    note: str = ""  # The client's own text, which is kept with the order (`kept_terms.py`).
     elected_type: int = 0  # The type that a stop order had when it was triggered; 0: not seen.
     elected_ns: int = 0  # When a stop order was triggered; 0: not seen.
     released_ns: int = 0  # When a dormant order began to work; 0: not seen.
@@ -482,6 +483,8 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
     text = echo_of(data, offset)
     order.has_others_text = kept_terms.is_of_others(text)
     kept = kept_terms.read(text, order.client_order_id)
+    if kept is not None:
+        order.note = kept.note
     if event.flags & _HAS_TERMS and event.kind in _SAYS_AGAIN:
         before = offset - EVENT_BYTES
         kept = KeptTerms(unpack_terms(data, before), bool(data[before + _HIDES_AT]))
@@ -491,7 +494,7 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
         return
     is_split = event.kind == RESTATED and event.reason == SPLIT
     if not order.has_terms or is_split:
-        order.terms, order.is_hidden = kept
+        order.terms, order.is_hidden = kept.terms, kept.is_hidden
         order.has_terms = True
         if order.time_in_force == _GTT:  # Repeated terms have the time of expiry, not a duration.
             order.entered_ns = 0
