@@ -72,7 +72,7 @@ def terms_at(data: bytes, offset: int) -> KeptTerms:
 
 def copy_terms(data: bytes, offset: int) -> bytes:
     """A record with the same terms, for another event of the order or an answer about it."""
-    terms, is_hidden = terms_at(data, offset)
+    terms, is_hidden, _ = terms_at(data, offset)
     record = bytearray(EVENT_BYTES)
     record[0] = _ORDER_TERMS
     ASKED.pack_into(
