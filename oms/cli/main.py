@@ -130,6 +130,7 @@ add_later(
         ("lab", "lab", "Test a trading program in a simulated market."),
         ("log", "log.verbs", "Inspect, verify and export a node's log."),
         ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
+        ("path", "path", "Make the simulated traders follow a price path."),
         ("report", "report.verbs", "Report fills, orders, trades and account statements."),
         ("snapshot", "snapshot", "List, verify, create or restore snapshots."),
         ("why", "past", "Explain why an order was rejected or not filled."),

@@ -21,6 +21,7 @@ from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
 from oms.errors import InvalidConfiguration
+from oms.local import control_on_demand, path_state
 from oms.local.folder import load_gateway
 from oms.local.processes import ROBOTS
 from oms.local.venue import LocalVenue, VenueError
@@ -29,6 +30,7 @@ from oms.messages.views import Directory
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
 from oms.robots.crowd import Crowd
+from oms.robots.path_server import PathServer
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0
@@ -80,22 +82,33 @@ async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], N
     crowd = Crowd(config, seed=config.seed, rate=config.robots, on_accepted=lambda _: None)
     crowd.maker_share = MAKER_SHARE
     await crowd.connect(venue.gateway_addresses, tls=_trust_gateways(venue))
-    crowd.go_on(AdminSession(venue.requests()).read(GetDirectory(), Directory).instruments)
+    directory = AdminSession(venue.requests()).read(GetDirectory(), Directory)
+    crowd.go_on(directory.instruments, path_state.load(venue.folder.path).moved)
+    scripting = asyncio.create_task(_serve_paths(crowd, venue))
     reading = asyncio.create_task(crowd.read())
     trading = asyncio.create_task(_open_and_trade(crowd, stop))
     dropping = asyncio.create_task(_drop_facts(crowd, turned))
     try:
-        await asyncio.wait([reading, trading], return_when=asyncio.FIRST_COMPLETED)
-        if reading.done():
-            reading.result()
+        await asyncio.wait([reading, trading, scripting], return_when=asyncio.FIRST_COMPLETED)
+        for task in (reading, scripting):
+            if task.done():
+                task.result()
         await trading
+        scripting.cancel()
         crowd.withdraw()
         await crowd.settle(SETTLE_S)
     finally:
-        trading.cancel()
-        dropping.cancel()
+        for task in (trading, dropping, scripting):
+            task.cancel()
         await crowd.close()
-        await asyncio.gather(reading, trading, dropping, return_exceptions=True)
+        await asyncio.gather(reading, trading, dropping, scripting, return_exceptions=True)
+
+
+async def _serve_paths(crowd: Crowd, venue: LocalVenue) -> None:
+    """Run until the task is canceled. Only a test venue offers price paths."""
+    if control_on_demand.is_offered(venue.folder.path):
+        await PathServer(crowd, venue).serve()
+    await asyncio.Event().wait()
 
 
 async def _open_and_trade(crowd: Crowd, stop: asyncio.Event) -> None:

@@ -24,17 +24,17 @@ from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
 from oms.lab.feed import Feed, LabMarketData
+from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
-from oms.lab.wire import Latency, Wire
+from oms.lab.wire import Wire, read_latency
 from oms.local.provoke import refused
 from oms.messages.views import AccountView, BookView, print_with_scale
+from oms.price_paths.interface import PricePaths
 
 SEED: Final = 1  # of the sample venue's prices
 ADDRESS: Final = ("lab", 1)
-LATENCY_MS_MAX: Final = 10_000
 ROBOTS_MAX: Final = 100_000  # orders a second
-_MS: Final = 1_000_000
 _NS: Final = 1_000_000_000
 _READ: Final = "docs/lab.md"
 
@@ -96,12 +96,14 @@ class Market:
         venue = open_venue(self.config)
         self._use_venue(venue)
         if robots:
-            make_a_market(venue, self.config, self.client, rate=robots, seed=seed)
+            crowd = make_a_market(venue, self.config, self.client, rate=robots, seed=seed)
+            self._paths = PricePaths(LabPaths(venue, crowd))
 
     def _use_venue(self, venue: Venue) -> None:
         self._venue = venue
         self._host = MarketHost(venue, self.config.time_zone)
         self._wires: WeakSet[Wire] = WeakSet()
+        self._paths: PricePaths | None = None
         self._wishes = Wishes("binary")
         self._counterparty = self._new_counterparty() if self.config.counterparty else None
 
@@ -259,6 +261,11 @@ class Market:
         """The `oms.counterparty.Counterparty`, which decides how orders fill."""
         self._counterparty = self._counterparty or self._new_counterparty()
         return self._counterparty
+
+    @property
+    def paths(self) -> PricePaths:
+        """The `oms.price_paths.PricePaths`, which script the market's simulated traders."""
+        return self._paths or PricePaths(NoTraders())
 
     def admin(self, *words: object) -> str:
         """Run an `oms admin` command on this market.
@@ -548,19 +555,6 @@ class Market:
         wire = Wire(self._venue, self._latency, self._wishes)
         self._wires.add(wire)
         return wire
-
-
-def read_latency(latency_ms: float | tuple[float, float]) -> Latency:
-    both = latency_ms if isinstance(latency_ms, tuple | list) else (latency_ms, latency_ms)
-    match both:
-        case (int() | float() as there, int() | float() as back) if (
-            0 <= there <= LATENCY_MS_MAX and 0 <= back <= LATENCY_MS_MAX
-        ):
-            return Latency(round(there * _MS), round(back * _MS))
-    raise ValueError(
-        f"latency_ms must be 0 to {LATENCY_MS_MAX:,} ms in each direction, as one number or as a "
-        f"pair of numbers, not {latency_ms!r}"
-    )
 
 
 def number_of(name: str, known: Mapping[bytes, int], what: str) -> int:

@@ -27,7 +27,7 @@ from oms.lab.day_arguments import (
     options_for,
 )
 from oms.lab.day_venue import DayInstrument, Listing, Tick, day_config, list_instrument
-from oms.lab.market import number_of, read_latency
+from oms.lab.market import number_of
 from oms.lab.past import Past, is_log, moment_of
 from oms.lab.recorded import RecordedDay
 from oms.lab.recorded_book import Counts, RecordedBook
@@ -35,6 +35,7 @@ from oms.lab.steps import EXCHANGE_SESSION_ID, SESSION_ID, STEP, StepWriter, for
 from oms.lab.tape import play_alone
 from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import GATEWAY_ID, START_NS, open_venue
+from oms.lab.wire import read_latency
 from oms.messages.commands import Login
 from oms.replay import recording, synthetic
 from oms.replay.conversions import Options

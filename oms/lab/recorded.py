@@ -23,7 +23,7 @@ from oms.lab.awake import awake
 from oms.lab.backtest import RUNNING, StrategyFunction, play_backtest, refuse_terms_of_the_day
 from oms.lab.day_report import Report, attach_run, report_of
 from oms.lab.day_venue import DayInstrument
-from oms.lab.market import Market, read_latency
+from oms.lab.market import Market
 from oms.lab.past import clock
 from oms.lab.run import Run
 from oms.lab.run_of import run_of_events, run_of_record, warn_about_fills
@@ -32,7 +32,7 @@ from oms.lab.timeline import timelines_of
 from oms.lab.trader import Trader
 from oms.lab.undisturbed import Undisturbed
 from oms.lab.venue import Venue
-from oms.lab.wire import Latency
+from oms.lab.wire import Latency, read_latency
 from oms.messages.views import SessionView
 from oms.replay.units import USUAL_DECIMALS, Units
 

@@ -19,7 +19,7 @@ _NS: Final = 1_000_000_000
 
 def make_a_market(
     venue: Venue, config: VenueConfig, connect: Callable[[str], Client], *, rate: float, seed: int
-) -> None:
+) -> Crowd:
     """Start the robots. Returns when every instrument has buyers and sellers."""
     crowd = Crowd(config, seed=seed, rate=rate, on_accepted=lambda _ns: None)
     share = rate / len(crowd.robots)
@@ -44,6 +44,7 @@ def make_a_market(
                 read="docs/lab.md, Add simulated traders",
             )
     start_trading(crowd.takers)
+    return crowd
 
 
 def _take_turn(venue: Venue, robot: Robot, client: Client, share: float) -> None:

@@ -24,6 +24,7 @@ from oms.transport.keys import Role
 from oms.wire.event_runs import numbered
 
 TICK_NS: Final = 500_000_000  # between two heartbeat checks of the gateway's session
+LATENCY_MS_MAX: Final = 10_000
 _NS: Final = 1_000_000_000
 _MS: Final = 1_000_000
 
@@ -33,6 +34,19 @@ class Latency(NamedTuple):
 
     to_venue_ns: int = 0
     back_ns: int = 0
+
+
+def read_latency(latency_ms: float | tuple[float, float]) -> Latency:
+    both = latency_ms if isinstance(latency_ms, tuple | list) else (latency_ms, latency_ms)
+    match both:
+        case (int() | float() as there, int() | float() as back) if (
+            0 <= there <= LATENCY_MS_MAX and 0 <= back <= LATENCY_MS_MAX
+        ):
+            return Latency(round(there * _MS), round(back * _MS))
+    raise ValueError(
+        f"latency_ms must be 0 to {LATENCY_MS_MAX:,} ms in each direction, as one number or as a "
+        f"pair of numbers, not {latency_ms!r}"
+    )
 
 
 class Wire(Way, Member):

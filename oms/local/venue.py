@@ -14,31 +14,30 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, Unpack
 
-from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
-from oms.config import RobotsConfig, VenueConfig, load
+from oms.admin.requests import NodeRequests
+from oms.config import VenueConfig
 from oms.errors import VenueUnavailable
 from oms.faults.kinds import Target, Wish
 from oms.local import history_on_demand, listening, provoke, reset_mark
+from oms.local.first_quotes import FirstQuotes
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
 from oms.local.health import leader_of
 from oms.local.processes import COMPANIONS, CONTROL, HISTORY, ROBOTS, Program
 from oms.local.venue_layout import VenueLayout
-from oms.messages.enums import Phase
-from oms.messages.link import GetBook, GetDirectory, GetStatus, Status
-from oms.messages.views import BookView, Directory
+from oms.messages.link import GetStatus, Status
 from oms.system import is_listening
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
     from oms.counterparty import Counterparty
+    from oms.price_paths import PricePaths
 
 START_TIMEOUT_S: Final = 30.0
 GRACE_S: Final = 10.0
 STATUS_TIMEOUT_S: Final = 0.5
 POLL_S: Final = 0.02
-MARKET_QTY: Final = 1_000  # robots quote so much on each side, then trade it
 _NODE_MODULE: Final = "oms.node.main"
 _GATEWAY_MODULES: Final = {protocol: kind.module for protocol, kind in KINDS.items()}
 _READ: Final = "docs/trouble.md, Startup errors"
@@ -252,10 +251,18 @@ class LocalVenue(VenueLayout):
         self._counterparty = self._counterparty or counterparty_of(self)
         return self._counterparty
 
+    @property
+    def paths(self) -> "PricePaths":
+        """The `oms.price_paths.PricePaths` of a test venue, which script its simulated traders."""
+        from oms.local.path_host import paths_of  # noqa: PLC0415 - few callers need it
+
+        return paths_of(self.folder)
+
     def reset(self) -> None:
         """Reset a test venue to its configuration, so that tests do not affect each other.
 
-        All orders are canceled, and cash, shares, phases and limits return to their initial values.
+        All orders and price paths are canceled. Cash, shares, phases, limits and the prices of the
+        simulated traders return to their initial values.
         The sequence numbers of each FIX session that is not logged on restart at 1. Order IDs,
         match IDs, realized profits, and users or instruments that were added later are not reset.
 
@@ -263,17 +270,19 @@ class LocalVenue(VenueLayout):
             oms.errors.QuorateError: The venue is not a test venue, or does not accept commands.
         """
         from oms.admin import reset  # noqa: PLC0415 - loads numpy
-        from oms.local import counterparty_host  # noqa: PLC0415
+        from oms.local import counterparty_host, path_host  # noqa: PLC0415
 
         beginning = reset.read_beginning(self.folder.reset)
-        has_robots = self.kill(ROBOTS, signal.SIGSTOP)
-        try:
-            reset.await_logouts(self.requests(), lambda: provoke.fix_sessions(self.folder))
-            with counterparty_host.locked(self.folder.reset):
-                reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
-        finally:
-            self.kill(ROBOTS, signal.SIGCONT)
-            reset_mark.advance(self.folder.path)  # Even an incomplete reset undoes operations.
+        self.kill(ROBOTS, signal.SIGCONT)  # A test may have suspended them.
+        with path_host.suspended(self.folder):
+            has_robots = self.kill(ROBOTS, signal.SIGSTOP)
+            try:
+                reset.await_logouts(self.requests(), lambda: provoke.fix_sessions(self.folder))
+                with counterparty_host.locked(self.folder.reset):
+                    reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
+            finally:
+                self.kill(ROBOTS, signal.SIGCONT)
+                reset_mark.advance(self.folder.path)  # Even an incomplete reset has effects.
         if has_robots:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 
@@ -470,32 +479,14 @@ class LocalVenue(VenueLayout):
 
     def _wait_market(self, deadline: float) -> None:
         """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
-        theirs = load(self.settings_of(ROBOTS), RobotsConfig).instruments
-        unquoted = {one.symbol for one in theirs}
-        while not self._is_all_quoted(unquoted):
+        quotes = FirstQuotes(self.settings_of(ROBOTS))
+        while not quotes.are_complete(self.requests(), self.leader() or self.nodes[0].node_id):
             self._check_alive(
                 deadline,
                 "the simulated traders did not quote every instrument in time",
                 spared=len(self.nodes),
             )
             time.sleep(POLL_S)
-
-    def _is_all_quoted(self, unquoted: set[str]) -> bool:
-        """Removes from `unquoted` the symbols that have both sides. A busy node means False."""
-        asks, leader = self.requests(), self.leader() or self.nodes[0].node_id
-        try:
-            found = asks.ask(leader, GetDirectory(), Directory, STATUS_TIMEOUT_S).instruments
-            for one in found:
-                symbol = one.symbol.strip("\0 ")
-                if one.phase != Phase.CONTINUOUS or symbol not in unquoted:
-                    continue
-                book = asks.ask(leader, GetBook(one.instrument_id, 9), BookView, STATUS_TIMEOUT_S)
-                if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
-                    return False
-                unquoted.remove(symbol)
-        except (NoAnswer, RequestRefused):
-            return False
-        return True
 
     def takes_part(self, name: str, log_index: int = 0) -> bool:
         """Whether a gateway is listening, or a node has applied the log up to `log_index`.

@@ -7,18 +7,19 @@ import asyncio
 import contextlib
 import random
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from itertools import product
 from typing import Final
 
 from oms.admin.samples import MAKERS, TAKERS
 from oms.client.errors import SessionClosed
+from oms.client.orders import Order
 from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.config import RobotsConfig, VenueConfig
 from oms.messages.enums import Side
 from oms.messages.views import InstrumentView
-from oms.robots.market import Market
+from oms.robots.market import Market, Quoted
 from oms.robots.robot import WINDOW, Robot, Surroundings
 from oms.robots.tally import Tally
 from oms.robots.traders import DEPTH, Maker, Taker
@@ -63,6 +64,20 @@ class Crowd:
         return [*self.makers, *self.takers]
 
     @property
+    def instruments(self) -> dict[str, Quoted]:
+        """The instruments that the robots trade, by symbol."""
+        return {quoted.symbol: quoted for quoted in self._market.instruments}
+
+    def open_orders(self, symbol: str) -> list[tuple[Robot, Order]]:
+        """Return the robots' open orders in one instrument, each with its owner."""
+        return [
+            (robot, order)
+            for robot in self.robots
+            for order in robot.client.session.orders.open_orders()
+            if order.symbol.strip() == symbol
+        ]
+
+    @property
     def in_flight(self) -> int:
         """Orders of all robots without a known outcome."""
         return sum(robot.in_flight for robot in self.robots)
@@ -80,13 +95,26 @@ class Crowd:
             recorder = None if recorders is None else recorders[robot.name]
             await robot.connect(turned, self._passwords[robot.name], recorder, tls)
 
-    def go_on(self, instruments: Sequence[InstrumentView]) -> None:
-        """Continue from the last trade of each instrument, else from its reference price."""
+    def go_on(self, instruments: Sequence[InstrumentView], moved: Collection[str] = ()) -> None:
+        """Continue from the last trade of each instrument, else from its reference price.
+
+        The instruments that price paths have `moved` do not return to their configured range.
+        """
         prices = {
             one.symbol.strip("\0 "): one.last_price or one.reference_price for one in instruments
         }
         for quoted in self._market.instruments:
-            quoted.go_on(prices.get(quoted.symbol, 0))
+            proceed = quoted.center_on if quoted.symbol in moved else quoted.go_on
+            proceed(prices.get(quoted.symbol, 0))
+
+    def resume(self, symbol: str, price: int) -> None:
+        """Trade an instrument again after a path, and fill its book. 0 is the configured price."""
+        quoted = self.instruments[symbol]
+        quoted.center_on(price)
+        quoted.is_scripted = False
+        for maker, side in product(self.makers * DEPTH, (Side.BUY, Side.SELL)):
+            with contextlib.suppress(SessionClosed):  # the day is over
+                maker.quote(quoted, side)
 
     async def open(self, stop: asyncio.Event) -> None:
         """Have all makers quote both sides of every instrument, whatever their rate."""

@@ -25,8 +25,11 @@ class Quoted:
 
     __slots__ = (
         "_ahead",
+        "_reach_bps",
+        "_reference",
         "fair_price",
         "highest",
+        "is_scripted",
         "lowest",
         "swing",
         "symbol",
@@ -37,14 +40,22 @@ class Quoted:
     def __init__(self, config: InstrumentConfig, reach_bps: int, swing: float) -> None:
         self.symbol = config.symbol
         self.tick_size = to_price(config.tick_size, "tick_size", config.quantity_scale)
-        reference = to_price(config.reference_price, "reference_price", config.quantity_scale)
-        self.fair_price = reference - reference % self.tick_size
-        reach = self.fair_price * reach_bps // 10_000
-        self.lowest = self.fair_price - reach
-        self.highest = self.fair_price + reach
+        self._reference = to_price(config.reference_price, "reference_price", config.quantity_scale)
+        self._reach_bps = reach_bps
+        self.fair_price = self.lowest = self.highest = 0
+        self.center_on(0)
+        self.is_scripted = False  # While a price path runs, the ordinary traders send no orders.
         self.swing = swing  # the share of its price by which it may move before quotes are renewed
         self.trend = 0.0  # the share of its price by which it moves at each order
         self._ahead = 0.0  # the part of a tick that the trend has not moved it yet
+
+    def center_on(self, price: int) -> None:
+        """Move the price and its range. 0 stands for the configured reference price."""
+        price = price or self._reference
+        self.fair_price = price - price % self.tick_size
+        reach = self.fair_price * self._reach_bps // 10_000
+        self.lowest = self.fair_price - reach
+        self.highest = self.fair_price + reach
 
     def go_on(self, price: int) -> None:
         """Continue from the venue's price, within the range; 0: it has none."""

@@ -37,6 +37,8 @@ class Maker(Robot):
 
     def quote(self, instrument: Quoted, side: Side) -> None:
         """Add a quote, or renew the oldest when there are enough."""
+        if instrument.is_scripted:
+            return
         standing = self._standing(instrument, side)
         price = self._price(instrument, side)
         if len(standing) < DEPTH:
@@ -79,6 +81,8 @@ class Taker(Robot):
     def act(self) -> None:
         """Send an order that trades at once, or one that rests."""
         instrument = self.market.pick()
+        if instrument.is_scripted:
+            return
         side = self.draw.choice((Side.BUY, Side.SELL))
         kind = self.draw.choices(KINDS, SHARES)[0]
         toward = 1 if side is Side.BUY else -1

@@ -21,6 +21,7 @@ PUBLIC_MODULES: Final = (
     "oms.local",
     "oms.admin",
     "oms.counterparty",
+    "oms.price_paths",
     "oms.errors",
 )
 _LINE_WIDTH: Final = 96

@@ -1,0 +1,44 @@
+"""Finds out whether the simulated traders have filled the books of their instruments.
+
+Called by `LocalVenue` after a start and after a reset, so that a test's first order finds a
+counterparty. It only reads, and a node that is busy counts as not ready yet.
+"""
+
+from pathlib import Path
+from typing import Final
+
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.config import RobotsConfig, load
+from oms.local import path_state
+from oms.messages.enums import Phase
+from oms.messages.link import GetBook, GetDirectory
+from oms.messages.views import BookView, Directory
+
+MARKET_QTY: Final = 1_000  # Each side of a book must have at least this quantity.
+_DEPTH: Final = 9
+_READ_WITHIN_S: Final = 0.5
+
+
+class FirstQuotes:
+    """`settings` is the traders' settings file, which is in the venue's directory."""
+
+    def __init__(self, settings: Path) -> None:
+        self._data = settings.parent
+        self._unquoted = {one.symbol for one in load(settings, RobotsConfig).instruments}
+
+    def are_complete(self, asks: NodeRequests, leader: str) -> bool:
+        """Whether each open instrument has had both sides. A price path may keep a book empty."""
+        wanted = self._unquoted - path_state.running_symbols(self._data)
+        try:
+            for view in asks.ask(leader, GetDirectory(), Directory, _READ_WITHIN_S).instruments:
+                symbol = view.symbol.strip("\0 ")
+                if view.phase != Phase.CONTINUOUS or symbol not in wanted:
+                    continue
+                request = GetBook(view.instrument_id, _DEPTH)
+                book = asks.ask(leader, request, BookView, _READ_WITHIN_S)
+                if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
+                    return False
+                self._unquoted.remove(symbol)
+        except (NoAnswer, RequestRefused):
+            return False
+        return True
