@@ -23,6 +23,7 @@ from oms.messages.words import NS_PER_MS
 SLOW_S: Final = 1.0
 FAST_S: Final = 0.1
 CATCH_UP_KLINES: Final = 60  # After a pause, a feed sends at most this many missed candles.
+_CLOSE_AFTER_NS: Final = 100 * NS_PER_MS  # The time for a candle's last trades to arrive.
 _WINDOWS: Final = ("1h", "4h", "1d")
 _OFFERED: Final = (
     "trade, aggTrade, bookTicker, depth, depth5, depth10, depth20, kline_INTERVAL, avgPrice,"
@@ -174,7 +175,7 @@ class _Klines(PolledFeed):
         self._sent: JsonMessage = {}
 
     def _now_ns(self) -> int:
-        return self._request.call.venue.requests.log_ns()
+        return self._request.call.venue.requests.log_ns() - _CLOSE_AFTER_NS
 
     async def poll(self) -> list[object]:
         now_ns = self._now_ns()
