@@ -27,6 +27,7 @@ from oms.system import short_socket_path
 DIRECTORY_WITHIN_S: Final = 1.0  # to learn of a user whom another gateway has just added
 _POLL_S: Final = 0.005
 SessionOf = Callable[[], int]  # It returns the ID of the session that is logged in, or 0.
+KindOfRequest = Callable[[], str]  # It returns the `Wish.of` of the request that is being answered.
 LogOut = Callable[[], bool]  # It has the contract of `Way.log_out`.
 
 
@@ -65,7 +66,7 @@ class Provoked(Wishes):
         unseen, self._seen_tickets = tickets - self._seen_tickets, tickets
         for filed in self._files.waiting(unseen):
             if self._protocol in filed.protocols:
-                with contextlib.suppress(InvalidWish):  # The queue is full, and the caller is told.
+                with contextlib.suppress(InvalidWish):  # The queue is full; the test gets an error.
                     self._queue_filed(filed)
 
     def _queue_filed(self, filed: Filed) -> None:
@@ -102,9 +103,13 @@ class Provoked(Wishes):
         self._directory_version = directory.version
 
     def outlet(
-        self, transport: asyncio.Transport, session_of: SessionOf, log_out: LogOut = lambda: False
+        self,
+        transport: asyncio.Transport,
+        session_of: SessionOf,
+        log_out: LogOut = lambda: False,
+        kind_of_request: KindOfRequest = lambda: "",
     ) -> asyncio.Transport:
-        outlet = Outlet(self, transport, session_of, log_out)
+        outlet = Outlet(self, transport, session_of, log_out, kind_of_request)
         self.ways.add(outlet)
         return cast("asyncio.Transport", outlet)
 
@@ -117,12 +122,19 @@ class Outlet(Way):
     """
 
     def __init__(
-        self, wishes: Wishes, transport: asyncio.Transport, session_of: SessionOf, log_out: LogOut
+        self,
+        wishes: Wishes,
+        transport: asyncio.Transport,
+        session_of: SessionOf,
+        log_out: LogOut,
+        kind_of_request: KindOfRequest,
     ) -> None:
         self._wishes = wishes
         self._transport = transport
         self._session_of = session_of
         self._log_out = log_out
+        self._kind_of_request = kind_of_request
+        self._halves_next_write = False
         self._timer: asyncio.TimerHandle | None = None  # Nothing is written until it expires.
         self._until_s = 0.0
         self._delayed = b""  # This response has had its fault.
@@ -141,8 +153,14 @@ class Outlet(Way):
     def log_out(self) -> bool:
         return self._log_out()
 
+    def close_within_next_write(self) -> None:
+        self._halves_next_write = True
+
     def write(self, data: bytes) -> None:
         if self._is_over:
+            return
+        if self._halves_next_write:
+            self.do(Passed(data[: len(data) // 2], ends=True))
             return
         if self._timer is None and not self._wishes.queue:
             self._transport.write(data)
@@ -156,7 +174,7 @@ class Outlet(Way):
     def _write_behind(self) -> None:
         while self._behind and self._timer is None and not self._transport.is_closing():
             data = self._behind.popleft()
-            passed = self._wishes.pass_on(self._session_of(), data)
+            passed = self._wishes.pass_on(self._session_of(), data, self._kind_of_request())
             self._behind_bytes -= len(data) - len(passed.rest)
             if passed.rest:
                 self._behind.appendleft(passed.rest)
@@ -167,6 +185,8 @@ class Outlet(Way):
         if passed.now:
             self._transport.write(passed.now)
         self._delayed += passed.then
+        if passed.logs_out:  # The session may be in the middle of a write.
+            asyncio.get_running_loop().call_soon(self._log_out_if_connected)
         if passed.ends:
             self._is_over = self.is_closed_by_fault = True
             self._transport.close()
@@ -176,6 +196,10 @@ class Outlet(Way):
             loop = asyncio.get_running_loop()
             self._until_s = max(self._until_s, loop.time() + passed.wait_ms / 1_000)
             self._timer = loop.call_at(self._until_s, self._end_delay)
+
+    def _log_out_if_connected(self) -> None:
+        if self.connected_id:
+            self._log_out()
 
     def _end_delay(self) -> None:
         self._timer, delayed, self._delayed = None, self._delayed, b""

@@ -11,7 +11,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
-from oms.faults.kinds import MS_MAX
+from oms.faults.kinds import MS_MAX, SEED_MAX
 
 SOCKET: Final = "control.sock"  # in the directory of the pid files
 GREETING: Final = b"ready\n"
@@ -25,7 +25,7 @@ Control = Literal[
 ]  # fmt: skip
 FaultName = Literal[
     "late", "lost", "half", "cut", "stall", "refuse", "unknown", "gap", "twice", "again", "garbled",
-    "pending", "logout", "none",
+    "pending", "logout", "drop-event", "depth-gap", "rate-limit", "none",
 ]  # fmt: skip
 _Name = Annotated[str, Meta(min_length=1, max_length=64)]
 
@@ -38,7 +38,10 @@ class FaultRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_o
     ms: Annotated[int, Meta(ge=1, le=MS_MAX)] | None = None
     reason: _Name | None = None
     gateway: _Name | None = None
-    of: Literal["order", "cancel", "replace"] | None = None
+    of: Literal["order", "cancel", "replace", "read", "stream", "balance", "market"] | None = None
+    rate: Annotated[float, Meta(gt=0, le=1)] | None = None
+    seed: Annotated[int, Meta(ge=0, le=SEED_MAX)] | None = None
+    count: bool = False
 
 
 class InjectedFault(msgspec.Struct, frozen=True, kw_only=True):
@@ -47,6 +50,7 @@ class InjectedFault(msgspec.Struct, frozen=True, kw_only=True):
     user: str
     gateway: str
     effect: str
+    count: int = 0
 
 
 class ProcessRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):

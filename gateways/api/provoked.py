@@ -4,11 +4,13 @@ The HTTP and gRPC servers of a test venue use these routes, and so do the dialec
 is rejected here never reaches the log, because the API has error codes that the log lacks.
 """
 
-from typing import Final
+import contextlib
+from collections.abc import Awaitable
+from typing import Final, NoReturn
 
 import msgspec
 
-from oms.faults.kinds import REASONS, Wish
+from oms.faults.kinds import REASONS, REQUESTS, Wish
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route
 from oms.gateways.api.fault_subjects import Subject, subject_of
@@ -16,7 +18,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 
 INJECTED: Final = "injected fault; nothing was sent"
-_KINDS: Final = {  # The values are those of `Wish.of`.
+_REFUSABLE: Final = {  # The values are those of `Wish.of`. A mass cancel is never rejected.
     "POST /v1/orders": "order",
     "POST /v1/links": "order",
     "DELETE /v1/orders/{order_id}": "cancel",
@@ -25,47 +27,100 @@ _KINDS: Final = {  # The values are those of `Wish.of`.
     "PATCH /v1/orders/{order_id}": "replace",
     "PATCH /v1/orders/by-client-order-id": "replace",
 }
+_PARTS_OF_ORDER_PATHS: Final = frozenset(("order", "orders", "openOrders", "orderList", "links"))
+_PARTS_OF_OTHER_PATHS: Final = frozenset(("test", "admin"))  # Binance's test order enters nothing.
+
+
+def request_kind(method: str, path: str) -> str:
+    """The value of `Wish.of` for a request to any of the APIs, or an empty string if it has none.
+
+    The path can have variables or their values.
+    """
+    if method in {"GET", "HEAD"}:
+        return "read"
+    parts = set(path.split("/"))
+    if method == "DELETE" and "positions" in parts:  # Alpaca closes a position with an order.
+        return "order"
+    if not parts & _PARTS_OF_ORDER_PATHS or parts & _PARTS_OF_OTHER_PATHS:
+        return ""
+    if method in {"PATCH", "PUT"} or "cancelReplace" in parts:
+        return "replace"
+    return "cancel" if method == "DELETE" or "cancel" in parts else "order"
 
 
 def with_faults(route: Route, wishes: Wishes) -> Route:
-    """The same route, with the faults that tests request for its kind of request."""
-    kind = _KINDS.get(f"{route.method} {route.path}")
-    if kind is None:
+    """The same route, with the faults `refuse` and `unknown` for its kind of request."""
+    kind = request_kind(route.method, route.path)
+    if kind not in REQUESTS:
         return route
+    refusing = with_refusals(route, wishes)
 
     async def handle(call: Call) -> Answer:
-        if kind != "order":
-            wishes.update_order_faults()
-        wish = await _take(wishes, call, kind) if wishes.queue else None
-        if wish is None:
-            return await route.handle(call)
-        if wish.fault == "refuse":
-            raise Refusal(wish.reason, INJECTED)
-        try:
-            await route.handle(call)
-        except Refusal as refusal:  # The client must not learn this outcome either.
-            raise _unknown(call) from refusal
-        raise _unknown(call)
+        if wishes.queue and takes_unknown(wishes, call.asker.session_id, kind):
+            await hide_outcome(call, route.handle(call))
+        return await refusing.handle(call)
 
     return msgspec.structs.replace(route, handle=handle)
 
 
-async def _take(wishes: Wishes, call: Call, kind: str) -> Wish | None:
-    """Remove and return the oldest fault that can happen to this request."""
+def with_refusals(route: Route, wishes: Wishes, *, is_replace: bool = False) -> Route:
+    """The same route, with the fault `refuse`.
+
+    With `is_replace`, a dialect calls the route for a client's replace. If it does that with a
+    cancel and a new order, the cancel also takes the faults that wait for a replace.
+    """
+    kind = _REFUSABLE.get(f"{route.method} {route.path}")
+    if kind is None:
+        return route
+    aims = {kind, "replace"} if is_replace and kind == "cancel" else {kind}
+
+    async def handle(call: Call) -> Answer:
+        if kind != "order":
+            wishes.update_order_faults()
+        wish = await _take_refusal(wishes, call, kind, aims) if wishes.queue else None
+        if wish is not None:
+            raise Refusal(wish.reason, INJECTED)
+        return await route.handle(call)
+
+    return msgspec.structs.replace(route, handle=handle)
+
+
+async def _take_refusal(wishes: Wishes, call: Call, kind: str, aims: set[str]) -> Wish | None:
+    """Return the oldest `refuse` fault that happens to this request."""
+
+    def is_for_kind(wish: Wish) -> bool:
+        return wish.fault == "refuse" and wish.of in aims
+
     session_id, subject = call.asker.session_id, Subject()
-    waiting = [wish for wish in wishes.waiting_for(session_id) if wish.of == kind]
+    waiting = filter(is_for_kind, wishes.waiting_for(session_id))
     if any(wish.order or wish.reason in REASONS for wish in waiting):
         subject = await subject_of(call, kind)
 
     def is_meant(wish: Wish) -> bool:
-        if wish.of != kind or (wish.reason in REASONS and not subject.has_effect):
+        if not is_for_kind(wish) or (wish.reason in REASONS and not subject.has_effect):
             return False
         return wish.order is None or wishes.order_id_of(wish) in subject.order_ids
 
     return wishes.take(session_id, is_meant)
 
 
-def _unknown(call: Call) -> Refusal:
+def takes_unknown(wishes: Wishes, session_id: int, kind: str) -> bool:
+    """Whether the fault `unknown` happens to a request. An older `refuse` fault goes first."""
+    single_faults = (
+        wish.fault
+        for wish in wishes.waiting_for(session_id)
+        if wish.fault in {"refuse", "unknown"} and wish.of == kind and not (wish.rate or wish.order)
+    )
+    if next(single_faults, "") == "refuse":
+        return False
+    taken = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("unknown", kind))
+    return taken is not None
+
+
+async def hide_outcome(call: Call, outcome: Awaitable[object]) -> NoReturn:
+    """Let a request finish, and tell its client nothing. Raises: Refusal."""
+    with contextlib.suppress(Refusal):  # The client must not learn of a rejection either.
+        await outcome
     certain_at = write_time(call.venue.requests.log_ns())
     text = f"injected fault; query the order after {certain_at}"
-    return Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)
+    raise Refusal("OUTCOME_UNKNOWN", text, certain_at=certain_at)

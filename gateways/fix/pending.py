@@ -47,9 +47,8 @@ class PendingReports:
         """Whether a fault waits that has no request yet."""
         if self.wishes is None or not self.wishes.queue:
             return False
-        return sum(map(_is_pending, self.wishes.waiting_for(self._session_id))) > len(
-            self._requests
-        )
+        waiting = list(filter(_is_pending, self.wishes.waiting_for(self._session_id)))
+        return len(waiting) > len(self._requests) or any(wish.rate for wish in waiting)
 
     def reserve(
         self, request: Fields, translator: Translator, not_after_ns: int, actions: list[Action]

@@ -13,7 +13,7 @@ from typing import Final
 from grpc import StatusCode
 from grpc.aio import ServicerContext
 
-from oms.faults.kinds import FAULTS, REASONS, Wish
+from oms.faults.kinds import FAULTS, REASONS, Wish, waits_for
 from oms.faults.refusals import refused
 from oms.faults.responses import Passed
 from oms.faults.wishes import Way
@@ -118,4 +118,4 @@ class StreamOutlet(Way):
 
 
 def _is_of_response(wish: Wish) -> bool:
-    return FAULTS[wish.fault].when == "response"
+    return waits_for(wish) == "response"

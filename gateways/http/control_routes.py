@@ -84,7 +84,8 @@ class ControlRoutes:
     async def _provoke(self, call: Call) -> Answer:
         """Inject a fault into one user's connection to a test venue.
 
-        The fault occurs once. Only for administrators.
+        The fault occurs once, or at `rate` until the fault `none` ends it. With `count`, the
+        request only returns how often the fault has happened. Only for administrators.
         """
         return await self._ask(call, "provoke", InjectedFault)
 

@@ -58,7 +58,8 @@ class _Joined:
 
 Answer = Callable[[HttpRequest], Awaitable[Reply]]
 Find = Callable[[bytes, bytes, dict[bytes, bytes]], Answer | None]  # by method, path and headers
-Outlet = Callable[[asyncio.Transport, Callable[[], dict[bytes, bytes]]], asyncio.Transport]
+LatestRequest = Callable[[], HttpRequest]  # It returns a connection's latest request, without body.
+Outlet = Callable[[asyncio.Transport, LatestRequest], asyncio.Transport]
 Heads = dict[tuple[bytes, int], tuple[Answer, HttpRequest]]  # by head, and the body's length
 
 
@@ -86,6 +87,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     _is_between = True  # requests: the parser has seen the end of one, and nothing of the next
     _head_bytes = 0  # read since the last request's headers were complete
     _deadline: asyncio.TimerHandle | None = None
+    _unparsed_request: HttpRequest | None = None  # the latest request, if `heads` had its head
     _wire: asyncio.Transport
     cycle: uvicorns_http.RequestResponseCycle | _Whole | None  # type: ignore[assignment]
 
@@ -100,12 +102,21 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         self._accepted_s = self.loop.time()  # before the TLS handshake, if there is one
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
-        self._wire = self._outlet(transport, lambda: dict(self.headers or ()))
+        self._wire = self._outlet(transport, self._latest_request)
         super().connection_made(cast("asyncio.Transport", _Joined(self._wire, self.loop)))
         if capacity(self.connections) < 0:
             transport.abort()
             return
         self._deadline = self.loop.call_at(self._accepted_s + HEADERS_WITHIN_S, self._give_up)
+
+    def _latest_request(self) -> HttpRequest:
+        peer = self.client[0] if self.client else ""
+        if self._unparsed_request is not None:
+            return self._unparsed_request._replace(peer=peer)
+        if self.headers is None:
+            return HttpRequest("", "", b"", {}, b"", {}, peer)
+        method, target = self.parser.get_method().decode(), self.url.decode("latin-1")
+        return HttpRequest(method, target, b"", dict(self.headers), b"", {}, peer)
 
     def _start_clock(self) -> None:
         if self._deadline is None:
@@ -128,7 +139,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
             self._unset_keepalive_if_required()
             self._stop_clock()
             self.cycle = _Whole(*self._heads[head], keep_alive=True)
-            self.headers = list(self.cycle.asked.headers.items())
+            self._unparsed_request = self.cycle.asked
             self._start_answer(self.cycle, data[body_at:])
             return
         if self.cycle is None or not self.cycle.more_body:
@@ -167,6 +178,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
 
     def on_message_begin(self) -> None:
         self._is_between = False
+        self._unparsed_request = None
         super().on_message_begin()
 
     def on_headers_complete(self) -> None:

@@ -23,7 +23,6 @@ from oms.gateways.api.faults import others_words
 from oms.gateways.api.library_log import LibraryLog
 from oms.gateways.api.limits import Header
 from oms.gateways.api.problems import CODES, Refusal
-from oms.gateways.api.provoked import with_faults
 from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
@@ -44,7 +43,8 @@ from oms.gateways.http.endpoint import JSON, Endpoint, respond, respond_problem
 from oms.gateways.http.hosts import Hosts
 from oms.gateways.http.pages import HTML_HEADERS, PAGES, openapi_json, reference_html
 from oms.gateways.http.protocol import Answer, BoundedHttp, Heads, capacity
-from oms.gateways.http.provoked import session_of
+from oms.gateways.http.provoked import ConnectionFaults
+from oms.gateways.http.provoked_requests import RequestFaults
 from oms.gateways.http.reports.routes import report_routes
 from oms.gateways.http.stream import DialectStreamRoute, StreamRoute
 from oms.gateways.provoked import Provoked
@@ -62,7 +62,6 @@ _NS: Final = 1_000_000_000
 _COUNTED: Final = (200, 401, 422, 429, 500, 503)  # these are 0 from the start; others come later
 _LIKELY: Final = others_words("paths")
 _CONTROL_PATHS: Final = frozenset(route.path for route in ControlRoutes(None).routes)
-Headers = Callable[[], dict[bytes, bytes]]
 
 
 class HttpServer:
@@ -86,15 +85,17 @@ class HttpServer:
         self._log = log
         self._loop = asyncio.get_running_loop()
         self._tls = tls
-        self._provoked = provoked
         self._hosts = Hosts(hosts)
         shared = service.shared
+        self._faults = ConnectionFaults(provoked, shared, service.streams)
+        faults = RequestFaults(provoked, shared)
         paths: dict[str, _Methods] = {}  # the router finds the first, most frequent ones soonest
-        routes = ROUTES if provoked is None else [with_faults(one, provoked) for one in ROUTES]
+        routes = map(faults.in_route, ROUTES)
         for route in (*routes, *(() if controls is None else ControlRoutes(controls).routes)):
             paths.setdefault(route.path, _Methods()).does[route.method] = Endpoint(route, shared)
         performer = Performer(service.venue, host)
-        for route in (*report_routes(), *READ_ROUTES, *operation_routes(performer)):
+        reports = map(faults.in_route, report_routes())
+        for route in (*reports, *READ_ROUTES, *operation_routes(performer)):
             paths[route.path] = _Methods(**{route.method: Endpoint(route, shared)})
         self._plain = {  # paths without variables, which need no router
             (method.encode(), path.encode()): endpoint.answer
@@ -115,8 +116,12 @@ class HttpServer:
                 POST=partial(asked_of_demo, "demo-kill"),
             ),
         }
-        binance = DialectEndpoint(BINANCE, shared, routes, secret_of, binance_headers)
-        alpaca = DialectEndpoint(ALPACA, shared, routes, secret_of, alpaca_headers)
+        binance = DialectEndpoint(
+            faults.in_dialect(BINANCE), shared, ROUTES, secret_of, binance_headers
+        )
+        alpaca = DialectEndpoint(
+            faults.in_dialect(ALPACA), shared, ROUTES, secret_of, alpaca_headers
+        )
         for spoken in (binance, alpaca):
             for name, operation in {**spoken.dialect.public, **spoken.dialect.private}.items():
                 method, _, path = name.partition(" ")
@@ -165,8 +170,8 @@ class HttpServer:
         uvicorns.handlers, uvicorns.propagate = [LibraryLog(self._log, "http")], False
         uvicorns.addFilter(is_worth_logging)
         make = partial(
-            BoundedHttp, self._find, self._answers, self._outlet, self._heads, config=config,
-            server_state=self._state, app_state={}, _loop=self._loop,
+            BoundedHttp, self._find, self._answers, self._faults.outlet, self._heads,
+            config=config, server_state=self._state, app_state={}, _loop=self._loop,
         )  # fmt: skip
         free = partial(capacity, self._state.connections)
         self._acceptor = Acceptor(make, free, self._tls, self._log)
@@ -207,7 +212,7 @@ class HttpServer:
 
     async def _check(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Refuse requests that name another host; hand the others to the router."""
-        send = self._counted(scope, send)
+        send = self._faults.around_send(scope, self._counted(scope, send))
         refusal = self._hosts.refusal(dict(scope["headers"]))
         if [name for name, _ in scope["headers"]].count(b"host") > 1:
             refusal = Refusal("MALFORMED", "the request must have only one Host header")
@@ -221,16 +226,6 @@ class HttpServer:
         """The function that answers a request without the router; None: the router is needed."""
         answer = self._plain.get((method, path))
         return None if answer is None or self._hosts.refusal(headers) else answer
-
-    def _outlet(self, transport: asyncio.Transport, headers: Headers) -> asyncio.Transport:
-        """The transport for answers, which tests may disturb; `headers`: of the last request."""
-        if self._provoked is None:
-            return transport
-        shared, streams = self._service.shared, self._service.streams
-        peer = tuple(transport.get_extra_info("peername") or ())[:2]
-        return self._provoked.outlet(
-            transport, lambda: session_of(shared, streams, peer, headers())
-        )
 
     def _counted(self, scope: Scope, send: Send) -> Send:
         """Count answers by status. A refused WebSocket gets the answer that HTTP has."""

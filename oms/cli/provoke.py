@@ -15,7 +15,9 @@ def provoke(
     user: Annotated[
         str,
         typer.Argument(
-            metavar="USER", help="The user whose connection is affected, or the name of a session."
+            metavar="USER",
+            help="The user whose connection is affected, the name of a session, or anonymous for "
+            "clients that send no API key.",
         ),
     ],
     fault: Annotated[
@@ -23,14 +25,15 @@ def provoke(
         typer.Argument(
             metavar="FAULT",
             help="The fault: late, lost, half (not for gRPC), cut, stall or refuse. For REST and "
-            "gRPC also unknown. For FIX also gap, garbled, twice, again, pending or logout. Use "
-            "none to cancel the user's pending faults.",
+            "gRPC also unknown. For REST and its streams also rate-limit, drop-event or depth-gap. "
+            "For FIX also gap, garbled, twice, again, pending or logout. Use none to cancel the "
+            "user's pending faults, rates and injected rate limits.",
         ),
     ],
     ms: Annotated[
         int,
         typer.Option(
-            help="Duration of a late or stall fault in milliseconds (default: 1000).",
+            help="Duration of a late, stall or rate-limit fault in milliseconds (default: 1000).",
             show_default=False,
         ),
     ] = 0,
@@ -47,19 +50,40 @@ def provoke(
     of: Annotated[
         str,
         typer.Option(
-            help="The request that a refuse fault rejects: order, cancel or replace (default: "
-            "order)."
+            help="What the fault waits for: order, cancel, replace, read or stream, and for "
+            "drop-event also balance or market (default: order for refuse, unknown and drop-event, "
+            "and otherwise any request)."
         ),
     ] = "",
+    rate: Annotated[
+        float,
+        typer.Option(
+            help="The probability of the fault at each request or event, above 0 and at most 1 "
+            "(default: the fault occurs once).",
+            show_default=False,
+        ),
+    ] = 0.0,
+    seed: Annotated[
+        int, typer.Option(help="The seed that selects the requests or events for --rate.")
+    ] = 0,
+    *,
+    count: Annotated[
+        bool,
+        typer.Option("--count", help="Print how often the fault has occurred, and inject nothing."),
+    ] = False,
 ) -> None:
     """Inject a fault into one user's connection (test venues only).
 
-    The fault occurs once. It delays, drops or damages a response, or rejects an order, so that you
-    can test how a client recovers. docs/fault-injection.md describes each fault. The exit code is 1
-    if no fault was injected.
+    The fault occurs once, or at a rate. It delays, drops or damages a response or a stream event,
+    or rejects a request, so that you can test how a client recovers. docs/fault-injection.md
+    describes each fault. The exit code is 1 if no fault was injected.
 
     Example: oms provoke GUEST late --ms 800
     """
+    from oms.faults.kinds import Wish
+    from oms.local import provoke as faults
     from oms.local.venue import LocalVenue
 
-    typer.echo(LocalVenue.open(data).provoke(user, fault, ms=ms, reason=reason, at=at, of=of))
+    wish = Wish(user, fault, ms, reason, of=of, rate=rate, seed=seed)
+    carry_out = faults.count if count else faults.provoke
+    typer.echo(carry_out(LocalVenue.open(data).folder, wish, at))

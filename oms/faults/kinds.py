@@ -4,6 +4,7 @@
 that passes `read_wish` has no argument without an effect.
 """
 
+import math
 from collections.abc import Collection
 from typing import Final, Literal, NamedTuple
 
@@ -15,7 +16,8 @@ MS_MAX: Final = 600_000
 SECOND_MS: Final = 1_000  # The default duration of a delay.
 WAITING_MAX: Final = 1_000  # The faults that can wait for one user or session at one gateway.
 REASONS: Final = {reason.name: int(reason) for reason in OUCH_REJECT_CODE}
-REQUESTS: Final = ("order", "cancel", "replace")  # The values of `Wish.of`.
+SEED_MAX: Final = (1 << 63) - 1
+REQUESTS: Final = ("order", "cancel", "replace")  # The values of `Wish.of` that change an order.
 PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST", "grpc": "gRPC"}
 
 
@@ -41,9 +43,11 @@ class Wish(msgspec.Struct, frozen=True):
     is_question: bool = False  # The gateway only checks whether the fault is possible.
     is_for_all: bool = False  # Only for "none": the pending faults of all users are canceled.
     directory_version: int = 0  # The gateway first waits until it knows this version.
-    of: str = ""  # Only for "refuse": the kind of request, which is "order" by default.
+    of: str = ""  # The kind of request or of stream event that the fault waits for.
     order: Target | None = None
     ticket: str = ""  # The fault's name in a `Ledger`.
+    rate: float = 0.0  # The probability at each chance. With 0, the fault happens once.
+    seed: int = 0  # It selects the chances at which a fault with a rate happens.
 
 
 class Reply(msgspec.Struct, frozen=True):
@@ -66,79 +70,191 @@ class InvalidWish(ValueError):
         self.is_temporary = is_temporary
 
 
+Trigger = Literal["response", "request", "event", "now"]
+
+
 class Fault(NamedTuple):
     """A kind of fault: what it waits for, its description, and the protocols that have it."""
 
-    when: Literal["response", "request", "now"]
+    when: Trigger
     does: str
     protocols: tuple[str, ...] = tuple(PROTOCOL_NAMES)
     ends: bool = False  # The connection closes.
+    aims: tuple[str, ...] = ()  # The values that `Wish.of` can have.
+    default_aim: str = ""
+    does_later: str = ""  # The description of an immediate fault that has a rate or an aim.
 
 
 _FIX: Final = ("fix",)
+_HTTP: Final = ("http",)
+_ANY_REQUEST: Final = (*REQUESTS, "read")
+_ANY_TRAFFIC: Final = (*_ANY_REQUEST, "stream")
+_CLOSES: Final = "the connection will close before the next {response}"
 FAULTS: Final = {
-    "late": Fault("response", "the next response and all after it will be delayed by {ms:,} ms"),
-    "lost": Fault("response", "the connection will close before the next response", ends=True),
+    "late": Fault(
+        "response",
+        "the next {response} and all after it will be delayed by {ms:,} ms",
+        aims=_ANY_TRAFFIC,
+    ),
+    "lost": Fault("response", _CLOSES, ends=True, aims=_ANY_TRAFFIC),
     "half": Fault(
         "response",
-        "the connection will close during the next response",
+        "the connection will close during the next {response}",
         ("binary", "fix", "http"),
         ends=True,
+        aims=_ANY_TRAFFIC,
     ),
-    "cut": Fault("now", "the connection was closed", ends=True),
-    "stall": Fault("now", "the connection will stay open but send nothing for {ms:,} ms"),
-    "refuse": Fault("request", "the next {request} will be rejected with reason {reason}"),
+    "cut": Fault(
+        "now", "the {connection} was closed", ends=True, aims=_ANY_TRAFFIC, does_later=_CLOSES
+    ),
+    "stall": Fault(
+        "now",
+        "the {connection} will stay open but send nothing for {ms:,} ms",
+        aims=_ANY_TRAFFIC,
+        does_later="the connection will send nothing for {ms:,} ms before the next {response}",
+    ),
+    "refuse": Fault(
+        "request",
+        "the next {request} will be rejected with reason {reason}",
+        aims=_ANY_REQUEST,
+        default_aim="order",
+    ),
     "unknown": Fault(
-        "request", "the next order will be entered but return status 504", ("http", "grpc")
+        "request",
+        "the next {request} will be {carried_out} but return status 504",
+        ("http", "grpc"),
+        aims=REQUESTS,
+        default_aim="order",
     ),
+    "rate-limit": Fault(
+        "request",
+        "the next {request} will start a rate limit (status 429) that lasts {ms:,} ms",
+        _HTTP,
+        aims=_ANY_REQUEST,
+    ),
+    "drop-event": Fault(
+        "event",
+        "the next {event} will be dropped",
+        _HTTP,
+        aims=("order", "balance", "market", "stream"),
+        default_aim="order",
+    ),
+    "depth-gap": Fault("event", "the next depth update will be skipped", _HTTP),
     "gap": Fault("response", "the next response and its MsgSeqNum will be skipped", _FIX),
     "twice": Fault("response", "the next response will be sent twice", _FIX),
     "again": Fault("response", "the next response will be repeated with PossDupFlag (43=Y)", _FIX),
     "garbled": Fault("response", "the next response will have a wrong CheckSum (10)", _FIX),
     "pending": Fault("request", "a pending report will precede the next response", _FIX),
-    "logout": Fault("now", "the venue sent a Logout", _FIX),
+    "logout": Fault(
+        "now",
+        "the venue sent a Logout",
+        _FIX,
+        does_later="the venue will send a Logout after the next response",
+    ),
     "none": Fault("now", "all pending faults were canceled"),
 }
 
 
+def waits_for(wish: Wish) -> Trigger:
+    """What a requested fault waits for. A rate or an aim makes an immediate fault wait."""
+    when, of = FAULTS[wish.fault].when, wish.of.lower()
+    if of == "stream":
+        return "now" if when == "now" and not wish.rate else "event"
+    return "response" if when == "now" and (wish.rate or of) else when
+
+
+def needs_http(wish: Wish) -> bool:
+    """Whether a fault is aimed at something that only the HTTP gateway can tell apart."""
+    of = wish.of.lower()
+    return bool(of) and (FAULTS[wish.fault].when != "request" or of not in REQUESTS)
+
+
+def check_fault_name(name: str) -> None:
+    """Raises: InvalidWish."""
+    if name not in FAULTS:
+        raise InvalidWish("fault", f"unknown fault {name!r}; the faults are {', '.join(FAULTS)}")
+
+
 def read_wish(wish: Wish, protocol: str, reasons: Collection[str]) -> Wish:
     """Check a request and add its defaults. Raises: InvalidWish."""
-    if wish.fault not in FAULTS:
-        raise InvalidWish(
-            "fault", f"unknown fault {wish.fault!r}; the faults are {', '.join(FAULTS)}"
-        )
-    fault = FAULTS[wish.fault]
-    if protocol not in fault.protocols:
-        protocols = ", ".join(PROTOCOL_NAMES[one] for one in fault.protocols)
-        raise InvalidWish("fault", f"the fault {wish.fault} is available only for {protocols}")
-    takes_ms, is_refusal = "{ms" in fault.does, wish.fault == "refuse"
-    if wish.ms and not takes_ms:
-        raise InvalidWish(
-            "ms", f"ms applies only to the faults late and stall, not to {wish.fault}"
-        )
-    if not 0 <= wish.ms <= MS_MAX:
-        raise InvalidWish("ms", f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
-    reason, of = wish.reason.upper(), wish.of.lower()
-    for field, value in (("reason", reason), ("of", of)):
-        if value and not is_refusal:
-            text = f"{field} applies only to the fault refuse, not to {wish.fault}"
-            raise InvalidWish(field, text)
-    if is_refusal and reason not in reasons:
-        raise InvalidWish("reason", f"reason must be one of {', '.join(reasons)}, not {reason!r}")
-    if of and of not in REQUESTS:
-        raise InvalidWish("of", f"of must be one of {', '.join(REQUESTS)}, not {wish.of!r}")
-    if wish.order is not None and of not in {"cancel", "replace"}:
-        raise InvalidWish("order", "order applies only to the rejection of a cancel or a replace")
+    check_fault_name(wish.fault)
+    protocols = FAULTS[wish.fault].protocols
+    if protocol not in protocols:
+        names = ", ".join(PROTOCOL_NAMES[one] for one in protocols)
+        raise InvalidWish("fault", f"the fault {wish.fault} is available only for {names}")
+    _check_rate(wish)
     return msgspec.structs.replace(
         wish,
         user=wish.user.strip().upper(),
-        ms=wish.ms or SECOND_MS * takes_ms,
-        reason=reason,
-        of=of or ("order" if wish.fault in {"refuse", "unknown"} else ""),
+        ms=_read_duration(wish),
+        reason=_read_reason(wish, reasons),
+        of=_read_aim(wish, protocol),
     )
+
+
+def _check_rate(wish: Wish) -> None:
+    if not 0 <= wish.rate <= 1:
+        raise InvalidWish("rate", f"rate must be above 0 and at most 1, not {wish.rate}")
+    if not 0 <= wish.seed <= SEED_MAX:
+        raise InvalidWish("seed", f"seed must be from 0 to {SEED_MAX}, not {wish.seed}")
+    if wish.seed and not wish.rate:
+        raise InvalidWish("seed", "seed applies only together with rate")
+    if wish.rate and wish.fault == "none":
+        raise InvalidWish("rate", "rate does not apply to none")
+    if wish.rate and wish.order is not None:
+        raise InvalidWish("rate", "rate does not apply to a fault for one order")
+
+
+def _read_duration(wish: Wish) -> int:
+    if "{ms" not in FAULTS[wish.fault].does:
+        if wish.ms:
+            text = f"ms applies only to the faults late, stall and rate-limit, not to {wish.fault}"
+            raise InvalidWish("ms", text)
+        return 0
+    if not 0 <= wish.ms <= MS_MAX:
+        raise InvalidWish("ms", f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
+    ms = wish.ms or SECOND_MS
+    # Retry-After can only name whole seconds.
+    return math.ceil(ms / SECOND_MS) * SECOND_MS if wish.fault == "rate-limit" else ms
+
+
+def _read_reason(wish: Wish, reasons: Collection[str]) -> str:
+    reason = wish.reason.upper()
+    if reason and wish.fault != "refuse":
+        raise InvalidWish("reason", f"reason applies only to the fault refuse, not to {wish.fault}")
+    if wish.fault == "refuse" and reason not in reasons:
+        raise InvalidWish("reason", f"reason must be one of {', '.join(reasons)}, not {reason!r}")
+    return reason
+
+
+def _read_aim(wish: Wish, protocol: str) -> str:
+    fault = FAULTS[wish.fault]
+    of = wish.of.lower() or fault.default_aim
+    if of and not fault.aims:
+        raise InvalidWish("of", f"of does not apply to the fault {wish.fault}")
+    if of and of not in fault.aims:
+        raise InvalidWish("of", f"of must be one of {', '.join(fault.aims)}, not {wish.of!r}")
+    if protocol != "http" and needs_http(wish):
+        raise InvalidWish("of", f"the fault {wish.fault} with of={of} is available only for REST")
+    if wish.order is not None and (wish.fault != "refuse" or of not in {"cancel", "replace"}):
+        raise InvalidWish("order", "order applies only to the rejection of a cancel or a replace")
+    return of
 
 
 def describe(wish: Wish) -> str:
     """The effect of a request that has passed `read_wish`, as a sentence."""
-    request = wish.of if wish.order is None else f"{wish.of} of order {wish.order.order_id}"
-    return FAULTS[wish.fault].does.format(ms=wish.ms, reason=wish.reason, request=request)
+    fault, of = FAULTS[wish.fault], wish.of
+    is_deferred = fault.when == "now" and waits_for(wish) != "now"
+    effect = (fault.does_later if is_deferred else fault.does).format(
+        ms=wish.ms,
+        reason=wish.reason,
+        request=f"{of} of order {wish.order.order_id}" if wish.order else of or "request",
+        response="stream event" if of == "stream" else f"{of} response".lstrip(),
+        event=f"{of} event",
+        connection="stream" if of == "stream" else "connection",
+        carried_out="entered" if of == "order" else "carried out",
+    )
+    if not wish.rate:
+        return effect
+    effect = effect.replace("the next ", "each ")
+    return f"with probability {wish.rate:g} (seed {wish.seed}), {effect}"

@@ -1,4 +1,4 @@
-"""Applies a fault to the first response among the bytes for a client.
+"""Applies a fault to a response among the bytes for a client.
 
 `wishes.py` passes in whole messages. Heartbeats and other session messages are not responses.
 Neither is a pending report, so that a second fault affects the final report that follows it.
@@ -24,19 +24,27 @@ class Passed(NamedTuple):
     then: bytes = b""
     ends: bool = False  # The connection closes.
     rest: bytes = b""  # These are later messages, which the next fault may affect.
+    logs_out: bool = False  # A Logout follows all of these messages.
 
 
-def pass_on(wish: Wish, protocol: str, data: bytes) -> Passed | None:
-    """Apply a fault to whole messages. Returns None if none of them is a response."""
+def pass_on(take_fault: Callable[[], Wish | None], protocol: str, data: bytes) -> Passed | None:
+    """Apply a fault to whole messages. Returns None if none of them had a fault.
+
+    `take_fault` is called for each response, until it returns a fault.
+    """
     at = 0
     for message, is_response in _MESSAGES[protocol](data):
         end = at + len(message)
-        if is_response and wish.ms:
+        wish = take_fault() if is_response else None
+        if wish is None:
+            at = end
+        elif wish.ms:
             return Passed(data[:at], wish.ms, message, rest=data[end:])
-        if is_response:
+        elif wish.fault == "logout":
+            return Passed(data[:end], rest=data[end:], logs_out=True)
+        else:
             sent, ends = data[:at] + _CHANGES[wish.fault](message), FAULTS[wish.fault].ends
             return Passed(sent, ends=ends, rest=b"" if ends else data[end:])
-        at = end
     return None
 
 
@@ -85,6 +93,7 @@ def _garbled(message: bytes) -> bytes:
 _MESSAGES: Final = {"binary": _soup_messages, "fix": _fix_messages, "http": _http_messages}
 _CHANGES: Final[dict[str, Callable[[bytes], bytes]]] = {
     "lost": lambda _message: b"",
+    "cut": lambda _message: b"",
     "half": lambda message: message[: len(message) // 2],
     "gap": lambda _message: b"",
     "twice": lambda message: message + message,

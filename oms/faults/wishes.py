@@ -2,29 +2,36 @@
 
 Each response and each request takes the oldest fault that waits for it, so no fault replaces
 another. A request for a fault is confirmed only if the fault has happened or is in the queue. At
-most WAITING_MAX faults wait for each name.
+most WAITING_MAX faults wait for each name. A fault with a rate stays in the queue until it is
+canceled, and each request, response or event that it waits for is one chance for it to happen.
 """
 
 import abc
+import itertools
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
+
+import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.faults import refusals
+from oms.faults.http_logins import HttpLogins
 from oms.faults.kinds import (
     FAULTS,
     REASONS,
     WAITING_MAX,
     InvalidWish,
     Reply,
-    Target,
     Wish,
     describe,
     read_wish,
+    waits_for,
 )
+from oms.faults.ledger import Ledger, is_hit
 from oms.faults.logins import Logins
 from oms.faults.order_names import OrderNames
+from oms.faults.rate_limits import RateLimits
 from oms.faults.responses import Passed, pass_on
 from oms.messages.commands import OrderCommand
 from oms.messages.enums import EventKind
@@ -40,6 +47,8 @@ _OTHER_EVENTS: Final = frozenset(
 class Way(abc.ABC):
     """One client's connection, as faults see it."""
 
+    is_stream = False  # The connection carries a WebSocket or server-sent events.
+
     @property
     @abc.abstractmethod
     def connected_id(self) -> int:
@@ -54,43 +63,24 @@ class Way(abc.ABC):
         return False
 
 
-class Ledger:
-    """The record of waiting faults that several gateways share. This default shares nothing."""
-
-    def has(self, wish: Wish) -> bool:
-        """Whether the fault has neither happened nor been canceled."""
-        del wish
-        return True
-
-    def remove(self, wish: Wish) -> bool:
-        """Remove a fault. Only the one caller that receives True may let it happen."""
-        del wish
-        return True
-
-    def order_of(self, wish: Wish) -> Target | None:
-        """The most recent names that anybody has noted for the fault's order."""
-        return wish.order
-
-    def note_order(self, wish: Wish, order: Target) -> None:
-        """Record the names of the fault's order for the other gateways."""
-        del wish, order
-
-
 @dataclass(eq=False, slots=True)
 class _Waiting:
     wish: Wish
     order: OrderNames | None
-    marked: refusals.Sent | None = None  # The log is about to reject this command for the fault.
+    # The log is about to reject these commands for the fault. Only a rate can have several.
+    marked: list[refusals.Sent] = field(default_factory=list)
 
 
 class Wishes:
-    """See the module's header. `protocol` is a key of PROTOCOL_NAMES."""
+    """The waiting faults of all users. `protocol` is a key of PROTOCOL_NAMES."""
 
     def __init__(self, protocol: str, ledger: Ledger | None = None) -> None:
         self.reasons: Collection[str] = REASONS  # A request can be rejected for these here.
         self.queue: list[_Waiting] = []  # Connections skip all other work while it is empty.
         self._protocol = protocol
         self._ledger = ledger or Ledger()
+        self._rate_limits = RateLimits()
+        self._tickets = itertools.count(1)
         self._directory: Directory | None = None
         self._index: Logins | None = None  # It is built when a fault needs it.
 
@@ -98,12 +88,18 @@ class Wishes:
         self._directory, self._index = directory, None
 
     @property
+    def is_active(self) -> bool:
+        """Whether any fault waits, or a rate limit may be in force."""
+        return bool(self.queue or self._rate_limits.active)
+
+    @property
     def _logins(self) -> Logins:
         if self._directory is None:
             text = "the gateway is not connected to the venue yet"
             raise InvalidWish("gateway", text, is_temporary=True)
         if self._index is None:
-            self._index = Logins(self._directory, self._protocol)
+            kind = HttpLogins if self._protocol == "http" else Logins
+            self._index = kind(self._directory, self._protocol)
         return self._index
 
     # ---- requests for faults
@@ -114,6 +110,8 @@ class Wishes:
             self._logins.check_name(asked.user.strip().upper())
             wish = read_wish(asked, self._protocol, self.reasons)
             theirs = [way for way in ways if wish.user in self._logins.names_of(way.connected_id)]
+            if wish.of == "stream" or waits_for(wish) == "event":
+                theirs = [way for way in theirs if way.is_stream]
             if wish.fault != "none":
                 self._logins.check(wish)
             if not wish.is_question:
@@ -124,23 +122,29 @@ class Wishes:
 
     def _carry_out(self, wish: Wish, ways: list[Way]) -> None:
         """Raises: InvalidWish."""
-        fault = FAULTS[wish.fault]
         if wish.fault == "none":
-            for one in self.queue[:]:
-                if self._logins.includes(wish.user, one.wish.user):
-                    self._remove(one)
+            self._cancel(lambda other: self._logins.includes(wish.user, other.user))
             return
-        if fault.when != "now":
+        if waits_for(wish) != "now":
             self.add(wish)
             return
         if wish.fault == "logout":
             ways = [way for way in ways if way.log_out()]
         else:
             for way in ways:
-                way.do(Passed(wait_ms=wish.ms, ends=fault.ends))
+                way.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
         if not ways:
-            text = f"{self._logins.kind_of(wish.user)} {wish.user} is not connected"
+            state = "has no open stream" if wish.of == "stream" else "is not connected"
+            text = f"{self._logins.kind_of(wish.user)} {wish.user} {state}"
             raise InvalidWish("user", text, is_temporary=True)
+        self._ledger.record(wish)
+
+    def _cancel(self, is_meant: Callable[[Wish], bool]) -> None:
+        self._rate_limits.end(is_meant)
+        for one in self.queue[:]:
+            if is_meant(one.wish):
+                self.queue.remove(one)
+                self._ledger.cancel(one.wish)
 
     def add(self, wish: Wish) -> None:
         """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""
@@ -152,6 +156,8 @@ class Wishes:
         if sum(one.wish.user == wish.user for one in self.queue) >= WAITING_MAX:
             text = f"{WAITING_MAX:,} faults already wait for {wish.user}; cancel them with none"
             raise InvalidWish("fault", text, is_temporary=True)
+        if wish.rate and not wish.ticket:
+            wish = msgspec.structs.replace(wish, ticket=str(next(self._tickets)))
         order = (
             None if wish.order is None else OrderNames(self._ledger.order_of(wish) or wish.order)
         )
@@ -165,6 +171,19 @@ class Wishes:
 
     def cancel_all(self) -> None:
         self.queue.clear()
+        self._rate_limits.active.clear()
+
+    def unused(self) -> list[Wish]:
+        """The faults that have not happened, for a ledger that no other queue shares."""
+        waiting = [
+            one.wish
+            for one in self.queue
+            if not (one.wish.rate and self._ledger.has_happened(one.wish))
+        ]
+        return [*self._ledger.ended_unused, *waiting]
+
+    def times_happened(self, name: str, fault: str) -> int:
+        return self._ledger.counts()[name.strip().upper(), fault]
 
     # ---- responses and requests of clients
 
@@ -173,22 +192,41 @@ class Wishes:
         return [one.wish for one in self._of_session(session_id) if self._ledger.has(one.wish)]
 
     def take(self, session_id: int, is_meant: Callable[[Wish], bool]) -> Wish | None:
-        """Remove and return the session's oldest fault of a kind. The caller must apply it."""
+        """Return the session's oldest fault of a kind that happens now. The caller must apply it.
+
+        Each call is a chance for the faults with a rate, so call it once for each request or event.
+        """
         for one in self._of_session(session_id):
-            if one.marked is None and is_meant(one.wish) and self._remove(one):
+            if (one.wish.rate or not one.marked) and is_meant(one.wish) and self._happens(one):
                 return one.wish
         return None
 
-    def pass_on(self, session_id: int, data: bytes) -> Passed:
-        """Apply the next fault to whole messages. The caller must pass `Passed.rest` in again."""
-        for one in self._of_session(session_id):
-            if FAULTS[one.wish.fault].when == "response":
-                passed = pass_on(one.wish, self._protocol, data)
-                if passed is None:
-                    break
-                if self._remove(one):
-                    return passed
-        return Passed(data)
+    def pass_on(self, session_id: int, data: bytes, request_kind: str = "") -> Passed:
+        """Apply the next fault to whole messages. The caller must pass `Passed.rest` in again.
+
+        `request_kind` is the value of `Wish.of` for the request that they answer, if it is known.
+        """
+
+        def is_meant(wish: Wish) -> bool:
+            return waits_for(wish) == "response" and wish.of in {"", request_kind}
+
+        if not any(is_meant(one.wish) for one in self._of_session(session_id)):
+            return Passed(data)
+        passed = pass_on(lambda: self.take(session_id, is_meant), self._protocol, data)
+        return Passed(data) if passed is None else passed
+
+    def rate_limit_s(self, session_id: int, request_kind: str, now_ns: int) -> int:
+        """The Retry-After with which the caller must reject a request, or 0 if it is allowed."""
+
+        def is_meant(wish: Wish) -> bool:
+            return wish.fault == "rate-limit" and wish.of in {"", request_kind}
+
+        limit = self._rate_limits.find(self._logins.names_of(session_id), request_kind, now_ns)
+        if limit is not None:
+            self._ledger.record(limit.wish)
+        elif (wish := self.take(session_id, is_meant)) is not None:
+            limit = self._rate_limits.start(wish, now_ns)
+        return 0 if limit is None else limit.retry_after_s(now_ns)
 
     def submit(self, session_id: int, commands: list[OrderCommand]) -> None:
         """Apply the waiting refusals to a client's commands on their way to the log."""
@@ -218,15 +256,18 @@ class Wishes:
 
     def _claim(self, one: _Waiting, command: OrderCommand) -> bool:
         """Whether a fault of the command's kind now belongs to that command."""
-        if one.marked is not None or not self._is_for_order(one, command):
+        wish = one.wish
+        if (one.marked and not wish.rate) or not self._is_for_order(one, command):
             return False
-        if one.wish.fault != "refuse" or one.wish.reason not in REASONS:
-            return self._remove(one)
-        if not self._ledger.has(one.wish):
+        if wish.fault != "refuse" or wish.reason not in REASONS:
+            return self._happens(one)
+        if not self._ledger.has(wish):
             self.queue.remove(one)
-        elif not refusals.is_invalid(command):
-            one.marked = refusals.Sent.of(command)
-        return one.marked is not None
+            return False
+        if refusals.is_invalid(command) or (wish.rate and not self._draw(wish)):
+            return False
+        one.marked.append(refusals.Sent.of(command))
+        return True
 
     def _is_for_order(self, one: _Waiting, command: OrderCommand) -> bool:
         if one.order is None:
@@ -240,7 +281,7 @@ class Wishes:
         return 0 if order is None else order.order_id
 
     def update_order_faults(self) -> None:
-        """Queue the faults for single orders of which this gateway has not been told."""
+        """Queue the faults for single orders whose requests this gateway has missed."""
 
     def read_events(self, data: bytes) -> None:
         """Settle the marked commands and follow the orders, before any client sees these events."""
@@ -254,10 +295,24 @@ class Wishes:
     def _read_event(self, one: _Waiting, event: Event, data: bytes, offset: int) -> None:
         if one.order is not None and one.order.follow(event, data, offset):
             self._ledger.note_order(one.wish, one.order.order)
-        if one.marked is not None and one.marked.is_decided_by(event):
-            marked, one.marked = one.marked, None
-            if marked.is_rejected_by_fault(REASONS[one.wish.reason], event, data, offset):
-                self._remove(one)
+        for marked in [sent for sent in one.marked if sent.is_decided_by(event)]:
+            one.marked.remove(marked)
+            is_rejected = marked.is_rejected_by_fault(REASONS[one.wish.reason], event, data, offset)
+            if is_rejected and (one.wish.rate or self._remove(one)):
+                self._ledger.record(one.wish)
+
+    def _happens(self, one: _Waiting) -> bool:
+        """Give a fault its chance, and record it if it happens."""
+        if one.wish.rate and self._ledger.has(one.wish):
+            happens = self._draw(one.wish)
+        else:
+            happens = self._remove(one)
+        if happens:
+            self._ledger.record(one.wish)
+        return happens
+
+    def _draw(self, wish: Wish) -> bool:
+        return is_hit(wish, self._ledger.count_chance(wish))
 
     def _of_session(self, session_id: int) -> list[_Waiting]:
         return [one for one in self.queue if one.wish.user in self._logins.names_of(session_id)]

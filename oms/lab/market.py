@@ -28,7 +28,7 @@ from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Wire, read_latency
-from oms.local.provoke import refused
+from oms.local.provoke import check_countable, refused
 from oms.messages.views import AccountView, BookView, print_with_scale
 from oms.price_paths.interface import PricePaths
 
@@ -208,17 +208,19 @@ class Market:
 
     def provoke(
         self, user: str, fault: str, *, ms: int = 0, reason: str = "", of: str = "",
-        order: Target | None = None,
+        rate: float = 0.0, seed: int = 0, order: Target | None = None,
     ) -> str:  # fmt: skip
         """Inject a fault into the connection of one user. Faults wait in a queue.
 
         Args:
             user: The user name.
             fault: "late", "lost", "half", "cut", "stall" or "refuse", as for `oms provoke`. "none"
-                withdraws the faults that have not happened yet.
+                withdraws the faults that have not happened yet, and ends the rates.
             ms: The duration of a "late" or "stall" fault in milliseconds. 0 means 1,000.
             reason: The reject reason of a "refuse" fault, for example "HALTED".
             of: The request that a "refuse" fault rejects: "order" (default), "cancel" or "replace".
+            rate: The probability of the fault at each request or response. With 0, it happens once.
+            seed: The seed that selects the requests or responses for `rate`.
             order: The only order whose cancel or replace is rejected. The counterparty sets this.
 
         Returns:
@@ -229,7 +231,7 @@ class Market:
                 connection and the user has none.
         """
         self._check_user(user)
-        wish = Wish(user, fault, ms, reason, of=of, order=order)
+        wish = Wish(user, fault, ms, reason, of=of, order=order, rate=rate, seed=seed)
         self._wishes.use_directory(self._venue.directory.views)
         self._venue.before_events = self._wishes.read_events
         told = self._wishes.hear(wish, self._wires)
@@ -241,13 +243,30 @@ class Market:
             )
         return told.does
 
+    def fault_count(self, user: str, fault: str) -> int:
+        """Count how often a fault has happened in this market.
+
+        Args:
+            user: The user name.
+            fault: The fault, such as "lost".
+
+        Returns:
+            The number of times, whether the fault was injected once or at a rate.
+
+        Raises:
+            oms.errors.InvalidArgument: The user or the fault does not exist.
+        """
+        self._check_user(user)
+        check_countable(fault)
+        return self._wishes.times_happened(user, fault)
+
     def waiting_faults(self) -> list[str]:
-        """List the injected faults that have not happened yet.
+        """List the injected faults that have not happened yet, and the rates that never did.
 
         Returns:
             A description of each fault, oldest first.
         """
-        return [f"{one.wish.user}: {describe(one.wish)}" for one in self._wishes.queue]
+        return [f"{wish.user}: {describe(wish)}" for wish in self._wishes.unused()]
 
     @property
     def administrator(self) -> "Administrator":

@@ -99,16 +99,22 @@ def _provoke(venue: LocalVenue, request: Request) -> Reply:
     assert asked is not None
     wish = Wish(
         asked.user, asked.fault, asked.ms or 0, asked.reason or "",
-        directory_version=request.directory_version, of=asked.of or "",
+        directory_version=request.directory_version, of=asked.of or "", rate=asked.rate or 0.0,
+        seed=asked.seed or 0,
     )  # fmt: skip
     user = asked.user.strip().upper()
     carrier = request.gateway if user == request.user.upper() else ""
     try:
-        gateway, effect = provoke.inject(venue.folder, wish, asked.gateway or "", carrier)
+        if asked.count:
+            provoke.check_count_request(venue.folder, wish, asked.gateway or "")
+            gateway, effect = "", "no fault was injected"
+        else:
+            gateway, effect = provoke.inject(venue.folder, wish, asked.gateway or "", carrier)
     except provoke.NotInjected as error:
         code = "WRONG_STATE" if error.is_temporary else "MALFORMED"
         raise _Refused(code, error.why, error.field) from None
-    return _reply(InjectedFault(user=user, gateway=gateway, effect=effect))
+    count = provoke.times_happened(venue.folder, wish)
+    return _reply(InjectedFault(user=user, gateway=gateway, effect=effect, count=count))
 
 
 def _kill(venue: LocalVenue, request: Request) -> Reply:

@@ -1,4 +1,4 @@
-"""Asks a venue's gateways for a fault on demand, by their sockets in the venue's folder."""
+"""Requests faults from a test venue's gateways, through their sockets in its data directory."""
 
 import socket
 from dataclasses import dataclass
@@ -8,13 +8,27 @@ import msgspec
 
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.fault_files import FaultFiles, Filed
-from oms.faults.kinds import FAULTS, PROTOCOL_NAMES, REASONS, Reply, Wish
+from oms.faults.kinds import (
+    FAULTS,
+    PROTOCOL_NAMES,
+    REASONS,
+    InvalidWish,
+    Reply,
+    Wish,
+    check_fault_name,
+    needs_http,
+    waits_for,
+)
 from oms.local.folder import DataFolder, open_unchecked
 from oms.system import short_socket_path
 
 _WITHIN_S: Final = 10.0
 _VAGUE: Final = {"user": 1, "gateway": 2}  # If all gateways reject a fault, these say the least.
 _OF_API: Final = ("grpc", "http")  # Only these protocols have reasons that the log lacks.
+_NO_TEST_VENUE: Final = (
+    "the venue is not a test venue, or it runs on other hosts",
+    "create a venue on this host with `test_venue = true` in its configuration",
+)
 _READ: Final = "docs/fault-injection.md, Inject a fault"
 
 
@@ -30,11 +44,9 @@ class NotInjected(Exception):
 
 
 def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
-    """Order a fault; returns what will happen and where. `at`: a gateway. Raises: QuorateError."""
+    """Inject a fault at the gateway `at`, and describe its effect. Raises: QuorateError."""
     if not folder.reset.exists():
-        why = "the venue is not a test venue, or it runs on other hosts"
-        do = "create a venue on this host with `test_venue = true` in its configuration"
-        raise refused(wish, why, do)
+        raise refused(wish, *_NO_TEST_VENUE)
     try:
         gateway, effect = inject(folder, wish, at)
     except NotInjected as error:
@@ -43,15 +55,15 @@ def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
 
 
 def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[str, str]:
-    """Order a fault, and return the gateway and the effect. Raises: NotInjected.
+    """Inject a fault, and return the gateway and the effect. Raises: NotInjected.
 
     `carrier` is a gateway at which the same user is waiting for the response to this very request.
     """
     if wish.order is not None:  # A gateway may have been added since the directory was opened.
         folder = open_unchecked(folder.path)
     found, effect = _choose_gateways(folder, wish, at)
-    when = FAULTS[wish.fault].when
-    if carrier in found and wish.fault != "none" and when != "request":
+    when = waits_for(wish)
+    if carrier in found and wish.fault != "none" and when in {"response", "now"} and not wish.of:
         why = (
             f"the fault {wish.fault} would affect the response to this request; choose a user other"
             " than the caller, or another gateway"
@@ -63,7 +75,7 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
     elif wish.fault == "none" and not at:  # A gateway that is down would resume these faults.
         for filed in files.waiting():
             if _name_of(filed.wish) == _name_of(wish):
-                files.remove(filed.wish)
+                files.cancel(filed.wish)
     for reply in [_ask_gateway(folder, name, wish) for name in found]:
         if reply.why_not:
             files.remove(wish)
@@ -73,17 +85,67 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
 
 def waiting(folder: DataFolder) -> list[str]:
     """A description of each fault that has not happened yet, oldest first."""
-    return [_describe(filed) for filed in FaultFiles(folder.run).waiting()]
+    return [_describe(filed) for filed in FaultFiles(folder.run).unused()]
+
+
+def count(folder: DataFolder, wish: Wish, at: str = "") -> int:
+    """How often the fault has happened to the user. Raises: InvalidArgument."""
+    if not folder.reset.exists():
+        raise _not_counted(wish.fault, *_NO_TEST_VENUE)
+    try:
+        check_count_request(folder, wish, at)
+    except NotInjected as error:
+        raise _not_counted(wish.fault, error.why, error.do) from None
+    return times_happened(folder, wish)
+
+
+def check_countable(fault: str) -> None:
+    """Raises: InvalidArgument, if there is no fault with this name."""
+    try:
+        check_fault_name(fault)
+    except InvalidWish as error:
+        raise _not_counted(fault, str(error), "use one of these names") from None
+
+
+def _not_counted(fault: str, why: str, do: str) -> InvalidArgument:
+    return InvalidArgument(what=f"the fault {fault} cannot be counted", why=why, do=do, read=_READ)
+
+
+def check_count_request(folder: DataFolder, wish: Wish, at: str) -> None:
+    """Reject arguments that a count would ignore, and misspelled names. Raises: NotInjected."""
+    do = "give only the user and the fault, as they were written when the fault was injected"
+    try:
+        check_fault_name(wish.fault)
+    except InvalidWish as error:
+        raise NotInjected(error.field, str(error), do) from None
+    plain = Wish(wish.user, wish.fault, directory_version=wish.directory_version)
+    if at or wish != plain:
+        raise NotInjected("count", "a count takes no argument besides the user and the fault", do)
+    if times_happened(folder, wish):
+        return
+    question = msgspec.structs.replace(plain, fault="none", is_question=True)
+    replies = [_ask_gateway(folder, one.name, question) for one in folder.venue.gateways]
+    unknown = [reply.why_not for reply in replies if reply.field == "user"]
+    if unknown and all(reply.why_not and not reply.is_temporary for reply in replies):
+        raise NotInjected("user", unknown[0], do)
+
+
+def times_happened(folder: DataFolder, wish: Wish) -> int:
+    return FaultFiles(folder.run).counts()[_name_of(wish), wish.fault]
 
 
 def cancel_all(folder: DataFolder) -> list[str]:
-    """Cancel the pending faults of all users, and return their descriptions."""
+    """End the faults of all users and reset their counts. Describes those that never happened."""
     files = FaultFiles(folder.run)
+    unused = files.unused()
     canceled = [filed for filed in files.waiting() if files.remove(filed.wish)]
+    may_limit_rate = any(fault == "rate-limit" for _, fault in files.counts())
     for gateway in folder.venue.gateways:
-        if any(gateway.name in filed.gateways for filed in canceled):
+        has_faults = any(gateway.name in filed.gateways for filed in canceled)
+        if has_faults or (may_limit_rate and gateway.protocol == "http"):
             _ask_gateway(folder, gateway.name, Wish("", "none", is_for_all=True))
-    return [_describe(filed) for filed in canceled]
+    files.forget_past()
+    return [_describe(filed) for filed in unused]
 
 
 def fix_sessions(folder: DataFolder) -> set[int]:
@@ -120,6 +182,8 @@ def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> tuple[list[str]
     gateways, fault = folder.venue.gateways, FAULTS.get(wish.fault)
     if not at and fault is not None:
         gateways = [one for one in gateways if one.protocol in fault.protocols]
+        if needs_http(wish):  # Other gateways would hide the objection that matters.
+            gateways = [one for one in gateways if one.protocol == "http"] or gateways
     protocols = {one.name: one.protocol for one in gateways if at in {"", one.name}}
     if not protocols:
         why = f"the venue has no gateway {at or 'that supports this fault'}"

@@ -62,7 +62,7 @@ REPORT = fix(b"8", 7, (b"37", b"4"), (b"17", b"75"), (b"150", b"0"), (b"39", b"0
 def test_a_fault_begins_with_the_answer_and_ends_behind_it(fault, passed):
     """What goes before is untouched, also in the same write."""
     wish = Wish("GUEST", fault, 300 if fault == "late" else 0)
-    assert pass_on(wish, "binary", BEAT + QUERIED + ACCEPTED + BEAT) == passed
+    assert pass_on(lambda: wish, "binary", BEAT + QUERIED + ACCEPTED + BEAT) == passed
 
 
 @pytest.mark.parametrize("protocol", ["binary", "fix", "http"])
@@ -73,7 +73,7 @@ def test_what_answers_nothing_is_left_alone(protocol):
         "fix": fix(b"A", 1) + fix(b"0", 2),
         "http": b"HTTP/1.1 101 Switching Protocols\r\n\r\n",
     }
-    assert pass_on(Wish("GUEST", "lost"), protocol, data[protocol]) is None
+    assert pass_on(lambda: Wish("GUEST", "lost"), protocol, data[protocol]) is None
 
 
 @pytest.mark.parametrize(
@@ -82,7 +82,7 @@ def test_what_answers_nothing_is_left_alone(protocol):
 )
 def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
     """Whole messages, but for the one with a wrong checksum."""
-    passed = pass_on(Wish("GUEST", fault), "fix", fix(b"0", 6) + REPORT)
+    passed = pass_on(lambda: Wish("GUEST", fault), "fix", fix(b"0", 6) + REPORT)
     assert passed is not None
     framer = Framer(1 << 16)
     heard = [dict(parse(message)) for message in framer.receive(passed.now)]
@@ -94,7 +94,7 @@ def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
 
 def test_a_pending_report_is_not_a_response():
     pending = fix(b"8", 6, (b"150", b"A"))
-    assert pass_on(Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
+    assert pass_on(lambda: Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
 
 
 def test_the_next_new_order_is_refused_and_nothing_else():
@@ -174,12 +174,21 @@ def test_a_cancel_cannot_be_refused_before_rule_version_9():
         (Wish("GUEST", "gap"), "gap is available only for FIX"),
         (Wish("GUEST", "late", -1), "ms must be from 1 to 600,000"),
         (Wish("GUEST", "late", MS_MAX + 1), "ms must be from 1 to 600,000"),
-        (Wish("GUEST", "lost", 5), "ms applies only to the faults late and stall"),
+        (Wish("GUEST", "lost", 5), "ms applies only to the faults late, stall and rate-limit"),
         (Wish("GUEST", "refuse"), "reason must be one of NOT_OFFERED"),
         (Wish("GUEST", "late", reason="HALTED"), "reason applies only to the fault refuse"),
         (Wish("GUEST", "late", reason="TIRED"), "reason applies only to the fault refuse"),
         (Wish("GUEST", "refuse", reason="TIRED"), "not 'TIRED'"),
-        (Wish("GUEST", "late", of="cancel"), "of applies only to the fault refuse"),
+        (Wish("GUEST", "late", of="cancel"), "late with of=cancel is available only for REST"),
+        (Wish("GUEST", "refuse", reason="HALTED", of="read"), "is available only for REST"),
+        (Wish("GUEST", "none", of="order"), "of does not apply to the fault none"),
+        (Wish("GUEST", "rate-limit"), "rate-limit is available only for REST"),
+        (Wish("GUEST", "lost", rate=1.01), "rate must be above 0 and at most 1"),
+        (Wish("GUEST", "lost", rate=-0.1), "rate must be above 0 and at most 1"),
+        (Wish("GUEST", "lost", rate=float("nan")), "rate must be above 0 and at most 1"),
+        (Wish("GUEST", "lost", seed=7), "seed applies only together with rate"),
+        (Wish("GUEST", "lost", rate=1, seed=-1), "seed must be from 0"),
+        (Wish("GUEST", "none", rate=0.5), "rate does not apply to none"),
         (Wish("GUEST", "refuse", reason="HALTED", of="fill"), "of must be one of order, cancel"),
         (Wish("GUEST", "refuse", reason="HALTED", order=Target(1, 1, 1)), "order applies only"),
     ],

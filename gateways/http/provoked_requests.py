@@ -1,0 +1,106 @@
+"""Injects faults into HTTP requests before they are carried out, in the REST API and the dialects.
+
+The server wraps its routes and dialects with these functions, only in test venues. A fault applies
+to a request as the client sent it, after its login, however many routes a dialect calls for it. It
+raises a Refusal, which each API then sends in its own error format.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+
+from oms.faults.wishes import Wishes
+from oms.gateways.api.calls import Answer, Call, Route, Shared
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.provoked import (
+    INJECTED,
+    hide_outcome,
+    request_kind,
+    takes_unknown,
+    with_faults,
+    with_refusals,
+)
+from oms.gateways.api.routes import ROUTES
+from oms.gateways.dialects.endpoint import ANYBODY
+from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
+from oms.gateways.http.provoked import keyless_session
+
+_LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
+
+
+class RequestFaults:
+    """The faults of one gateway's requests. Without `wishes`, everything is left as it is."""
+
+    def __init__(self, wishes: Wishes | None, shared: Shared) -> None:
+        self._wishes = wishes
+        self._shared = shared
+
+    def in_route(self, route: Route) -> Route:
+        """The same route of the REST API, with faults."""
+        wishes = self._wishes
+        if wishes is None:
+            return route
+        kind, disturbed = request_kind(route.method, route.path), with_faults(route, wishes)
+
+        async def handle(call: Call) -> Answer:
+            if wishes.is_active and not isinstance(call.who, Refusal):
+                self._admit(wishes, call.asker.session_id, kind)
+            return await disturbed.handle(call)
+
+        return msgspec.structs.replace(route, handle=handle)
+
+    def in_dialect(self, dialect: Dialect) -> Dialect:
+        """The same dialect, with faults in each of its operations."""
+        wishes = self._wishes
+        if wishes is None:
+            return dialect
+        routes = {
+            is_replace: {
+                f"{route.method} {route.path}": with_refusals(route, wishes, is_replace=is_replace)
+                for route in ROUTES
+            }
+            for is_replace in (False, True)
+        }
+
+        def disturb(operations: Mapping[str, Operation]) -> dict[str, Operation]:
+            kinds = {name: request_kind(*name.split()) for name in operations}
+            return {
+                name: self._in_operation(wishes, operations[name], kind, routes[kind == "replace"])
+                for name, kind in kinds.items()
+            }
+
+        return dialect._replace(public=disturb(dialect.public), private=disturb(dialect.private))
+
+    def _in_operation(
+        self, wishes: Wishes, operation: Operation, kind: str, refusing_routes: Mapping[str, Route]
+    ) -> Operation:
+        async def carry_out(request: DialectRequest) -> object:
+            if callable(operation.answer):
+                return await operation.answer(request)
+            return operation.answer
+
+        async def answer(request: DialectRequest) -> object:
+            refusing = request._replace(routes=refusing_routes)
+            if not wishes.is_active:  # The routes also look for faults that were filed meanwhile.
+                return await carry_out(refusing)
+            call = request.call
+            session_id = call.asker.session_id
+            if call.who is ANYBODY:
+                session_id = keyless_session(call.venue.names, call.peer)
+            self._admit(wishes, session_id, kind)
+            if takes_unknown(wishes, session_id, kind):
+                await hide_outcome(call, carry_out(request))
+            return await carry_out(refusing)
+
+        return operation._replace(answer=answer)
+
+    def _admit(self, wishes: Wishes, session_id: int, kind: str) -> None:
+        """Apply a rate limit, or the rejection of a read. Raises: Refusal."""
+        wait_s = wishes.rate_limit_s(session_id, kind, self._shared.clock.monotonic_ns())
+        if wait_s:
+            raise Refusal("TOO_MANY_REQUESTS", _LIMITED.format(wait_s), retry_after_s=wait_s)
+        if kind == "read":
+            wish = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("refuse", kind))
+            if wish is not None:
+                raise Refusal(wish.reason, INJECTED)
