@@ -44,13 +44,13 @@ class FaultRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_o
     count: bool = False
 
 
-class InjectedFault(msgspec.Struct, frozen=True, kw_only=True):
+class InjectedFault(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A fault that has occurred, or that waits for the user's next response or order."""
 
     user: str
     gateway: str
     effect: str
-    count: int = 0
+    count: int | None = None
 
 
 class ProcessRequest(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):

@@ -25,6 +25,7 @@ from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 
 ELECTION_S: Final = 10.0  # how long a control waits for a leader while a majority is running
+_ONLY_COUNTED: Final = "no fault was injected"
 
 
 @dataclass(eq=False)
@@ -107,14 +108,13 @@ def _provoke(venue: LocalVenue, request: Request) -> Reply:
     try:
         if asked.count:
             provoke.check_count_request(venue.folder, wish, asked.gateway or "")
-            gateway, effect = "", "no fault was injected"
-        else:
-            gateway, effect = provoke.inject(venue.folder, wish, asked.gateway or "", carrier)
+            count = provoke.times_happened(venue.folder, wish)
+            return _reply(InjectedFault(user=user, gateway="", effect=_ONLY_COUNTED, count=count))
+        gateway, effect = provoke.inject(venue.folder, wish, asked.gateway or "", carrier)
     except provoke.NotInjected as error:
         code = "WRONG_STATE" if error.is_temporary else "MALFORMED"
         raise _Refused(code, error.why, error.field) from None
-    count = provoke.times_happened(venue.folder, wish)
-    return _reply(InjectedFault(user=user, gateway=gateway, effect=effect, count=count))
+    return _reply(InjectedFault(user=user, gateway=gateway, effect=effect))
 
 
 def _kill(venue: LocalVenue, request: Request) -> Reply:

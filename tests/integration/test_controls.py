@@ -264,6 +264,17 @@ def test_faults_reach_clients_of_rest_and_ouch(root, guest, venue_client):
     assert rejection.value.reason == RejectCode.HALTED
 
 
+def test_a_fault_at_a_rate_is_counted_and_ended_by_rest(root, guest):
+    limit = {"user": GUEST, "fault": "rate-limit"}
+    options = {"of": "order", "ms": 600_000, "rate": 1, "seed": 3}
+    assert "probability 1 (seed 3)" in root.post("/v1/test/provoke", limit | options).body["effect"]
+    assert [guest.post("/v1/orders", ORDER).status for _ in range(2)] == [429, 429]
+    assert root.post("/v1/test/provoke", limit | {"count": True}).body["count"] == 2
+    assert root.post("/v1/test/reset").status == 200
+    assert root.post("/v1/test/provoke", limit | {"count": True}).body["count"] == 0
+    assert guest.post("/v1/orders", ORDER).status == 201
+
+
 def test_the_fixture_cancels_a_fault_that_was_injected_by_rest(root, guest, request):
     assert root.post("/v1/test/provoke", REFUSE).status == 200
     tear_down(request.node)
@@ -308,7 +319,11 @@ def test_an_invalid_request_names_its_field_and_changes_nothing(venue, root, gue
         ("provoke", REFUSE | {"reason": "BORED"}, "reason"),
         ("provoke", late | {"gateway": "h9"}, "gateway"),
         ("provoke", late | {"fault": "half", "gateway": "r1"}, "fault"),
-        ("provoke", late | {"of": "cancel"}, "of"),
+        ("provoke", late | {"of": "balance"}, "of"),
+        ("provoke", late | {"rate": 1.5}, "rate"),
+        ("provoke", late | {"seed": 7}, "seed"),
+        ("provoke", late | {"count": True}, "count"),
+        ("provoke", {"user": "NOBODY", "fault": "late", "count": True}, "user"),
         ("provoke", {"user": "EVA", "fault": "late"}, "gateway"),
         ("provoke", late | {"at": "h1"}, "at"),
         ("kill", {}, "process"),

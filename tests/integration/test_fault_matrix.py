@@ -4,17 +4,21 @@ The second half tests what only FIX has: pending reports, the Logout, and number
 """
 
 import contextlib
+import itertools
 import json
 import time
 
 import pytest
+from msgspec.structs import replace
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from oms.errors import QuorateError
-from oms.faults.kinds import FAULTS, Target
+from oms.faults.kinds import FAULTS, Target, Wish
+from oms.faults.ledger import is_hit
 from oms.local import provoke
 from oms.wire.fix import parse
+from tests.support.controlled import until
 from tests.support.fault_clients import Alpaca, Binance, Fix, Grpc, GrpcStream, Ouch, Person, Rest
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -22,7 +26,8 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 DELAY_MS = 60
 GENERAL = {"late", "lost", "half", "cut", "stall", "refuse"}
 OF_FIX = GENERAL | {"gap", "twice", "again", "garbled", "pending", "logout"}
-OF_REST = GENERAL | {"unknown"}
+OF_REST = GENERAL | {"unknown", "rate-limit", "drop-event", "depth-gap"}
+OF_TRADE = GENERAL - {"half"} | {"unknown"}
 OF_UNARY = {"late", "lost", "refuse", "unknown"}
 # For each way to log in: how to connect, the attribute with the fault's target, and the faults.
 LOGINS = {
@@ -41,7 +46,7 @@ LOGINS = {
     "binance-key": (Binance, "user", OF_REST),
     "grpc-token": (lambda p: Grpc(p, p.bearer), "user", OF_UNARY),
     "grpc-signature": (lambda p: Grpc(p, p.signature), "user", OF_UNARY),
-    "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", OF_REST - {"half"}),
+    "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", OF_TRADE),
 }  # fmt: skip
 
 
@@ -110,6 +115,18 @@ def shows_reports(*expected):
     return shows
 
 
+def shows_rate_limit(client, inject):
+    inject(ms=600_000)
+    assert client.enter().startswith("rejected")
+    assert (client.status, client.headers["retry-after"]) == (429, "600")
+
+
+def shows_on_streams(client, inject):
+    """It spares requests. test_bot_faults.py shows its effect on each stream."""
+    inject()
+    assert client.enter() == "ok"
+
+
 def shows_logout(client, inject):
     inject()
     assert client.next()[b"35"] == b"5"
@@ -123,8 +140,16 @@ SHOWS = {
     "twice": shows_reports((0, "3", "", "0"), (0, "3", "", "0"), (1, "4", "", "0")),
     "again": shows_reports((0, "3", "", "0"), (0, "3", "Y", "0"), (1, "4", "", "0")),
     "pending": shows_reports((0, "3", "", "A"), (0, "4", "", "0"), (1, "5", "", "0")),
-    "logout": shows_logout,
+    "logout": shows_logout, "rate-limit": shows_rate_limit,
+    "drop-event": shows_on_streams, "depth-gap": shows_on_streams,
 }  # fmt: skip
+
+# The result of the order that meets a fault, unless it is "ok".
+RESULTS = dict.fromkeys(("lost", "half", "cut"), "closed") | {
+    "refuse": "rejected",
+    "rate-limit": "rejected",
+    "unknown": "unknown",
+}
 
 
 @pytest.mark.parametrize("login", LOGINS)
@@ -144,7 +169,41 @@ def test_a_fault_happens_or_is_rejected(venue, person, login):
             else:
                 with pytest.raises(QuorateError, match=r"available only for|is not connected"):
                     inject()
-        assert venue.waiting_faults() == []
+        is_waiting = fault in possible and shows is shows_on_streams
+        assert len(venue.waiting_faults()) == is_waiting
+        has_happened = venue.fault_count(getattr(person, target), fault) > 0
+        assert has_happened == (fault in possible and not is_waiting)
+        provoke.cancel_all(venue.folder)
+
+
+@pytest.mark.parametrize("login", ["ouch-user", "fix-user", "binance-key", "grpc-stream"])
+def test_any_fault_can_have_a_rate(venue, person, login):
+    """The seed is one whose first chance misses and whose second hits."""
+    log_in, _, possible = LOGINS[login]
+    for fault in sorted(possible - {"drop-event", "depth-gap"}):
+        print(f"the fault is {fault}")
+        more = {"late": {"ms": 1}, "stall": {"ms": 1}, "refuse": {"reason": "HALTED"}}.get(
+            fault, {}
+        )
+        wish = Wish("", fault, of=FAULTS[fault].default_aim, rate=0.5)
+        seed = next(
+            seed
+            for seed in itertools.count()
+            if [is_hit(replace(wish, seed=seed), chance) for chance in (1, 2)] == [False, True]
+        )
+        with contextlib.closing(log_in(person)) as client:
+            venue.provoke(person.user, fault, at=client.gateway, rate=0.5, seed=seed, **more)
+            assert client.enter() == "ok"
+            assert venue.fault_count(person.user, fault) == 0
+            if fault in {"gap", "garbled"}:  # The next order reveals that this one has no response.
+                client.request(b"D", (b"38", b"10"), (b"44", b"90"))
+                until(lambda fault=fault: venue.fault_count(person.user, fault))
+            else:
+                assert client.enter().partition(":")[0] == RESULTS.get(fault, "ok")
+            assert venue.fault_count(person.user, fault) == 1
+            if fault == "logout":
+                assert client.next()[b"35"] == b"5"
+        assert provoke.cancel_all(venue.folder) == []
 
 
 @pytest.mark.parametrize(

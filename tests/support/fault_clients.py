@@ -167,16 +167,20 @@ class Rest:
         try:
             self._connection.request(method, path, text, self._authenticate(method, path, text))
             response = self._connection.getresponse()
+            self.headers = response.headers
             return response.status, json.loads(response.read() or b"{}")
         except (OSError, http.client.HTTPException):
+            self._connection.close()  # The next request opens a new connection.
             return 0, {}
 
     def _result(self, status, body, id_field="order_id"):
+        self.status, self.body = status, body
         if status in {0, 504}:
             return "unknown" if status else "closed"
         if status >= 400:
             return f"rejected: {body}"
-        self._order_id = body.get(id_field, self._order_id)
+        if id_field and isinstance(body, dict):
+            self._order_id = body.get(id_field, self._order_id)
         return "ok"
 
     def enter(self):
@@ -187,6 +191,14 @@ class Rest:
 
     def cancel(self):
         return self._result(*self.ask("DELETE", f"/v1/orders/{self._order_id}"))
+
+    def read(self):
+        return self._result(*self.ask("GET", "/v1/instruments"), "")
+
+    def enter_list(self):
+        legs = [ORDER | {"side": "SELL", "price": "110"}]
+        entry = ORDER | {"client_order_id": next(NAMES)}
+        return self._result(*self.ask("POST", "/v1/links", entry=entry, legs=legs), "")
 
     def close(self):
         self._connection.close()
@@ -214,6 +226,16 @@ class Alpaca(Rest):
     def cancel(self):
         return self._result(*self.ask("DELETE", f"/alpaca/v2/orders/{self._order_id}"), "id")
 
+    def read(self):
+        return self._result(*self.ask("GET", "/alpaca/v2/account"), "")
+
+    def enter_list(self):
+        order = {"symbol": "ALDER", "side": "buy", "type": "limit", "time_in_force": "day"}
+        order |= {"order_class": "oto", "take_profit": {"limit_price": "110"}}
+        return self._result(
+            *self.ask("POST", "/alpaca/v2/orders", qty="10", limit_price="90", **order), ""
+        )
+
 
 class Binance(Rest):
     replace = None  # The dialect has no such request.
@@ -221,10 +243,10 @@ class Binance(Rest):
     def __init__(self, person):
         super().__init__(person, lambda *_: {"x-mbx-apikey": person.api_key.key_id})
 
-    def _signed(self, method, **fields):
+    def _signed(self, method, path="order", **fields):
         query = urlencode({"symbol": "ALDER", "timestamp": time.time_ns() // 1_000_000} | fields)
         signature = hmac.new(self._person.api_key.secret.encode(), query.encode(), "sha256")
-        path = f"/binance/api/v3/order?{query}&signature={signature.hexdigest()}"
+        path = f"/binance/api/v3/{path}?{query}&signature={signature.hexdigest()}"
         return self._result(*self.ask(method, path), "orderId")
 
     def enter(self):
@@ -234,6 +256,16 @@ class Binance(Rest):
 
     def cancel(self):
         return self._signed("DELETE", orderId=self._order_id)
+
+    def read(self):
+        return self._signed("GET", "openOrders")
+
+    def enter_list(self):
+        return self._signed(
+            "POST", "orderList/oto", workingType="LIMIT", workingSide="BUY", workingPrice=90,
+            workingQuantity=10, workingTimeInForce="GTC", pendingType="LIMIT", pendingSide="SELL",
+            pendingPrice=110, pendingQuantity=10, pendingTimeInForce="GTC",
+        )  # fmt: skip
 
 
 class Grpc:

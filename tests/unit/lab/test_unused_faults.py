@@ -22,6 +22,14 @@ def test_meets_its_fault(market):
 def test_withdraws_its_fault(market):
     market.provoke("GUEST", "lost")
     market.provoke("GUEST", "none")
+
+def test_meets_its_rate(market):
+    market.provoke("GUEST", "late", rate=1)
+    market.client("GUEST").enter("ALDER", "BUY", 10, "90.00").outcome(timeout=20)
+
+def test_never_meets_its_rate(market):
+    market.provoke("GUEST", "lost", rate=0.5, seed=7)
+    market.provoke("GUEST", "none")
 """
 
 
@@ -37,9 +45,13 @@ def test_the_summary_lists_only_the_faults_that_never_happened(tmp_path, options
         env=os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": str(ROOT)},
     )  # fmt: skip
     assert done.returncode == 0, done.stdout + done.stderr
-    _, listed, result = done.stdout.partition(TITLE)[2].splitlines()
+    _, listed, listed_rate, result = done.stdout.partition(TITLE)[2].splitlines()
     assert listed == (
         "test_mine.py::test_forgets_its_order: "
         "GUEST: the next cancel will be rejected with reason HALTED"
     )
-    assert result.startswith("3 passed in")
+    assert listed_rate == (
+        "test_mine.py::test_never_meets_its_rate: "
+        "GUEST: with probability 0.5 (seed 7), the connection will close before each response"
+    )
+    assert result.startswith("5 passed in")
