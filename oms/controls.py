@@ -22,6 +22,7 @@ Control = Literal[
     "processes", "reset", "provoke", "kill", "restart", "demo-audit", "demo-kill", "demo-last-kill",
     "counterparty-fill", "counterparty-cancel", "counterparty-bust", "counterparty-reject",
     "counterparty-quote", "counterparty-withdraw",
+    "path-start", "path-list", "path-get", "path-cancel",
 ]  # fmt: skip
 FaultName = Literal[
     "late", "lost", "half", "cut", "stall", "refuse", "unknown", "gap", "twice", "again", "garbled",
@@ -86,7 +87,8 @@ class Request(msgspec.Struct, frozen=True, kw_only=True):
     begin_within_ms: int = 0  # how long the request may wait for earlier controls
     process: str = ""
     fault: FaultRequest | None = None
-    body: msgspec.Raw = NULL  # The JSON body of a request to the counterparty.
+    body: msgspec.Raw = NULL  # The JSON body of a request for the counterparty or a price path.
+    path_id: int = 0
 
 
 class Reply(msgspec.Struct, frozen=True, kw_only=True):
@@ -99,4 +101,4 @@ class Reply(msgspec.Struct, frozen=True, kw_only=True):
     code: str = ""
     detail: str = ""
     field: str = ""  # the field of the request's body that the error is about
-    reason: str = ""  # The cause for which the counterparty has rejected the request.
+    reason: str = ""  # The cause for which the counterparty or a price path was rejected.

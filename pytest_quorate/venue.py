@@ -128,8 +128,8 @@ def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
     """A running three-node test venue, shared by all tests of the run.
 
     It has two OUCH gateways and one gateway for each other protocol. A user who has a role can
-    administer it by REST. After each test, killed processes are restarted and pending faults are
-    canceled. Call `venue.reset()` to also reset orders and balances.
+    administer it by REST. After each test, killed processes are restarted and pending faults and
+    price paths are canceled. Call `venue.reset()` to also reset orders, balances and prices.
 
     Yields:
         The `oms.local.LocalVenue`, which is removed after the last test.
@@ -152,13 +152,15 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     running = item.config.stash.get(_RUNNING, None)
     if running is None:
         return
-    from oms.local import provoke
+    from oms.local import path_state, provoke
     from pytest_quorate import unused_faults
 
     are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
     unused_faults.note(item, provoke.cancel_all(running.folder))
     if not all(are_alive):
         running.start()
+    if path_state.running_symbols(running.folder.path):
+        running.paths.cancel_all()
 
 
 @pytest.fixture(scope="session")

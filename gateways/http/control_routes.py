@@ -5,6 +5,7 @@ other venue, the server answers these paths with 404 before it looks at the call
 """
 
 import asyncio
+import re
 from typing import Final, TypeVar
 
 import msgspec
@@ -25,6 +26,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
 from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.counterparty_routes import CounterpartyRoutes
+from oms.gateways.http.path_routes import PathRoutes
 
 BEGIN_WITHIN_MS: Final = 30_000  # how long a control waits for earlier controls
 REPLY_WITHIN_S: Final = 120.0
@@ -63,6 +65,7 @@ class ControlRoutes:
                 statuses=(200, 202), problems=of_process,
             ),
             *CounterpartyRoutes(self._ask, (*_PROBLEMS, "WRONG_STATE")).routes,
+            *PathRoutes(self._ask, of_process).routes,
         )  # fmt: skip
 
     async def _processes(self, call: Call) -> Answer:
@@ -75,9 +78,9 @@ class ControlRoutes:
     async def _reset(self, call: Call) -> Answer:
         """Reset a test venue.
 
-        Starts stopped processes, cancels pending faults and open orders, and restores the
-        configured cash, shares, limits, permissions and phases. Users and accounts that were added
-        later remain, without cash and shares. Tokens stay valid. Only for administrators.
+        Starts stopped processes, cancels pending faults, price paths and open orders, and restores
+        the configured cash, shares, limits, permissions and phases. Users and accounts that were
+        added later remain, without cash and shares. Tokens stay valid. Only for administrators.
         """
         return await self._ask(call, "reset", Processes)
 
@@ -119,6 +122,7 @@ class ControlRoutes:
             process=call.body.process if isinstance(call.body, ProcessRequest) else "",
             fault=call.body if isinstance(call.body, FaultRequest) else None,
             body=msgspec.Raw(msgspec.json.encode(call.body)),
+            path_id=_path_id(call),
         )
         reply = await self._client.ask(request, REPLY_WITHIN_S)
         if reply.code:
@@ -128,6 +132,14 @@ class ControlRoutes:
         await _catch_up(call, reply)
         result = msgspec.json.decode(reply.result, type=kind)
         return Answer(result, 202 if reply.is_deferred else 200)
+
+
+def _path_id(call: Call) -> int:
+    """Return the ID of the price path in the URL, or 0 for a route that has none."""
+    text = call.path.get("path_id", "0")
+    if not re.fullmatch(r"[0-9]{1,18}", text):
+        raise Refusal("NOT_FOUND", "the ID of a price path is a number")
+    return int(text)
 
 
 async def _catch_up(call: Call, reply: Reply) -> None:

@@ -43,7 +43,7 @@ async def serve(data: Path, log: Log) -> None:
 
 
 def _record(log: Log, request: Request, reply: Reply) -> None:
-    if request.control != "processes":
+    if request.control not in {"processes", "path-list", "path-get"}:
         outcome = f"{reply.code}: {reply.detail}" if reply.code else bytes(reply.result).decode()
         log.info("controlled", control=request.control, user=request.user, outcome=outcome)
 

@@ -6,10 +6,10 @@ The work is done in `oms.local`; this file prints.
 import contextlib
 import os
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
 
@@ -28,6 +28,9 @@ from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.processes import HISTORY, ROBOTS
 from oms.local.venue import LocalVenue
+
+if TYPE_CHECKING:
+    from oms.price_paths.steps import Step
 
 LOGINS_FILE: Final = "first-logins.txt"
 SAMPLE_SEED: Final = 0  # of a venue without a configuration
@@ -100,6 +103,15 @@ def up(
         ),
     ] = 0,
     *,
+    past_paths: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--past-path",
+            metavar="SYMBOL:PATH",
+            help='With --past: end the history of an instrument with a price path, such as "OAK:'
+            ' down 15% in 2h". Repeat the option for other instruments.',
+        ),
+    ] = None,
     sample: Annotated[
         Sample | None,
         typer.Option(
@@ -146,6 +158,8 @@ def up(
     node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
     if sample is not None and (config is not None or backup is not None):
         raise typer.BadParameter("it cannot be used with --config or --from", param_hint="--sample")
+    if past_paths and not past:
+        raise typer.BadParameter("it requires --past", param_hint="--past-path")
     if backup is not None:
         from oms.cli.restore import restore_here
 
@@ -166,7 +180,7 @@ def up(
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
-        administers=administers, sample=sample,
+        administers=administers, sample=sample, past_paths=past_paths or (),
     )  # fmt: skip
     if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
         print("--robots is not needed, because this venue runs its own simulated traders")
@@ -179,6 +193,7 @@ def up(
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
     past_hours: int, keeps_history: bool, administers: bool, sample: Sample | None,
+    past_paths: Sequence[str],
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
@@ -215,7 +230,8 @@ def _up(
         if past_hours:
             from oms.lab.made_up_past import format_with_past
 
-            venue = LocalVenue(format_with_past(data, config, past_hours, **wanted))
+            paths = _read_past_paths(past_paths)
+            venue = LocalVenue(format_with_past(data, config, past_hours, paths, **wanted))
         else:
             venue = LocalVenue.format(data, config, **wanted)
         print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
@@ -233,6 +249,20 @@ def _up(
         if past_hours and keeps_history:
             _wait_for_tables(data)
         _show(venue)
+
+
+def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
+    from oms.price_paths.interface import read_from_disk
+    from oms.price_paths.steps import parse_path
+
+    paths = {}
+    for option in options:
+        symbol, colon, text = (part.strip() for part in option.partition(":"))
+        if not colon or symbol in paths:
+            problem = f"{symbol} has two paths" if colon else f"{option!r} is not SYMBOL:PATH"
+            raise typer.BadParameter(problem, param_hint="--past-path")
+        paths[symbol] = parse_path(text, read_from_disk)
+    return paths
 
 
 def _sample_config(sample: Sample | None) -> VenueConfig:

@@ -2,13 +2,13 @@
 
 Called by `oms up --past`. The trades are orders in the log like any other: of the login PAST, whose
 account trades with itself, at prices that move as those of the robots do. No other account is
-touched, no order is left, and days change at midnight. A refused order ends it before anything is
-written.
+touched, no order is left, and days change at midnight. The history of an instrument can end with a
+price path. A refused order ends it before anything is written.
 """
 
 import random
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final, Unpack
 
@@ -22,7 +22,9 @@ from oms.config import AccountConfig, SettingsError, VenueConfig
 from oms.errors import InvalidArgument
 from oms.lab.administrator import MarketHost
 from oms.lab.past import FOREVER_NS
+from oms.lab.past_paths import PastPaths
 from oms.lab.venue import GATEWAY_ID, Venue
+from oms.local import path_state
 from oms.local.folder import DataFolder, Options
 from oms.local.new_venue import format_folder
 from oms.messages import admin_commands as ac
@@ -31,7 +33,10 @@ from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Phase, Side, Tim
 from oms.messages.reasons import RejectReason
 from oms.messages.views import InstrumentView
 from oms.node.genesis import split_entries
+from oms.price_paths.messages import SavedState
+from oms.price_paths.steps import Step
 from oms.robots.market import Market
+from oms.robots.path_orders import TRADE_QTY
 from oms.robots.traders import TAKER_LOTS
 
 PAST: Final = "PAST"  # login, account and participant
@@ -43,7 +48,11 @@ _READ: Final = "docs/bots.md, Generate price history"
 
 
 def format_with_past(
-    path: Path, config: VenueConfig, hours: int, **wanted: Unpack[Options]
+    path: Path,
+    config: VenueConfig,
+    hours: int,
+    price_paths: Mapping[str, Sequence[Step]] | None = None,
+    **wanted: Unpack[Options],
 ) -> DataFolder:
     """As `format_folder`, for a venue that began so many hours ago. Raises: SettingsError."""
     count = len(config.instruments)
@@ -55,8 +64,12 @@ def format_with_past(
         )
     until_ns = time.time_ns()
     since_ns = wanted["now_ns"] = until_ns - hours * 3_600 * _NS
-    wanted["past"] = lambda genesis: trade(genesis, config, range(since_ns, until_ns, STEP_S * _NS))
-    return format_folder(path, with_trader(config), **wanted)
+    moments_ns = range(since_ns, until_ns, STEP_S * _NS)
+    wanted["past"] = lambda genesis: trade(genesis, config, moments_ns, price_paths)
+    folder = format_folder(path, with_trader(config), **wanted)
+    if price_paths:
+        path_state.save(folder.path, SavedState(moved=list(price_paths)))
+    return folder
 
 
 def with_trader(config: VenueConfig) -> VenueConfig:
@@ -83,8 +96,15 @@ def with_trader(config: VenueConfig) -> VenueConfig:
     )
 
 
-def trade(genesis: bytes, config: VenueConfig, moments_ns: range) -> list[bytes]:
-    """The log of a venue in which each open instrument trades at each of these moments. Raises:
+def trade(
+    genesis: bytes,
+    config: VenueConfig,
+    moments_ns: range,
+    price_paths: Mapping[str, Sequence[Step]] | None = None,
+) -> list[bytes]:
+    """Return the log of a venue in which each open instrument trades at each of these moments.
+
+    While an instrument follows one of the `price_paths`, it has only that path's trades. Raises:
     SettingsError.
     """
     venue = Venue(moments_ns.start)
@@ -100,23 +120,58 @@ def trade(genesis: bytes, config: VenueConfig, moments_ns: range) -> list[bytes]
         config.instruments, draw, reach_bps=config.robots_reach_bps,
         trend_bps=config.robots_trend_bps, rate=config.robots or SAMPLE_RATE,
     )  # fmt: skip
-    traded = [pair for pair in zip(views, market.instruments, strict=True) if _is_traded(pair[0])]
-    operator, trader = MarketHost(venue, config.time_zone).session(), _Trader(venue)
+    traded = {
+        quoted.symbol: (view, quoted)
+        for view, quoted in zip(views, market.instruments, strict=True)
+        if _is_traded(view)
+    }
+    paths = PastPaths(price_paths or {}, moments_ns, venue.engine.directory)
+    days = _TradingDays(venue, config.time_zone)
+
+    def follow_paths(until_ns: int) -> None:
+        for moment_ns, symbol, price in paths.trades_until(until_ns):
+            view, quoted = traded[symbol]
+            days.trader_at(moment_ns).cross([(view, price, TRADE_QTY)])
+            quoted.center_on(price)
+
     for now_ns in moments_ns:
-        venue.wait(now_ns - venue.now_ns)
-        date, midnight_ns = trading_day(now_ns, config.time_zone)
-        if date > venue.directory.trading_date:
-            trader.log_out()
-            _change_day(venue, operator, date, midnight_ns)
-            trader = _Trader(venue)
+        follow_paths(now_ns)
+        trader = days.trader_at(now_ns)
         market.leap(STEP_S)
-        trader.cross([(view, one.fair_price, draw.choice(TAKER_LOTS)) for view, one in traded])
-    trader.log_out()
+        trades = [
+            (view, quoted.fair_price, draw.choice(TAKER_LOTS))
+            for symbol, (view, quoted) in traded.items()
+            if not paths.is_running(symbol, now_ns)
+        ]
+        trader.cross(trades)
+    follow_paths(moments_ns.stop)
+    days.trader.log_out()
     return [entry for _, entry in venue.entries()]
 
 
 def _is_traded(view: InstrumentView) -> bool:
     return view.phase == Phase.CONTINUOUS and view.reference_price > 0
+
+
+class _TradingDays:
+    """Advances the venue's time, and starts a new trading day at each midnight."""
+
+    def __init__(self, venue: Venue, time_zone: str) -> None:
+        self._venue = venue
+        self._time_zone = time_zone
+        self._operator = MarketHost(venue, time_zone).session()
+        self.trader = _Trader(venue)
+
+    def trader_at(self, now_ns: int) -> "_Trader":
+        venue = self._venue
+        if now_ns > venue.now_ns:
+            venue.wait(now_ns - venue.now_ns)
+        date, midnight_ns = trading_day(now_ns, self._time_zone)
+        if date > venue.directory.trading_date:
+            self.trader.log_out()
+            _change_day(venue, self._operator, date, midnight_ns)
+            self.trader = _Trader(venue)
+        return self.trader
 
 
 def _change_day(venue: Venue, operator: AdminSession, date: int, midnight_ns: int) -> None:

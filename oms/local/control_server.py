@@ -20,6 +20,7 @@ from oms.local.controls import Controls
 from oms.system import short_socket_path
 
 PEER_WITHIN_S: Final = 10.0  # for a gateway to send its request, or to close the connection
+REQUEST_BYTES_MAX: Final = 1 << 20  # A request contains the body of an HTTP request.
 _OF_DEMO: Final = "demo-"
 
 Record = Callable[[Request, Reply], None]
@@ -53,7 +54,7 @@ class ControlServer:
     async def listening(self, run: Path) -> AsyncIterator[None]:
         """Listen in `run`, the directory of the pid files, until the end of the block."""
         with self._worker, short_socket_path(run / SOCKET) as name:
-            server = await asyncio.start_unix_server(self._accept, name)
+            server = await asyncio.start_unix_server(self._accept, name, limit=REQUEST_BYTES_MAX)
             try:
                 yield
             finally:

@@ -20,6 +20,7 @@ from oms.errors import QuorateError
 from oms.faults.kinds import Wish
 from oms.local import provoke
 from oms.local.counterparty_controls import BODIES, CounterpartyControls
+from oms.local.path_controls import PATH_CONTROLS, control_path
 from oms.local.venue import POLL_S, LocalVenue
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -54,6 +55,7 @@ class Controls:
             "kill": _kill,
             "restart": _restart,
             **dict.fromkeys(BODIES, CounterpartyControls().carry_out),
+            **dict.fromkeys(PATH_CONTROLS, control_path),
         }
 
     def carry_out(self, request: Request) -> Reply:

@@ -19,6 +19,7 @@ LATELY_NS: Final = 250_000_000
 _OWN_KILLS: Final = "the demo kills and restarts its nodes itself; use POST /v1/demo/kill"
 _WITHHELD: Final = {
     "reset": "the demo cannot be reset, because its simulated traders never pause",
+    "path-start": "the demo's traders follow no path; use `oms up --sample coins` instead",
     "kill": _OWN_KILLS,
     "restart": _OWN_KILLS,
 }

@@ -42,6 +42,10 @@ REQUESTS = [
     ),
     ("POST", "/v1/test/counterparty/quote", QUOTE),
     ("POST", "/v1/test/counterparty/withdraw", {}),
+    ("POST", "/v1/test/paths", {"symbol": "ALDER", "path": "gap down 1%"}),
+    ("GET", "/v1/test/paths", None),
+    ("GET", "/v1/test/paths/1", None),
+    ("DELETE", "/v1/test/paths/1", None),
 ]
 
 
@@ -75,7 +79,7 @@ def assert_order_is_accepted_after_election(guest):
 
 
 def test_the_tables_of_this_file_and_of_the_api_are_complete():
-    routes = {(route.method, route.path) for route in ControlRoutes(None).routes}
+    routes = {(route.method, route.path.format(path_id=1)) for route in ControlRoutes(None).routes}
     assert routes == {(method, path) for method, path, _ in REQUESTS}
     assert set(get_args(FaultName)) == FAULTS.keys()
 
