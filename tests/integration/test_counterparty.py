@@ -1,5 +1,7 @@
 """The counterparty of a running venue: every protocol and interface, a failover, and a reset."""
 
+import contextlib
+import itertools
 import json
 import re
 import shlex
@@ -20,6 +22,7 @@ from oms.local.processes import COUNTERPARTY
 from oms.messages.enums import Entitlement
 from tests.support.controlled import Caller, add_user, until
 from tests.support.counterparty_market import CONFIG
+from tests.support.fault_clients import CLIENTS, Fix, Person
 from tests.support.fix_client import FixClient
 from tests.support.fix_trader import TIME
 from tests.support.page_examples import code_blocks
@@ -154,6 +157,64 @@ def test_the_rest_routes_control_a_rest_order(venue, venue_admin):
     placed = control("quote", {"symbol": "FIG", "side": "SELL", "levels": levels}).body
     assert [one["price"] for one in placed["orders"]] == ["10.01", "10.02"]
     assert control("withdraw", {}).body == {"canceled_count": 2}
+
+
+def filled_and_status(protocol, client):
+    """What the client's own protocol shows about its last order."""
+    if protocol == "binance":
+        order = client.look()
+        return float(order["executedQty"]), order["status"]
+    if protocol == "alpaca":
+        order = client.ask("GET", f"/alpaca/v2/orders/{client.order}")[1]
+        return float(order["filled_qty"]), order["status"].upper()
+    order = client.look()
+    return float(order.cum_qty), order.ord_status
+
+
+@pytest.mark.parametrize("protocol", ["grpc", "trade", "binance", "alpaca"])
+def test_an_order_of_an_api_is_controlled(venue, new_user, venue_counterparty, protocol):
+    person = Person(venue, new_user())
+    with contextlib.closing(CLIENTS[protocol](person)) as client:
+        assert client.enter() == "ok"
+        order = venue_counterparty.next_order(person.user)
+        order.reject_cancel()
+        assert client.cancel().startswith("rejected")
+        if client.replace is not None:
+            order.reject_replace()
+            assert client.replace().startswith("rejected")
+        for act, expected in (
+            (lambda: order.fill(2), (2, "PARTIALLY_FILLED")),
+            (lambda: order.fill(3), (5, "PARTIALLY_FILLED")),
+            (lambda: order.bust(0), (3, "PARTIALLY_FILLED")),
+            (order.cancel, (3, "CANCELED")),
+        ):
+            act()
+            until(lambda expected=expected: filled_and_status(protocol, client) == expected)
+    assert venue.waiting_faults() == []
+
+
+def test_a_drop_copy_shows_what_the_counterparty_does(venue, new_user, venue_counterparty):
+    person = Person(venue, new_user())
+    venue.administrator.add_session(person.user, name="CPTYCOPY", drop_copy=True)
+    with (
+        contextlib.closing(Fix(person, "CPTYCOPY")) as copy,
+        contextlib.closing(Fix(person, person.user)) as client,
+    ):
+        assert client.enter() == "ok"
+        order = venue_counterparty.next_order(person.user)
+        order.reject_cancel()
+        assert client.cancel().startswith("rejected")
+        order.fill(2)
+        order.fill(3)
+        order.bust(0)
+        order.cancel()
+        tags = (150, 37, 17, 32, 14, 151)
+        own = [report(client, *tags) for _ in range(4)]
+        assert [one[0] for one in own] == ["F", "F", "H", "4"]
+        assert report(copy, 150) == ["0"]
+        copies = (report(copy, 35, *tags) for _ in itertools.count())
+        executions = (one[1:] for one in copies if one[0] == "8")
+        assert list(itertools.islice(executions, 4)) == own
 
 
 def test_the_commands_print_what_the_page_shows(venue, venue_client):

@@ -216,11 +216,9 @@ def test_a_refusal_for_one_order_spares_the_others(venue, person, login):
         assert first.enter() == "ok"
         counterparty.next_order(person.user).reject_cancel()
         assert first.replace() == "ok"
-        kept = dict(vars(first))
+        kept = first.order
         assert [first.enter(), first.cancel()] == ["ok", "ok"]
-        vars(first).update(
-            {key: kept[key] for key in kept.keys() & {"name", "_name", "_number", "_order_id"}}
-        )
+        first.order = kept
         assert [first.cancel().partition(":")[0], first.cancel()] == ["rejected", "ok"]
 
 
@@ -289,10 +287,10 @@ def test_a_pending_report_describes_the_order_as_it_is(venue, person, venue_clie
         assert earlier.enter() == "ok"
     venue_client("MAKE1").enter("ALDER", "SELL", 4, "90.00").wait(timeout=30)
     with contextlib.closing(Fix(person, person.user, version=version)) as client:
-        old = client.name = earlier.name
+        old = client.order = earlier.order
         for _ in range(2):
             venue.provoke(person.user, "pending")
-        new = client.name = client.request(b"G", (b"38", b"30"), (b"44", b"89"))
+        new = client.order = client.request(b"G", (b"38", b"30"), (b"44", b"89"))
         last = client.request(b"F", (b"38", b"30"))
         reports = [client.next() for _ in range(4)]
     old, new, last = old.decode(), new.decode(), last.decode()
@@ -384,5 +382,5 @@ def test_a_reset_restarts_the_numbers_of_a_session_that_is_logged_off(venue, ven
         client.send(b"2", (b"7", b"1"), (b"16", b"0"))
         assert [values(client.next(), 35, 11) for _ in range(2)] == [
             ["4", ""],
-            ["8", client.name.decode()],
+            ["8", client.order.decode()],
         ]

@@ -1,6 +1,7 @@
 """OUCH and FIX by TLS: our clients, a foreign engine, a new certificate, and who speaks without."""
 
 import asyncio
+import contextlib
 import json
 import ssl
 import subprocess
@@ -14,6 +15,7 @@ from oms.cli import up
 from oms.client import AsyncClient, Client, ClientError
 from tests.integration.test_fix_engines import STRICT
 from tests.support.certificates import make_certificate
+from tests.support.fault_clients import CLIENTS, Person
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, PRICES
@@ -88,6 +90,26 @@ def test_ouch_by_tls(venue, encrypted):
     make_certificate(gateway.file, serial=2)
     wait_logged(venue, gateway.name, "certificate_renewed")
     assert serial_at(gateway.at) == "serial=02\n"
+
+
+@pytest.mark.before_merge
+@pytest.mark.parametrize(
+    ("protocol", "login"),
+    [("binary", "second-ouch"), ("fix", "fix"), ("http", "rest"), ("grpc", "trade")],
+)
+def test_faults_happen_by_tls(venue, encrypted, new_user, protocol, login):
+    person = Person(venue, new_user())
+    gateway = encrypted(protocol)
+    person.certificate = gateway.file
+    for fault in ("lost", "cut") if protocol == "grpc" else ("lost", "cut", "half"):
+        with contextlib.closing(CLIENTS[login](person)) as client:
+            venue.provoke(person.user, "late", ms=20, at=gateway.name)
+            venue.provoke(person.user, "refuse", reason="HALTED", at=gateway.name)
+            assert client.enter().startswith("rejected")
+            assert client.enter() == "ok"
+            venue.provoke(person.user, fault, at=gateway.name)
+            assert client.enter() == "closed"
+        assert venue.waiting_faults() == []
 
 
 def wait_for_health(venue, name, complaint):

@@ -1,7 +1,8 @@
 """One small client for each protocol and credential, with the same methods, to test faults.
 
 A request returns "ok", "rejected: TEXT", "unknown" or "closed". No client retries or reconnects by
-itself, so the result shows whether a fault has happened.
+itself, so the result shows whether a fault has happened. A replace or cancel is about `order`, the
+client's name for its last accepted order. A client uses TLS if its person has a `certificate`.
 """
 
 import base64
@@ -11,6 +12,7 @@ import itertools
 import json
 import queue
 import socket
+import ssl
 import time
 from urllib.parse import urlencode
 
@@ -44,12 +46,17 @@ class Person:
         admin.add_public_key(self.user, public=public)
         self.api_key = admin.add_api_key(self.user)
         self.account = login.account
+        self.certificate = None
         rest = Rest(self, lambda *_: {})
         self._venue_id = rest.ask("GET", "/v1/cluster")[1]["venue_id"]
         self.token = rest.ask("POST", "/v1/tokens", user=self.user, password=self.password)[1][
             "token"
         ]
         rest.close()
+
+    @property
+    def tls(self):
+        return self.certificate and ssl.create_default_context(cafile=self.certificate)
 
     def bearer(self, *_request):
         return {"authorization": f"Bearer {self.token}"}
@@ -65,12 +72,13 @@ class Person:
 
 
 class Ouch:
-    gateway = "g1"
-
-    def __init__(self, person, name):
-        self._socket = socket.create_connection(person.venue.gateway_addresses[0], WITHIN_S)
+    def __init__(self, person, name, index=0):
+        self.gateway = f"g{index + 1}"
+        self._socket = socket.create_connection(person.venue.gateway_addresses[index], WITHIN_S)
+        if person.tls:
+            self._socket = person.tls.wrap_socket(self._socket, server_hostname="localhost")
         self._frames, self._ready = soupbin.FrameSplitter(soupbin.FRAME_BYTES_MAX), []
-        self._number = 0  # The UserRefNum of the last accepted order.
+        self.order = 0  # The UserRefNum of the last accepted order.
         login = soupbin.LoginRequest(name.encode(), person.password.encode(), b"", 0)
         self._socket.sendall(soupbin.login_request(login))
         assert self._next()[:1] == b"A"
@@ -93,17 +101,23 @@ class Ouch:
             return f"rejected: {response}"
         is_canceled = isinstance(response, m.Canceled)
         assert is_canceled == isinstance(request, m.CancelRequest), response
-        self._number = request.user_ref_num
+        self.order = request.user_ref_num
         return "ok"
+
+    def send_ignored(self, request):
+        """Send a request that has no response, and wait until the venue has handled it."""
+        for message in (request, m.AccountQueryRequest()):
+            self._socket.sendall(soupbin.unsequenced(ouch.encode(message)))
+        assert isinstance(ouch.decode_outbound(self._next(), 1), m.AccountQueryResponse)
 
     def enter(self):
         return self._ask(m.EnterOrder(next(NUMBERS), ord("B"), 10, b"ALDER", 900_000))
 
     def replace(self):
-        return self._ask(m.ReplaceRequest(self._number, next(NUMBERS), 20, 890_000))
+        return self._ask(m.ReplaceRequest(self.order, next(NUMBERS), 20, 890_000))
 
     def cancel(self):
-        return self._ask(m.CancelRequest(self._number))
+        return self._ask(m.CancelRequest(self.order))
 
     def close(self):
         self._socket.close()
@@ -114,17 +128,18 @@ class Fix(FixClient):
 
     def __init__(self, person, sender, *logon, version="FIX.4.4", resets=True):
         super().__init__(person.venue.addresses_of("fix")[0], sender, version=version)
+        self.tls = person.tls
         proof = (b"554", person.password.encode())
         self.proof = (
             [(b"95", b"%d" % len(proof[1])), (b"96", proof[1])] if version == "FIX.4.2" else [proof]
         )
         self.logon = self.log_on(*self.proof, *logon, *([(b"141", b"Y")] if resets else []))
-        self.name = b""
+        self.order = b""
 
     def request(self, msg_type, *fields):
         """Send a request about the last accepted order, and return its new ClOrdID."""
         name = next(NAMES).encode()
-        about = [] if msg_type == b"D" else [(b"41", self.name)]
+        about = [] if msg_type == b"D" else [(b"41", self.order)]
         handling = [] if msg_type == b"F" else [(b"21", b"1"), (b"40", b"2")]
         self.send(
             msg_type, (b"11", name), *about, (b"55", b"ALDER"), (b"54", b"1"),
@@ -140,11 +155,12 @@ class Fix(FixClient):
             return "closed"
         if response[b"35"] != b"8" or response[b"150"] == b"8":
             return f"rejected: {response[b'58'].decode()}"
-        self.name = name
+        self.order = name
         return "ok"
 
-    def enter(self):
-        return self._ask(b"D", (b"38", b"10"), (b"44", b"90"))
+    def enter(self, time_in_force="DAY"):
+        code = {"DAY": b"0", "GTC": b"1"}[time_in_force]
+        return self._ask(b"D", (b"38", b"10"), (b"44", b"90"), (b"59", code))
 
     def replace(self):
         return self._ask(b"G", (b"38", b"20"), (b"44", b"89"))
@@ -157,9 +173,13 @@ class Rest:
     gateway = "h1"
 
     def __init__(self, person, authenticate):
-        self._person, self._authenticate, self._order_id = person, authenticate, ""
+        self._person, self._authenticate, self.order = person, authenticate, ""
         address = person.venue.addresses_of("http")[0]
         self._connection = http.client.HTTPConnection(*address, timeout=WITHIN_S)
+        if person.tls:
+            self._connection = http.client.HTTPSConnection(
+                *address, timeout=WITHIN_S, context=person.tls
+            )
 
     def ask(self, method, path, **body):
         """The status and the body. The status is 0 if the connection was closed."""
@@ -180,17 +200,19 @@ class Rest:
         if status >= 400:
             return f"rejected: {body}"
         if id_field and isinstance(body, dict):
-            self._order_id = body.get(id_field, self._order_id)
+            self.order = body.get(id_field, self.order)
         return "ok"
 
-    def enter(self):
-        return self._result(*self.ask("POST", "/v1/orders", client_order_id=next(NAMES), **ORDER))
+    def enter(self, **terms):
+        order = ORDER | terms | {"client_order_id": next(NAMES)}
+        return self._result(*self.ask("POST", "/v1/orders", **order))
 
     def replace(self):
-        return self._result(*self.ask("PATCH", f"/v1/orders/{self._order_id}", order_qty="20"))
+        change = {"order_qty": "20", "client_order_id": next(NAMES)}
+        return self._result(*self.ask("PATCH", f"/v1/orders/{self.order}", **change))
 
     def cancel(self):
-        return self._result(*self.ask("DELETE", f"/v1/orders/{self._order_id}"))
+        return self._result(*self.ask("DELETE", f"/v1/orders/{self.order}"))
 
     def read(self):
         return self._result(*self.ask("GET", "/v1/instruments"), "")
@@ -219,12 +241,10 @@ class Alpaca(Rest):
         )
 
     def replace(self):
-        return self._result(
-            *self.ask("PATCH", f"/alpaca/v2/orders/{self._order_id}", qty="20"), "id"
-        )
+        return self._result(*self.ask("PATCH", f"/alpaca/v2/orders/{self.order}", qty="20"), "id")
 
     def cancel(self):
-        return self._result(*self.ask("DELETE", f"/alpaca/v2/orders/{self._order_id}"), "id")
+        return self._result(*self.ask("DELETE", f"/alpaca/v2/orders/{self.order}"), "id")
 
     def read(self):
         return self._result(*self.ask("GET", "/alpaca/v2/account"), "")
@@ -244,10 +264,16 @@ class Binance(Rest):
         super().__init__(person, lambda *_: {"x-mbx-apikey": person.api_key.key_id})
 
     def _signed(self, method, path="order", **fields):
+        return self._result(*self._ask_signed(method, path, **fields), "orderId")
+
+    def look(self):
+        return self._ask_signed("GET", orderId=self.order)[1]
+
+    def _ask_signed(self, method, path="order", **fields):
         query = urlencode({"symbol": "ALDER", "timestamp": time.time_ns() // 1_000_000} | fields)
         signature = hmac.new(self._person.api_key.secret.encode(), query.encode(), "sha256")
         path = f"/binance/api/v3/{path}?{query}&signature={signature.hexdigest()}"
-        return self._result(*self.ask(method, path), "orderId")
+        return self.ask(method, path)
 
     def enter(self):
         return self._signed(
@@ -255,7 +281,7 @@ class Binance(Rest):
         )
 
     def cancel(self):
-        return self._signed("DELETE", orderId=self._order_id)
+        return self._signed("DELETE", orderId=self.order)
 
     def read(self):
         return self._signed("GET", "openOrders")
@@ -273,14 +299,19 @@ class Grpc:
 
     def __init__(self, person, authenticate):
         host, port = person.venue.addresses_of("grpc")[0]
-        self._channel = grpc.insecure_channel(f"{host}:{port}", [("grpc.enable_http_proxy", 0)])
-        self._stub, self._authenticate, self._name = QuorateStub(self._channel), authenticate, ""
+        target, options = f"{host}:{port}", [("grpc.enable_http_proxy", 0)]
+        if person.certificate:
+            trusted = grpc.ssl_channel_credentials(person.certificate.read_bytes())
+            self._channel = grpc.secure_channel(target, trusted, options)
+        else:
+            self._channel = grpc.insecure_channel(target, options)
+        self._stub, self._authenticate, self.order = QuorateStub(self._channel), authenticate, ""
 
     def _metadata(self, method, body):
         path = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/{method}"
         return tuple(self._authenticate("POST", path, body).items())
 
-    def _ask(self, method, _field, request):
+    def ask(self, method, _field, request):
         metadata = self._metadata(method, request.SerializeToString())
         try:
             getattr(self._stub, method)(request, timeout=WITHIN_S, metadata=metadata)
@@ -288,16 +319,28 @@ class Grpc:
             return _result_of(error)
         return "ok"
 
-    def enter(self):
-        self._name = next(NAMES)
-        return self._ask("EnterOrder", "enter", pb.OrderEntry(client_order_id=self._name, **ORDER))
+    def enter(self, **terms):
+        self.order = next(NAMES)
+        entry = pb.OrderEntry(client_order_id=self.order, **ORDER, **terms)
+        return self.ask("EnterOrder", "enter", entry)
 
     def replace(self):
-        order, change = pb.OrderWanted(client_order_id=self._name), pb.OrderChange(order_qty="20")
-        return self._ask("ChangeOrder", "change", pb.ChangeOrderRequest(order=order, change=change))
+        change = pb.OrderChange(order_qty="20", client_order_id=next(NAMES))
+        order = pb.OrderWanted(client_order_id=self.order)
+        result = self.ask(
+            "ChangeOrder", "change", pb.ChangeOrderRequest(order=order, change=change)
+        )
+        if result == "ok":
+            self.order = change.client_order_id
+        return result
 
     def cancel(self):
-        return self._ask("CancelOrder", "cancel", pb.OrderWanted(client_order_id=self._name))
+        return self.ask("CancelOrder", "cancel", pb.OrderWanted(client_order_id=self.order))
+
+    def look(self):
+        wanted = pb.OrderWanted(client_order_id=self.order)
+        metadata = self._metadata("GetOrder", wanted.SerializeToString())
+        return self._stub.GetOrder(wanted, timeout=WITHIN_S, metadata=metadata)
 
     def close(self):
         self._channel.close()
@@ -312,7 +355,7 @@ class GrpcStream(Grpc):
         self._call = self._stub.Trade(requests, timeout=WITHIN_S, metadata=metadata)
         assert next(self._call).HasField("logged_in")
 
-    def _ask(self, _method, field, request):
+    def ask(self, _method, field, request):
         self._requests.put(pb.TradeRequest(**{field: request}))
         try:
             message = next(self._call)
@@ -333,3 +376,15 @@ def _result_of(error):
     if error.code() == grpc.StatusCode.UNAVAILABLE and not details:
         return "closed"
     return "unknown" if b"OUTCOME_UNKNOWN" in details else f"rejected: {details}"
+
+
+CLIENTS = {
+    "ouch": lambda person: Ouch(person, person.user),
+    "second-ouch": lambda person: Ouch(person, person.user, 1),
+    "fix": lambda person: Fix(person, person.user),
+    "rest": lambda person: Rest(person, person.bearer),
+    "grpc": lambda person: Grpc(person, person.bearer),
+    "trade": lambda person: GrpcStream(person, person.bearer),
+    "binance": Binance,
+    "alpaca": Alpaca,
+}

@@ -1,6 +1,7 @@
 """A FIX counterparty in a test's own thread: a socket, numbers, and what was heard."""
 
 import socket
+import ssl
 import time
 from collections import deque
 
@@ -19,6 +20,7 @@ class FixClient:
         self, address: tuple[str, int], user: str, password: str = "", version: str = "FIX.4.4"
     ) -> None:
         self.number = 1
+        self.tls: ssl.SSLContext | None = None
         self.heard: list[bytes] = []  # every message, byte for byte
         self._version = version.encode()
         self._address, self._user, self._password = address, user.encode(), password.encode()
@@ -37,6 +39,8 @@ class FixClient:
             self._ready.clear()
             try:
                 self._socket = socket.create_connection(self._address, timeout=10)
+                if self.tls:
+                    self._socket = self.tls.wrap_socket(self._socket, server_hostname="localhost")
                 self.send(b"A", (b"98", b"0"), (b"108", b"30"), *proof, *fields)
                 return self.next()
             except OSError:
