@@ -17,6 +17,7 @@ from oms.cli.main import app
 from oms.config import venue_config
 from oms.counterparty import CounterpartyRejected
 from oms.errors import QuorateError
+from oms.grpc import quorate_pb2 as pb
 from oms.local import LocalVenue
 from oms.local.processes import COUNTERPARTY
 from oms.messages.enums import Entitlement
@@ -168,7 +169,7 @@ def filled_and_status(protocol, client):
         order = client.ask("GET", f"/alpaca/v2/orders/{client.order}")[1]
         return float(order["filled_qty"]), order["status"].upper()
     order = client.look()
-    return float(order.cum_qty), order.ord_status
+    return float(order.cum_qty), pb.OrdStatus.Name(order.ord_status)
 
 
 @pytest.mark.parametrize("protocol", ["grpc", "trade", "binance", "alpaca"])

@@ -208,7 +208,7 @@ def split(venue):
 
 
 def auction(venue):
-    venue.administrator.set_phase("ALDER", "AUCTION")
+    venue.administrator.set_phase("ALDER", "OPENING_AUCTION")
 
 
 def failover(venue):

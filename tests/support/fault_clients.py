@@ -359,6 +359,9 @@ class GrpcStream(Grpc):
         self._requests.put(pb.TradeRequest(**{field: request}))
         try:
             message = next(self._call)
+            # Before a user's first change, the gateway asks for the state of the open orders.
+            while field == "change" and {one.event for one in message.events} == {"ORDER_STATUS"}:
+                message = next(self._call)
         except grpc.RpcError as error:
             return _result_of(error)
         is_rejected = message.HasField("refused") or "REJECTED" in message.events[0].event
