@@ -56,9 +56,11 @@ def test_the_engine_behind_the_log_reaches_one_state_on_three_nodes(tmp_path):
 
 
 def test_dialects_are_measured_beside_the_native_api(tmp_path):
-    figures = run(tmp_path, "bench_dialects.py", "--rounds", "5")
+    figures = run(tmp_path, "bench_dialects.py", "--rounds", "5", "--fills", "2", "20")
     assert set(table(figures, "order_ms")) == {"native", "binance", "alpaca"}
     assert all(table(figures, "candles_ms").values())
+    for api in ("binance", "alpaca"):
+        assert set(table(figures, f"{api}_sweep_ms")) == {"2", "20"}
 
 
 def test_a_venue_at_rest_is_measured_by_process(tmp_path):
