@@ -4,12 +4,14 @@ import asyncio
 import hmac
 import http.client
 import os
+import signal
 import socket
 import subprocess
 import sys
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 
+import psutil
 import pytest
 
 from oms.admin.requests import NodeRequests
@@ -17,7 +19,8 @@ from oms.admin.samples import GUEST
 from oms.admin.session import AdminSession
 from oms.bots import launch
 from oms.cli.run_bot import own_key
-from oms.errors import InvalidConfiguration
+from oms.errors import InvalidArgument, InvalidConfiguration, QuorateError
+from pytest_quorate.bot import BotFailed
 
 pytestmark = pytest.mark.integration
 
@@ -47,7 +50,12 @@ def can_have_networks() -> bool:
     return not subprocess.call([sys.executable, "-c", inside], stderr=subprocess.DEVNULL)
 
 
-@pytest.mark.skipif(not can_have_networks(), reason="this system gives users no network namespaces")
+needs_namespaces = pytest.mark.skipif(
+    not can_have_networks(), reason="this system gives users no network namespaces"
+)
+
+
+@needs_namespaces
 def test_a_bot_finds_the_venue_and_nobody_else(venue, tmp_path) -> None:
     (tmp_path / "ccxt/base").mkdir(parents=True)
     (tmp_path / "ccxt/base/exchange.py").write_text(SDK)
@@ -157,3 +165,55 @@ def test_without_such_a_network_the_bot_is_not_started(monkeypatch, tmp_path) ->
     with pytest.raises(InvalidConfiguration, match="cannot create a network namespace"):
         launch.run(["touch", str(began)], [("127.0.0.1", 9)], ("id", "secret"))
     assert not began.exists()
+
+
+ACCOUNT_READER = """
+import os, socket, sys, time, urllib.request
+headers = {
+    "APCA-API-KEY-ID": os.environ["QUORATE_KEY_ID"],
+    "APCA-API-SECRET-KEY": os.environ["QUORATE_SECRET"],
+}
+url = f"http://{os.environ['QUORATE_VENUE']}/alpaca/v2/account"
+print("status", urllib.request.urlopen(urllib.request.Request(url, headers=headers)).status)
+try:
+    socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+except ConnectionRefusedError:
+    print("status isolated", file=sys.stderr)
+time.sleep(600)
+"""
+
+
+@needs_namespaces
+def test_the_fixture_starts_an_isolated_bot_with_a_key(venue_bot) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        bot = venue_bot(sys.executable, "-c", ACCOUNT_READER, str(other.getsockname()[1]))
+        assert [bot.wait_for("status"), bot.wait_for("status")] == ["status 200", "status isolated"]
+    with pytest.raises(BotFailed, match=r"(?s)did not print 'status' within 0.01 s.*status 200"):
+        bot.wait_for("status", timeout=0.01)
+    with pytest.raises(BotFailed, match="did not exit"):
+        bot.wait(timeout=0.01)
+    assert bot.stop() == -signal.SIGTERM
+    with pytest.raises(BotFailed, match="exited without printing 'status'"):
+        bot.wait_for("status")
+
+
+@needs_namespaces
+def test_killing_a_bot_ends_the_processes_that_it_started(venue_bot, tmp_path) -> None:
+    bot = venue_bot("sh", "-c", "pwd -P; sleep 600 & echo child $!; wait", cwd=tmp_path)
+    child = psutil.Process(int(bot.wait_for("child").split()[1]))
+    bot.kill()
+    assert (bot.wait(), bot.lines[0]) == (-signal.SIGKILL, str(tmp_path.resolve()))
+    with suppress(psutil.NoSuchProcess):
+        while child.status() != psutil.STATUS_ZOMBIE:
+            time.sleep(0.01)
+    assert venue_bot("true", user="guest").key_id == bot.key_id
+
+
+@needs_namespaces
+def test_the_fixture_reports_a_bot_that_cannot_start(venue_bot) -> None:
+    with pytest.raises(InvalidArgument, match="cannot run 'no-such-program'"):
+        venue_bot("no-such-program")
+    with pytest.raises(QuorateError, match="NOBODY"):
+        venue_bot("true", user="NOBODY")
+    with pytest.raises(InvalidConfiguration, match="no HTTP gateway"):
+        launch.start(["true"], [], ("id", "secret"))

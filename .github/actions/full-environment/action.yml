@@ -10,7 +10,7 @@ runs:
     - uses: actions/setup-go@v5
       with:
         go-version-file: tests/fix_peers/quickfixgo/go.mod
-        cache-dependency-path: tests/fix_peers/quickfixgo/go.sum
+        cache-dependency-path: tests/**/go.sum
     - uses: actions/setup-java@v4
       with:
         distribution: temurin

@@ -112,6 +112,7 @@ def test_a_fix_engine_that_does_not_build_fails_only_a_strict_run(clone, is_stri
         clone.add(f"bin/{name}", "")
     clone.add("bin/go", "echo 'main.go:1: syntax error'; exit 1")
     (clone.path / "tests/fix_peers/quickfixgo").mkdir(parents=True)
+    (clone.path / "tests/bot_peers").mkdir()
     done = clone.run("--all", *["--strict"] * is_strict)
     assert "main.go:1: syntax error" in done.stdout
     assert done.returncode == is_strict

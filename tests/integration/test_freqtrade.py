@@ -1,0 +1,56 @@
+"""Freqtrade, unchanged, is stopped out by a scripted crash, and its loss is the venue's."""
+
+import contextlib
+import csv
+import sqlite3
+import subprocess
+from decimal import Decimal
+
+import pytest
+
+from oms.local import LocalVenue
+from oms.local.children import module_command
+from tests.support import bot_peers
+
+pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]
+
+FILES = bot_peers.PEERS / "freqtrade"
+
+
+def oms(*words):
+    return subprocess.check_output([*module_command("oms.cli.main"), *words], text=True)
+
+
+@pytest.fixture(scope="module")
+def python(tmp_path_factory):
+    directory = bot_peers.installation_directory(tmp_path_factory)
+    return bot_peers.python_with("freqtrade", directory, "sdnotify")
+
+
+@pytest.fixture
+def venue(tmp_path):
+    oms("up", "--sample", "coins", "--past", "1", "--data", tmp_path / "venue")
+    with LocalVenue.open(tmp_path / "venue") as running:
+        yield running
+
+
+def test_a_crash_triggers_the_stop_loss_on_the_exchange(python, venue, venue_bot, tmp_path):
+    options = ["--config", FILES / "config.json", "--userdir", tmp_path, "--no-color"]
+    options += ["--strategy", "BuyOnce", "--strategy-path", FILES]
+    bot = venue_bot(python, "-B", "-m", "freqtrade", "trade", *options, user="BOT", cwd=tmp_path)
+    bot.wait_for("stoploss limit order added for BTC/USDT", timeout=300)
+    venue.paths.start("BTCUSDT", "down 15% in 10s").wait()
+    bot.wait_for("exit_fill")
+    bot.stop()
+
+    with contextlib.closing(sqlite3.connect(tmp_path / "tradesv3.sqlite")) as database:
+        query = "SELECT exit_reason, close_profit, close_profit_abs FROM trades"
+        [(reason, ratio, profit)] = database.execute(query)
+    assert reason == "stoploss_on_exchange"
+    assert -0.10 < ratio < -0.05
+    assert [line for line in bot.lines if " - ERROR - " in line or "Traceback" in line] == []
+
+    statement = oms("report", "statement", "--account", "BOT", "--data", venue.folder.path)
+    print("\n".join(bot.lines), statement, profit)
+    rows = list(csv.DictReader(statement.splitlines()))
+    assert not Decimal(profit), rows
