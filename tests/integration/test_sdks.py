@@ -16,14 +16,15 @@ import pytest
 from oms.admin.samples import GUEST
 from oms.client import Client
 from tests.support.leaders import leader_of
+from tests.support.page_examples import DOCS
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/bots.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "bots.md").read_text(encoding="utf-8")
 KEY_CREATED = re.compile(r"applied \(event \d+\): .*API key.*")  # only in a user's first run
 COUNT, UNTIL_DEATH = 30, 5
-# A request without an answer is sent again: the same name is the same order.
+# A request without a response is sent again. A rejection as a duplicate shows that it had arrived.
 PROGRAM = """
 import sys, time
 {0}
@@ -35,7 +36,7 @@ for number in range({1}):
             enter(name, price)
             error = None
         except Exception as found:
-            error = found
+            error = not any(text in str(found) for text in ("Duplicate order", "must be unique"))
             print(type(found).__name__, str(found)[:300], file=sys.stderr)
             time.sleep(0.2)
     print(name, flush=True)
@@ -155,7 +156,8 @@ def test_linked_orders_are_entered_as_the_manual_shows_and_survive_the_leader(
     venue, tmp_path, package
 ) -> None:
     heading, enter_oco, show_oco = LINKED[package]
-    section = PAGE.partition(f"### {heading}\n")[2]
+    pages = [DOCS / "protocols/binance.md", DOCS / "protocols/alpaca.md"]
+    section = "".join(page.read_text("utf-8") for page in pages).partition(f"# {heading}\n")[2]
     example = re.search(r"```python\n(.*?)```\s+```text\n(.*?)```", section, re.DOTALL)
     assert example is not None
     python = python_with(package, tmp_path)

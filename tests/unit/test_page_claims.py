@@ -64,9 +64,9 @@ CLAIMS = {
         "Restore onto three hosts",
     ),
     "docs/backtesting.md": whole_page("unit/lab/test_page.py"),
+    "docs/bot-failures.md": [Claim("integration/test_bot_failures_page.py", "console")],
     "docs/bots.md": [
         *single("integration/test_sdks.py", "console", "Run a bot"),
-        Claim("integration/test_sdks.py", OUTPUT_OF_PYTHON),
         *single(OUTPUTS, "console", "API keys"),
     ],
     "docs/client.md": [

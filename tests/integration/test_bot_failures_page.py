@@ -1,0 +1,14 @@
+"""The files in docs/bot-failures.md form a project whose tests pass, as the page shows."""
+
+import pytest
+
+from tests.support.page_examples import DOCS, check_examples
+
+pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(400)]
+
+
+def test_the_five_recipes_pass_as_printed(tmp_path):
+    page = (DOCS / "bot-failures.md").read_text(encoding="utf-8")
+    recipes, heading, bot = page.partition("## The example bot")
+    check_examples(heading + bot + recipes, tmp_path)
+    assert len(list(tmp_path.glob("test_*.py"))) == 5
