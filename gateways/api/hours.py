@@ -33,7 +33,7 @@ async def clock(call: Call) -> Answer:
     Returns the venue's time, whether any instrument is trading continuously, and the next open
     and close. The last two require a trading schedule in the gateway's data directory.
     """
-    venue, timetable = call.venue, await _timetable(call)
+    venue, timetable = call.venue, await read_timetable(call)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
     hours = [] if timetable is None else timetable.hours(timetable.date_at(now_ns))
@@ -54,7 +54,7 @@ async def calendar(call: Call) -> Answer:
 
     Returns the trading days and their hours. The list is empty without a trading schedule.
     """
-    wanted, timetable = call.expect(CalendarWanted), await _timetable(call)
+    wanted, timetable = call.expect(CalendarWanted), await read_timetable(call)
     if timetable is None:
         return Answer(c.Calendar([], None))
     first = timetable.date_at(call.venue.requests.log_ns())
@@ -70,7 +70,7 @@ async def calendar(call: Call) -> Answer:
     return Answer(c.Calendar(days, timetable.time_zone))
 
 
-async def _timetable(call: Call) -> Timetable | None:
+async def read_timetable(call: Call) -> Timetable | None:
     try:
         return await asyncio.to_thread(call.venue.timetable)
     except SettingsError as error:

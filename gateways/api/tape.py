@@ -34,6 +34,7 @@ SEGMENTS_IN_MEMORY: Final = 3
 _TRADE: Final = int(EventKind.TRADE)
 _CALL_TRADE: Final = int(EventKind.AUCTION_TRADE)
 _BUST: Final = int(EventKind.TRADE_BUST)
+_QUOTE_CHANGES: Final = (int(EventKind.BOOK_TOP), int(EventKind.PHASE_CHANGED))
 _HEAD: Final = pick("kind", "event_seq", "topic_seq", "timestamp_ns")
 _TERMS: Final = pick("side", "price", "qty", "match_id")
 _FIRST_ID: Final = attrgetter("first_id")
@@ -78,6 +79,7 @@ class Tape:
         # Oldest first. A minute in which the trading day changed has a bar for each day.
         self.bars: deque[Bar] = deque()
         self.seq = 0  # the topic's number of the last event that was read
+        self.quoted_ns = 0  # when the best prices or the phase last changed
         self.bars_start = self.trades_start = Start()
         self.has_dropped_bars = self._has_dropped_trades = False
         self._segments: list[_Segment] = []
@@ -166,8 +168,10 @@ class Tape:
             self._start_again()
             self.bars_start = self.trades_start = Start(time_ns, event_seq)
         for offset in range(0, len(data), EVENT_BYTES):
-            kind, event_seq, self.seq, _ = _HEAD.unpack_from(data, offset)
-            if kind in {_TRADE, _CALL_TRADE}:
+            kind, event_seq, self.seq, time_ns = _HEAD.unpack_from(data, offset)
+            if kind in _QUOTE_CHANGES:
+                self.quoted_ns = time_ns
+            elif kind in {_TRADE, _CALL_TRADE}:
                 trade = self._trade_at(data, offset, self._last_id)
                 if trade.qty:
                     self._add_to_bars(trade, event_seq)

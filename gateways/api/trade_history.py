@@ -30,6 +30,19 @@ SHORT_PAGES_MAX: Final = 8_192
 _T = TypeVar("_T")
 
 
+class BarQuery(NamedTuple):
+    """The bars that start in a period, whose bounds must be those of steps.
+
+    `step_ns` is a whole number of minutes that divides a day. No bar extends over two steps, but a
+    step can have several bars, which the caller joins. `is_needed` tells whether the caller, after
+    the bars that it has received, still has a use for a bar of the given time.
+    """
+
+    period: TradeRange
+    step_ns: int = MINUTE_NS
+    is_needed: Callable[[int], bool] = lambda _: True
+
+
 class _StoredPage(NamedTuple):
     """What a page of stored trades depends on."""
 
@@ -135,13 +148,9 @@ class TradeHistory:
 
     # ---- bars
 
-    async def bars(self, symbol: str, wanted: TradeRange, step_ns: int) -> AsyncIterator[Bar]:
-        """The bars that start in the range's period, whose bounds must be those of steps.
-
-        `step_ns` is a whole number of minutes that divides a day. No bar extends over two steps,
-        but a step can have several bars, which the caller joins.
-        """
-        tape = await self.tape(symbol)
+    async def bars(self, symbol: str, query: BarQuery) -> AsyncIterator[Bar]:
+        """The bars in the order of the query's period."""
+        tape, wanted = await self.tape(symbol), query.period
         start, factors = self._bars_start(symbol, tape), self._factors(symbol)
         first_ns = max(wanted.since_ns, start.time_ns - start.time_ns % MINUTE_NS)
         recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
@@ -149,11 +158,13 @@ class TradeHistory:
         if wanted.newest_first:
             for bar in reversed(recent):
                 yield _scale_bar(bar, *factors)
+            if not query.is_needed(start.time_ns - 1):
+                return
         is_required = not wanted.newest_first or wanted.since_ns > 0
         if wanted.since_ns < start.time_ns and self._has_older(
             symbol, start, is_required=is_required
         ):
-            async for bar in self._older_bars(symbol, wanted, step_ns, start, bust_seq):
+            async for bar in self._older_bars(symbol, query, start, bust_seq):
                 yield bar
         if not wanted.newest_first:
             for bar in recent:
@@ -171,9 +182,9 @@ class TradeHistory:
         return Start(midnight_ns, next(later, tape.bars[-1].event_seq))
 
     async def _older_bars(
-        self, symbol: str, wanted: TradeRange, step_ns: int, start: Start, bust_seq: int
+        self, symbol: str, query: BarQuery, start: Start, bust_seq: int
     ) -> AsyncIterator[Bar]:
-        min_seq = max(start.event_seq, bust_seq)
+        wanted, min_seq = query.period, max(start.event_seq, bust_seq)
         if self._first_stored_ns == FOREVER:
             self._first_stored_ns = await self._read(stored_trades.first_trade_ns, min_seq)
         first_ns = max(wanted.since_ns, self._first_stored_ns)
@@ -182,7 +193,9 @@ class TradeHistory:
         order = -1 if wanted.newest_first else 1
         for day_ns in range(first_ns - first_ns % DAY_NS, last_ns + 1, DAY_NS)[::order]:
             before_ns = min(day_ns + DAY_NS, start.time_ns)
-            day = _StoredDay(instrument_id, day_ns, before_ns, step_ns, bust_seq)
+            if not query.is_needed(before_ns - 1 if wanted.newest_first else day_ns):
+                return
+            day = _StoredDay(instrument_id, day_ns, before_ns, query.step_ns, bust_seq)
             for bar in (await self._bars_of_day(day, min_seq))[::order]:
                 if wanted.since_ns <= bar.start_ns <= wanted.until_ns:
                     yield bar

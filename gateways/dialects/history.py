@@ -16,7 +16,7 @@ from oms.gateways.api import minutes
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, Trade, TradeRange, bar_of, join
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stored_trades import Split
-from oms.gateways.api.trade_history import TradeHistory
+from oms.gateways.api.trade_history import BarQuery, TradeHistory
 from oms.gateways.dialects.table import DialectRequest
 
 FOREVER: Final = minutes.FOREVER
@@ -134,6 +134,12 @@ async def latest_trade(
     return found[0] if found else None
 
 
+async def quoted_at(request: DialectRequest, symbol: str) -> int:
+    """When the best prices last changed, or the current time if the nodes keep no change."""
+    venue = request.call.venue
+    return (await venue.history.tape(symbol)).quoted_ns or venue.requests.log_ns()
+
+
 async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
     """The price of the last trade before this trading day, in today's shares.
 
@@ -177,7 +183,12 @@ async def candles(
     splits = await venue.history.splits(symbol) if is_adjusted else []
     found: list[Bar] = []
     start_ns = end_ns = 0
-    async for bar in _adjusted_bars(venue.history, symbol, wanted, interval.step_ns, splits):
+
+    def is_needed(time_ns: int) -> bool:
+        return len(found) < limit or start_ns <= time_ns < end_ns
+
+    query = BarQuery(wanted, interval.step_ns, is_needed)
+    async for bar in _adjusted_bars(venue.history, symbol, query, splits):
         if start_ns <= bar.start_ns < end_ns:
             found[-1] = join(found[-1], bar)
         elif len(found) < limit:
@@ -194,25 +205,25 @@ async def summary(
     """One candle for all minutes that start within the bounds, or None if they have no trade."""
     wanted = TradeRange(max(0, since_ns + -since_ns % MINUTE_NS), until_ns)
     whole = None
-    async for bar in request.call.venue.history.bars(symbol, wanted, MINUTE_NS):
+    async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted)):
         whole = join(whole, bar)
     return None if whole is None else _candle(whole)
 
 
 async def _adjusted_bars(
-    history: TradeHistory, symbol: str, wanted: TradeRange, step_ns: int, splits: list[Split]
+    history: TradeHistory, symbol: str, query: BarQuery, splits: list[Split]
 ) -> AsyncIterator[Bar]:
     """The bars in today's shares. A step that contains a split is taken apart."""
-    taken_apart_ns = None
-    async for bar in history.bars(symbol, wanted, step_ns):
+    taken_apart_ns, step_ns = None, query.step_ns
+    async for bar in history.bars(symbol, query):
         start_ns = bar.start_ns - bar.start_ns % step_ns
         if not any(start_ns <= split.time_ns < start_ns + step_ns for split in splits):
             yield _adjust(bar, _ratio_since(splits, start_ns)) if splits else bar
         elif start_ns != taken_apart_ns:
             taken_apart_ns = start_ns
-            step = wanted._replace(since_ns=start_ns, until_ns=start_ns + step_ns - 1)
+            step = query.period._replace(since_ns=start_ns, until_ns=start_ns + step_ns - 1)
             if step_ns > MINUTE_NS:
-                async for part in _adjusted_bars(history, symbol, step, MINUTE_NS, splits):
+                async for part in _adjusted_bars(history, symbol, BarQuery(step), splits):
                     yield part
             else:
                 async for trade in _all_trades(history, symbol, step):

@@ -51,12 +51,15 @@ class Timetable:
     holidays: Mapping[date, str]
     half_days: Mapping[date, str]
 
+    def plan_of(self, day: date) -> Plan:
+        """A date's plan; empty on a day without trading."""
+        if day.weekday() not in self.weekdays or day in self.holidays:
+            return ()
+        return self.half_day if day in self.half_days else self.day
+
     def changes_of(self, day: date) -> list[Change]:
         """A date's changes in order; empty on a day without trading."""
-        if day.weekday() not in self.weekdays or day in self.holidays:
-            return []
-        plan = self.half_day if day in self.half_days else self.day
-        number = int(day.strftime("%Y%m%d"))
+        plan, number = self.plan_of(day), int(day.strftime("%Y%m%d"))
         return [Change(wall_ns(day, at, self.time_zone), number, phase) for at, phase in plan]
 
     def holidays_warning(self, now_ns: int) -> str:

@@ -1,72 +1,143 @@
-"""Describes the assets, the clock and the calendar in Alpaca's dialect."""
+"""Serves the assets, the clock and the calendar of Alpaca's Trading API."""
 
-from datetime import UTC, datetime
+import asyncio
+from datetime import UTC, date, datetime, timedelta
+from itertools import pairwise
 from typing import Final
-from zoneinfo import ZoneInfo
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.text import write_time
-from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca.words import WORDS, asset_id, time_ms
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.hours import read_timetable
+from oms.gateways.api.minutes import DAY_NS
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import NS, write_decimal, write_time
+from oms.gateways.api.ticks import tick_at
+from oms.gateways.dialects.alpaca.market_times import read_date
+from oms.gateways.dialects.alpaca.words import asset_id
 from oms.gateways.dialects.table import DialectRequest, Operation
-from oms.messages.words import NS_PER_MS
+from oms.messages.enums import Phase, Restriction
+from oms.messages.views import InstrumentView
+from oms.timetable.timetable import Plan, Timetable
+
+ASSET_CLASS: Final = "us_equity"
+EXCHANGE: Final = "NASDAQ"
+CALENDAR_DAYS_MAX: Final = 36_525  # of one request
+_FIRST_DATE: Final = date(1970, 1, 1)  # Alpaca's calendar covers these dates.
+_LAST_DATE: Final = date(2029, 12, 31)
+_YEAR: Final = timedelta(days=366)
+_LAST_MINUTE: Final = 24 * 60 - 1
+_ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (_LAST_MINUTE * 60, None))
+_NO_SHORT_SALES: Final = Restriction.NO_SELL | Restriction.NO_SHORT | Restriction.CLOSE_ONLY
+# For each filter of the list, the field that it compares and the values that Alpaca knows.
+_FILTERS: Final = {
+    "status": ("status", "active inactive"),
+    "asset_class": ("class", "us_equity us_option crypto crypto_perp"),
+    "exchange": (
+        "exchange",
+        "AMEX ARCA ASCX BATS NYSE NASDAQ NYSEARCA OTC CRYPTO FTXU CBSE GNSS ERSX",
+    ),
+}
 
 
-async def _list_assets(request: DialectRequest) -> list[dict[str, object]]:
-    return [
-        {
-            "id": asset_id(one.symbol), "name": one.symbol, "symbol": one.symbol,
-            "fractionable": one.qty_digits > 0, "min_order_size": one.lot_size,
-            "min_trade_increment": one.lot_size, "price_increment": one.ticks[0].tick,
-        } | WORDS.same["asset"]
-        for one in (await request.perform(c.Instruments, "GET /v1/instruments")).instruments
-    ]  # fmt: skip
+async def _list_assets(request: DialectRequest) -> object:
+    wanted = {
+        field: request.word(name, {value: value for value in values.split()})
+        for name, (field, values) in _FILTERS.items()
+        if request.parameters.get(name)
+    }
+    if request.parameters.get("attributes"):  # No asset has any.
+        return []
+    assets = (_describe(request, view) for view in request.call.venue.names.symbols.values())
+    return [asset for asset in assets if wanted.items() <= asset.items()]
 
 
 async def _find_asset(request: DialectRequest) -> object:
-    return next(
-        one for one in await _list_assets(request) if one["symbol"] == request.parameters["symbol"]
-    )
+    names, wanted = request.call.venue.names, request.parameters["asset"]
+    for symbol, view in names.symbols.items():
+        if wanted in {symbol, asset_id(symbol)}:
+            return _describe(request, view)
+    raise Refusal("NOT_FOUND", names.no_instrument(wanted))
 
 
-async def _market_clock(request: DialectRequest) -> object:
-    """Without an end it is tomorrow: a bot that sells out near the close would do so all day."""
-    found = await request.perform(c.Clock, "GET /v1/clock")
-    tomorrow = write_time((queries.now_ms(request) + queries.DAY_MS) * NS_PER_MS)
+def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
+    venue = request.call.venue
+    symbol = venue.names.label(view.instrument_id).symbol
+    lot_size = write_decimal(view.lot_size, view.quantity_scale)
+    tick = tick_at(view, venue.names, venue.last_price(symbol) or view.reference_price)
+    is_shortable = not view.is_killed and not view.restriction & _NO_SHORT_SALES
     return {
-        "timestamp": found.time, "is_open": found.is_open,
-        "next_open": found.next_open or tomorrow, "next_close": found.next_close or tomorrow,
-    }  # fmt: skip
+        "id": asset_id(symbol),
+        "class": ASSET_CLASS,
+        "exchange": EXCHANGE,
+        "symbol": symbol,
+        "name": symbol,
+        "status": "active",  # An instrument cannot be delisted.
+        "tradable": not view.is_killed,
+        "marginable": False,  # The venue lends no money.
+        "maintenance_margin_requirement": 100,
+        "shortable": is_shortable,
+        "easy_to_borrow": is_shortable,
+        "fractionable": view.lot_size % 10**view.quantity_scale != 0,
+        "attributes": [],
+        "min_order_size": lot_size,
+        "min_trade_increment": lot_size,
+        "price_increment": write_decimal(tick, view.price_scale),
+    }
 
 
-async def _market_calendar(request: DialectRequest) -> object:
-    """In the timetable's own time; where none is followed, every day is one."""
-    now_ms = queries.now_ms(request)
-    first = time_ms(request.parameters.get("start")) or now_ms
-    last = min(time_ms(request.parameters.get("end")) or now_ms, first + 365 * queries.DAY_MS)
-    days = [
-        datetime.fromtimestamp(at / 1_000, UTC) for at in range(first, last + 1, queries.DAY_MS)
-    ]
-    if not days:
-        return []
-    query = {"trading_date": f"{days[0]:%Y%m%d}", "days": len(days)}
-    found = await request.perform(c.Calendar, "GET /v1/calendar", query=query)
-    if found.time_zone is None:
-        return [{"date": f"{day:%Y-%m-%d}", "open": "00:00", "close": "23:59"} for day in days]
-    there = UTC if found.time_zone == "UTC" else ZoneInfo(found.time_zone)
-    hours = [
-        [datetime.fromtimestamp(queries.ms(at) / 1_000, there) for at in (one.open, one.close)]
-        for one in found.days
-    ]
-    return [
-        {"date": f"{opens:%Y-%m-%d}", "open": f"{opens:%H:%M}", "close": f"{closes:%H:%M}"}
-        for opens, closes in hours
-    ]
+async def _clock(request: DialectRequest) -> object:
+    """Without a schedule, the next open and close are a day ahead. If they were near, a bot that
+    sells before the close would sell all day.
+    """
+    clock = await request.perform(c.Clock, "GET /v1/clock")
+    tomorrow = write_time(request.call.venue.requests.log_ns() + DAY_NS)
+    return {
+        "timestamp": clock.time,
+        "is_open": clock.is_open,
+        "next_open": clock.next_open or tomorrow,
+        "next_close": clock.next_close or tomorrow,
+    }
+
+
+async def _calendar(request: DialectRequest) -> object:
+    start, end = request.parameters.get("start"), request.parameters.get("end")
+    today = datetime.fromtimestamp(request.call.venue.requests.log_ns() // NS, UTC).date()
+    first = read_date("start", start) if start else _FIRST_DATE
+    last = read_date("end", end) if end else max(_LAST_DATE, today + _YEAR, first)
+    if (last - first).days >= CALENDAR_DAYS_MAX:
+        raise wrong_field("end", f"must be less than {CALENDAR_DAYS_MAX} days after start")
+    return await asyncio.to_thread(_trading_days, await read_timetable(request.call), first, last)
+
+
+def _trading_days(timetable: Timetable | None, first: date, last: date) -> list[JsonObject]:
+    """The hours are those of the schedule's time zone. Without a schedule, every day has all."""
+    days: list[JsonObject] = []
+    for day in map(date.fromordinal, range(first.toordinal(), last.toordinal() + 1)):
+        plan = _ALL_DAY if timetable is None else timetable.plan_of(day)
+        trading = [
+            (at, until) for (at, phase), (until, _) in pairwise(plan) if phase is Phase.CONTINUOUS
+        ]
+        if trading:
+            days.append(
+                {
+                    "date": day.isoformat(),
+                    "open": _clock_time(trading[0][0], ":"),
+                    "close": _clock_time(trading[-1][1], ":"),
+                    "session_open": _clock_time(plan[0][0]),
+                    "session_close": _clock_time(plan[-1][0]),
+                }
+            )
+    return days
+
+
+def _clock_time(second_of_day: int, separator: str = "") -> str:
+    hour, minute = divmod(min(second_of_day // 60, _LAST_MINUTE), 60)
+    return f"{hour:02}{separator}{minute:02}"
 
 
 ASSETS_AND_HOURS: Final = {
-    "GET /v2/assets": Operation(_list_assets, takes="status asset_class exchange"),
-    "GET /v2/assets/{symbol}": Operation(_find_asset, "symbol"),
-    "GET /v2/clock": Operation(_market_clock),
-    "GET /v2/calendar": Operation(_market_calendar, takes="start end"),
+    "GET /v2/assets": Operation(_list_assets, takes="status asset_class exchange attributes"),
+    "GET /v2/assets/{asset}": Operation(_find_asset, "asset"),
+    "GET /v2/clock": Operation(_clock),
+    "GET /v2/calendar": Operation(_calendar, takes="start end"),
 }

@@ -1,110 +1,273 @@
-"""Serves bars, trades and quotes in Alpaca's dialect."""
+"""Serves the stock endpoints of Alpaca's Market Data API: history, latest values and snapshots.
 
+Each endpoint has a form for one symbol and a form for several. A page token contains the whole
+position in a result, so it is valid at every gateway and after a restart.
+"""
+
+import base64
 from collections.abc import Awaitable, Callable
-from typing import Final
+from datetime import tzinfo
+from functools import partial
+from typing import Final, NamedTuple
 
 import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.minutes import DAY_MINUTES
+from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import history, queries
 from oms.gateways.dialects.alpaca.assets import ASSETS_AND_HOURS
-from oms.gateways.dialects.alpaca.words import time_ms
-from oms.gateways.dialects.table import Answers, DialectRequest, Operation, number
+from oms.gateways.dialects.alpaca.market_rows import NO_LEVEL, bar_row, quote_row, trade_row
+from oms.gateways.dialects.alpaca.market_times import (
+    read_date,
+    read_time_ns,
+    read_timeframe,
+    venue_zone,
+)
+from oms.gateways.dialects.history import Interval
+from oms.gateways.dialects.table import DialectRequest, Operation, number
 
-_MINUTES: Final = {
-    f"{count}{word}": count * minutes
-    for word, minutes, most in (("Min", 1, 59), ("Hour", 60, 23), ("Day", 1_440, 1))
-    for count in range(1, most + 1)
+FEEDS: Final = ("iex", "sip")  # Both have all of the venue's data.
+PAGE_ROWS: Final = 1_000
+PAGE_ROWS_MAX: Final = 10_000
+_IS_DESCENDING: Final = {"asc": False, "desc": True}
+# Whether an adjustment includes splits, which are the venue's only corporate action.
+_ADJUSTMENTS: Final = {
+    "raw": False,
+    "split": True,
+    "dividend": False,
+    "spin-off": False,
+    "all": True,
 }
-_PAGE: Final = 10_000
 
 
-async def bars(request: DialectRequest, symbol: str) -> list[JsonObject]:
-    """The candles of the period that the request names."""
-    now_ms = queries.now_ms(request)
-    first = time_ms(request.parameters.get("start")) or now_ms - now_ms % queries.DAY_MS
-    last = time_ms(request.parameters.get("end"), is_end=True) or now_ms
-    found = await queries.candles(request, symbol, request.word("timeframe", _MINUTES), first)
-    rows = [
-        dict(zip("ohlcv", map(float, msgspec.structs.astuple(one)[1:]), strict=True))
-        | {"t": one.time, "n": 0, "vw": float(one.close)}
-        for at, one in found.items()
-        if first <= at <= last
-    ]
-    most = number(request.parameters, "limit", _PAGE)
-    return rows[:most] if most < _PAGE else rows  # all rows go into one answer
+class _Page(NamedTuple):
+    """The rows that are wanted of one symbol."""
+
+    since_ns: int
+    until_ns: int
+    newest_first: bool
+    limit: int
+    position: int | None  # of the first row, if an earlier page had the rows before it
+    zone: tzinfo
 
 
-def trade(time: str, price: str, qty: str, match_id: str) -> JsonObject:
-    """A trade in Alpaca's form, for answers and streams."""
-    return {"t": time, "p": float(price), "s": float(qty), "x": "V", "c": ["@"], "i": int(match_id),
-            "z": "C"}  # fmt: skip
+class _PageToken(msgspec.Struct, frozen=True, array_like=True):
+    """Where the next page starts."""
+
+    kind: str
+    newest_first: bool
+    today_ns: int  # the default of `start`, which must not move at midnight
+    symbol: str
+    position: int
 
 
-def quote(time: str, bid: tuple[str, str], offer: tuple[str, str]) -> JsonObject:
-    """Best prices in the same form. `bid`, `offer`: price and quantity."""
-    sides = {"bx": "V", "bp": float(bid[0]), "bs": float(bid[1]), "ax": "V"}
-    return sides | {"ap": float(offer[0]), "as": float(offer[1]), "t": time, "c": ["R"], "z": "C"}
+_Rows = list[tuple[int, JsonObject]]  # with their positions: a trade's ID or a bar's start
+_ReadRows = Callable[[DialectRequest, str, _Page], Awaitable[_Rows]]
+_ReadLatest = Callable[[DialectRequest, str], Awaitable[JsonObject | None]]
 
 
-async def _trades_of_period(request: DialectRequest, symbol: str) -> list[JsonObject]:
-    found = await request.perform(
-        c.Trades, "GET /v1/instruments/{symbol}/trades", {"symbol": symbol}
+# ---- history
+
+
+async def _history(kind: str, read: _ReadRows, request: DialectRequest) -> object:
+    """One page of a result that is sorted by symbol and then by time."""
+    symbols, zone = _read_symbols(request), await venue_zone(request)
+    room = number(request.parameters, "limit", PAGE_ROWS)
+    if not 1 <= room <= PAGE_ROWS_MAX:
+        raise wrong_field("limit", f"must be from 1 to {PAGE_ROWS_MAX}, not {room}")
+    newest_first = "sort" in request.parameters and request.word("sort", _IS_DESCENDING)
+    token = _read_token(request, kind, symbols, newest_first=newest_first)
+    now_ns = request.call.venue.requests.log_ns()
+    today_ns = token.today_ns if token else Interval(DAY_MINUTES, zone=zone).start_of(now_ns)
+    start_ns, until_ns = _read_period(request, zone)
+
+    found: dict[str, list[JsonObject]] = {}
+    next_token = None
+    for symbol in symbols[symbols.index(token.symbol) if token else 0 :]:
+        since_ns = start_ns
+        if since_ns is None:
+            since_ns = max(today_ns, await history.available_since(request, symbol))
+        position = token.position if token and token.symbol == symbol else None
+        page = _Page(since_ns, until_ns, newest_first, room + 1, position, zone)
+        rows = await read(request, symbol, page)
+        if room or not rows:
+            found[symbol] = [row for _, row in rows[:room]]
+        if len(rows) > room:
+            following = _PageToken(kind, newest_first, today_ns, symbol, rows[room][0])
+            next_token = base64.urlsafe_b64encode(msgspec.json.encode(following)).decode()
+            break
+        room -= len(rows)
+    if "symbol" in request.parameters:
+        return {kind: found[symbols[0]], "symbol": symbols[0], "next_page_token": next_token}
+    return {kind: found, "next_page_token": next_token}
+
+
+def _read_period(request: DialectRequest, zone: tzinfo) -> tuple[int | None, int]:
+    """The start, if it is given, and the end. Raises: Refusal."""
+    start, end = request.parameters.get("start"), request.parameters.get("end")
+    # A start of 0 would ask for whatever exists, and must not hide that history is unavailable.
+    start_ns = max(1, read_time_ns("start", start, zone)) if start else None
+    end_ns = max(1, read_time_ns("end", end, zone, is_end=True)) if end else history.FOREVER
+    if end and start_ns is not None and end_ns < start_ns:
+        raise wrong_field("end", f"must not be before start, but {end} is before {start}")
+    return start_ns, end_ns
+
+
+def _read_token(
+    request: DialectRequest, kind: str, symbols: list[str], *, newest_first: bool
+) -> _PageToken | None:
+    text = request.parameters.get("page_token")
+    if not text:
+        return None
+    refusal = wrong_field("page_token", "must be the next_page_token of the same query")
+    try:
+        token = msgspec.json.decode(base64.urlsafe_b64decode(text), type=_PageToken)
+    except (ValueError, msgspec.DecodeError):
+        raise refusal from None
+    if (token.kind, token.newest_first) != (kind, newest_first) or token.symbol not in symbols:
+        raise refusal
+    return token
+
+
+async def _read_trades(request: DialectRequest, symbol: str, page: _Page) -> _Rows:
+    from_id, to_id = _from_position(page, 0, history.FOREVER)
+    trades = await history.trades(
+        request,
+        symbol,
+        limit=page.limit,
+        since_ns=page.since_ns,
+        until_ns=page.until_ns,
+        from_id=from_id,
+        to_id=to_id,
+        newest_first=page.newest_first,
     )
-    first, last = (
-        time_ms(request.parameters.get("start")),
-        time_ms(request.parameters.get("end"), is_end=True),
+    return [(trade.trade_id, trade_row(trade)) for trade in trades]
+
+
+async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows:
+    since_ns, until_ns = _from_position(page, page.since_ns, page.until_ns)
+    candles = await history.candles(
+        request,
+        symbol,
+        read_timeframe(request.parameters["timeframe"], page.zone),
+        limit=page.limit,
+        since_ns=since_ns,
+        until_ns=until_ns,
+        newest_first=page.newest_first,
+        is_adjusted=_is_adjusted_for_splits(request),
     )
-    rows = [
-        trade(one.time, one.price, one.qty, one.match_id)
-        for one in found.trades
-        if first <= queries.ms(one.time) <= (last or queries.now_ms(request))
-    ]
-    return rows[: number(request.parameters, "limit", _PAGE)]
+    return [(candle.start_ns, bar_row(candle)) for candle in candles]
 
 
-async def _last_trade(request: DialectRequest, symbol: str) -> object:
-    return next(reversed(await _trades_of_period(request, symbol)), None)
+def _from_position(page: _Page, lowest: int, highest: int) -> tuple[int, int]:
+    """Narrow the bounds of positions to those that no earlier page has returned."""
+    if page.position is None:
+        return lowest, highest
+    if page.newest_first:
+        return lowest, min(highest, page.position)
+    return max(lowest, page.position), highest
 
 
-async def _best_prices(request: DialectRequest, symbol: str) -> object:
-    path, query = {"symbol": symbol}, {"depth": 1}
-    book = await request.perform(c.Book, "GET /v1/instruments/{symbol}/book", path, query)
-    best = [(side[0].price, side[0].qty) if side else ("0", "0") for side in (book.bids, book.asks)]
-    return quote(write_time(request.call.venue.requests.log_ns()), *best)
+def _is_adjusted_for_splits(request: DialectRequest) -> bool:
+    words = request.parameters.get("adjustment", "raw").split(",")
+    for word in words:
+        if word not in _ADJUSTMENTS:
+            detail = f"must be one of {', '.join(_ADJUSTMENTS)}, not {word!r}"
+            raise wrong_field("adjustment", detail)
+    return any(_ADJUSTMENTS[word] for word in words)
 
 
-def _for_symbols(
-    look: Callable[[DialectRequest, str], Awaitable[object]], name: str, one: str
-) -> Answers:
-    """Answer with `look` for each of `symbols`, or for the one symbol in the path."""
-
-    async def answer(request: DialectRequest) -> object:
-        if "symbol" in request.parameters:
-            found = await look(request, request.parameters["symbol"])
-            return {"symbol": request.parameters["symbol"], one: found, "next_page_token": None}
-        symbols = request.parameters["symbols"].split(",")
-        for symbol in symbols:
-            if symbol not in request.call.venue.names.symbols:
-                raise Refusal("UNKNOWN_INSTRUMENT", request.call.venue.names.no_instrument(symbol))
-        found = {symbol: await look(request, symbol) for symbol in symbols}
-        return {name: found, "next_page_token": None}
-
-    return answer
+# ---- latest values
 
 
-_PERIOD: Final = "start end limit feed adjustment asof currency"
-_PRICES: Final = {
-    f"GET /v2/stocks/{where}{path}": Operation(_for_symbols(look, name, one), needs + more, takes)
-    for where, needs in (("", "symbols"), ("{symbol}/", "symbol"))
-    for path, look, name, one, more, takes in (
-        ("bars", bars, "bars", "bars", " timeframe", _PERIOD),
-        ("trades", _trades_of_period, "trades", "trades", "", f"{_PERIOD} sort"),
-        ("trades/latest", _last_trade, "trades", "trade", "", "feed currency"),
-        ("quotes/latest", _best_prices, "quotes", "quote", "", "feed currency"),
+async def _latest(kind: str, read: _ReadLatest, request: DialectRequest) -> object:
+    """`kind` is singular. Of several symbols, those without a value are left out."""
+    found = {symbol: await read(request, symbol) for symbol in _read_symbols(request)}
+    symbol = request.parameters.get("symbol")
+    if symbol is None:
+        return {f"{kind}s": {name: row for name, row in found.items() if row is not None}}
+    if kind == "bar" and found[symbol] is None:
+        raise Refusal("NOT_FOUND", f"{symbol} has no bar, because it has not traded")
+    return {"symbol": symbol, kind: found[symbol]}
+
+
+async def _latest_trade(request: DialectRequest, symbol: str) -> JsonObject | None:
+    trade = await history.latest_trade(request, symbol)
+    return None if trade is None else trade_row(trade)
+
+
+async def _latest_bar(request: DialectRequest, symbol: str) -> JsonObject | None:
+    candles = await history.candles(request, symbol, Interval(1), limit=1, newest_first=True)
+    return bar_row(candles[0]) if candles else None
+
+
+async def _latest_quote(request: DialectRequest, symbol: str) -> JsonObject:
+    route = "GET /v1/instruments/{symbol}/book"
+    book = await request.perform(c.Book, route, {"symbol": symbol}, {"depth": 1})
+    bid, ask = ((one[0].price, one[0].qty) if one else NO_LEVEL for one in (book.bids, book.asks))
+    return quote_row(write_time(await history.quoted_at(request, symbol)), bid=bid, ask=ask)
+
+
+async def _snapshots(request: DialectRequest) -> object:
+    symbols, day = _read_symbols(request), Interval(DAY_MINUTES, zone=await venue_zone(request))
+    found = {symbol: await _snapshot(request, symbol, day) for symbol in symbols}
+    if "symbol" in request.parameters:
+        return {"symbol": symbols[0]} | found[symbols[0]]
+    return found
+
+
+async def _snapshot(request: DialectRequest, symbol: str, day: Interval) -> JsonObject:
+    days = await history.candles(request, symbol, day, limit=2, newest_first=True)
+    parts = {
+        "latestTrade": await _latest_trade(request, symbol),
+        "latestQuote": await _latest_quote(request, symbol),
+        "minuteBar": await _latest_bar(request, symbol),
+    }
+    parts |= zip(("dailyBar", "prevDailyBar"), map(bar_row, days), strict=False)
+    return {name: part for name, part in parts.items() if part is not None}
+
+
+# ---- parameters of every endpoint
+
+
+def _read_symbols(request: DialectRequest) -> list[str]:
+    """The sorted symbols, after a check of the parameters that qualify them. Raises: Refusal."""
+    parameters, names = request.parameters, request.call.venue.names
+    feed = parameters.get("feed", FEEDS[0])
+    if feed not in FEEDS:
+        detail = f"must be {' or '.join(FEEDS)} at this venue, not {feed!r}"
+        raise wrong_field("feed", detail, code="NOT_OFFERED")
+    if parameters.get("asof", "-") != "-":
+        read_date("asof", parameters["asof"])  # A symbol names the same instrument on every date.
+    symbols = sorted({*(parameters.get("symbol") or parameters["symbols"]).split(",")})
+    for symbol in symbols:
+        if symbol not in names.symbols:
+            raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
+        currency = names.currencies.get(names.symbols[symbol].currency_id) or queries.CURRENCY
+        if parameters.get("currency", currency).upper() != currency.upper():
+            detail = f"must be {currency} for {symbol}, because this venue converts no prices"
+            raise wrong_field("currency", detail, code="NOT_OFFERED")
+    return symbols
+
+
+_LATEST: Final = "feed currency"
+_HISTORY: Final = f"start end limit page_token sort asof {_LATEST}"
+_FOR_SEVERAL_SYMBOLS: Final = {
+    "bars": Operation(partial(_history, "bars", _read_bars), "timeframe", f"{_HISTORY} adjustment"),
+    "trades": Operation(partial(_history, "trades", _read_trades), takes=_HISTORY),
+    "bars/latest": Operation(partial(_latest, "bar", _latest_bar), takes=_LATEST),
+    "trades/latest": Operation(partial(_latest, "trade", _latest_trade), takes=_LATEST),
+    "quotes/latest": Operation(partial(_latest, "quote", _latest_quote), takes=_LATEST),
+    "snapshots": Operation(_snapshots, takes=_LATEST),
+}
+MARKET: Final = ASSETS_AND_HOURS | {
+    f"GET /v2/stocks/{form}": operation._replace(needs=f"{parameter} {operation.needs}")
+    for path, operation in _FOR_SEVERAL_SYMBOLS.items()
+    for parameter, form in (
+        ("symbols", path),
+        ("symbol", "{symbol}/" + path.replace("snapshots", "snapshot")),
     )
 }
-MARKET: Final = _PRICES | ASSETS_AND_HOURS

@@ -1,189 +1,242 @@
-"""One WebSocket in Alpaca's dialect: `/stream` has an account's orders, `/v2/iex` has prices.
+"""One WebSocket in Alpaca's dialect: `/stream` has an account's orders, `/v2/iex` has market data.
 
-Messages of the API's stream are translated to Alpaca's, as JSON or as MessagePack.
+This module authenticates the client, reads its requests, and encodes messages as JSON or as
+MessagePack. `trade_updates.py` and `market_feed.py` make the data messages.
 """
 
+import asyncio
 import json
 from collections.abc import AsyncIterator
-from datetime import datetime
-from functools import partial
-from typing import Any, Final
+from typing import Final
 
 import msgspec
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
-from oms.gateways.api.text import write_time
+from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.text import NS, read_time
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca import market as alpaca
+from oms.gateways.dialects.alpaca.market import FEEDS
+from oms.gateways.dialects.alpaca.market_feed import MarketFeed
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
-from oms.gateways.dialects.connection import (
-    DialectConnection,
-    JsonMessage,
-    ask_until_answered,
-    encode,
-)
+from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
-from oms.messages.words import NS_PER_MS
 
-_ACCOUNT: Final = "stream"
-_MARKETS: Final = ("v2/iex", "v2/sip")
-_MICROSECONDS: Final = len("2026-03-02T09:30:00.123456")  # as fine as MessagePack's times are here
-_REFUSED: Final = {"UNKNOWN_CREDENTIALS": (402, "auth failed"), "MALFORMED": (400, "")}
+AUTHENTICATE_WITHIN_S: Final = 10.0  # on the market data stream
+_ACCOUNT_PATH: Final = "stream"
+_MARKET_PATHS: Final = tuple(f"v2/{feed}" for feed in FEEDS)
+_AUTH_ACTIONS: Final = ("auth", "authenticate")
+_TRADE_UPDATES: Final = "trade_updates"
+_TIMESTAMP_TYPE: Final = -1  # MessagePack's extension type
+_SECONDS_BITS: Final = 34
+# SDKs recognize an error by its code and its exact text.
+_ERRORS: Final = {
+    400: "invalid syntax",
+    401: "not authenticated",
+    402: "auth failed",
+    403: "already authenticated",
+    404: "auth timeout",
+    405: "symbol limit exceeded",
+    407: "slow client",
+    410: "invalid subscribe action for this feed",
+    500: "internal error",
+}
+_ERROR_CODES: Final = {
+    "MALFORMED": 400,
+    "UNKNOWN_INSTRUMENT": 400,
+    "UNKNOWN_CREDENTIALS": 402,
+    "CAPACITY": 405,
+    "NOT_OFFERED": 410,
+}
 
 
-class _Request(msgspec.Struct, forbid_unknown_fields=True):
-    """What a client sends."""
+class _Data(msgspec.Struct):
+    """The arguments of a request on the account stream."""
+
+    key_id: str = ""
+    secret_key: str = ""
+    streams: list[str] | None = None
+
+
+class _Request(msgspec.Struct):
+    """A client's request. All its other fields are lists of symbols, named by their channel."""
 
     action: str
     key: str = ""
     secret: str = ""
-    data: dict[str, str | list[str]] = {}
-    trades: list[str] = []
-    quotes: list[str] = []
-    bars: list[str] = []
+    data: _Data = msgspec.field(default_factory=_Data)
 
 
 class AlpacaConnection(DialectConnection):
-    """See the module's header."""
+    """A connection to the account stream or to the market data stream."""
 
     def __init__(
         self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
     ) -> None:
         super().__init__(endpoint, stream, http_request)
         self.is_packed = b"msgpack" in http_request.headers.get(b"content-type", b"")
-        self._place = http_request.path["rest"].strip("/")
-        self._wanted: dict[str, set[str]] = {"trades": set(), "quotes": set(), "bars": set()}
+        self._path = http_request.path["rest"].strip("/")
         self._trade_updates = TradeUpdates()
-        self._told_ms = 0  # up to where bars were sent
+        self._account: str | None = None  # whose trade updates the client listens to
+        self._feed: MarketFeed | None = None  # once the client has logged in for market data
+        self._connected_at = asyncio.get_running_loop().time()
 
     async def begin(self) -> None:
-        """Raises: Refusal, for any other address."""
-        if self._place in _MARKETS:
-            self._send([{"T": "success", "msg": "connected"}])
-        elif self._place != _ACCOUNT:
-            raise Refusal("NOT_OFFERED", f"{self._place} is not supported by this venue")
+        """Greet the client. Raises: Refusal, for an unknown path."""
+        if self._path in _MARKET_PATHS:
+            self._reply([{"T": "success", "msg": "connected"}])
+        elif self._path != _ACCOUNT_PATH:
+            paths = ", ".join((_ACCOUNT_PATH, *_MARKET_PATHS))
+            text = f"{self._path} is not supported by this venue; the streams are {paths}"
+            raise Refusal("NOT_OFFERED", text)
 
-    def _send(self, said: object) -> None:
-        self.stream.say(encode(said))
+    # ---- from the client
 
     async def obey(self, text: bytes) -> None:
-        """See Talk."""
-        read = msgspec.msgpack.decode if self.is_packed else msgspec.json.decode
+        action = "authenticate"
         try:
-            command = read(text, type=_Request)
-            if command.action in {"auth", "authenticate"}:
-                await self._authenticate(command)
-            elif self.owner is None:
-                self._refuse(Refusal("UNKNOWN_CREDENTIALS", "not authenticated"))
-            elif self._place == _ACCOUNT:
-                await self.follow("orders", account=queries.own_account(self.owner))
-                self._send({"stream": "listening", "data": {"streams": ["trade_updates"]}})
+            request, lists = self._decode(text)
+            if self._path != _ACCOUNT_PATH:
+                await self._obey_on_market(request, lists)
+            elif request.action in _AUTH_ACTIONS:
+                await self._authenticate(request)
+                self._reply(_authorization("authorized", action))
             else:
-                self._told_ms = self._told_ms or _last_finished_minute_ms(self.owner)
-                await self._subscribe(command)
-        except (Refusal, msgspec.DecodeError) as error:
-            refusal = error if isinstance(error, Refusal) else Refusal("MALFORMED", str(error))
-            self._refuse(refusal)
+                action = request.action
+                await self._listen(request)
+        except Refusal as refusal:
+            self._reply(self._rejection(refusal, action))
 
-    def _refuse(self, refusal: Refusal) -> None:
-        number, text = _REFUSED.get(refusal.code, (405, ""))
-        if self._place == _ACCOUNT:
-            said = {"status": "unauthorized", "action": "authenticate", "message": refusal.detail}
-            self._send({"stream": "authorization", "data": said})
-        else:
-            self._send([{"T": "error", "code": number, "msg": text or refusal.detail}])
+    def _decode(self, text: bytes) -> tuple[_Request, dict[str, list[str]]]:
+        """The request, and its lists that are neither null nor empty. Raises: Refusal."""
+        is_json = not self.is_packed or text.startswith(b"{")
+        decode = msgspec.json.decode if is_json else msgspec.msgpack.decode
+        try:
+            fields = decode(text, type=dict[str, object])
+            lists = {
+                name: msgspec.convert(value, list[str])
+                for name, value in fields.items()
+                if value and name not in _Request.__struct_fields__
+            }
+            return msgspec.convert(fields, _Request), lists
+        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+            raise Refusal("MALFORMED", f"the message is not a valid request: {error}") from None
 
-    async def _authenticate(self, command: _Request) -> None:
-        key, secret = (
-            str(one or command.data.get(name, "")).encode()
-            for one, name in ((command.key, "key_id"), (command.secret, "secret_key"))
-        )
-        headers = {self.endpoint.dialect.key_header: key, b"apca-api-secret-key": secret}
+    async def _authenticate(self, request: _Request) -> DialectRequest:
+        headers = {
+            self.endpoint.dialect.key_header: (request.key or request.data.key_id).encode(),
+            b"apca-api-secret-key": (request.secret or request.data.secret_key).encode(),
+        }
         await self.log_in(self.http_request._replace(headers=headers), {})
-        if self._place == _ACCOUNT:
-            said = {"status": "authorized", "action": "authenticate"}
-            self._send({"stream": "authorization", "data": said})
-        else:
-            self._send([{"T": "success", "msg": "authenticated"}])
+        assert self.owner is not None
+        return self.owner
 
-    async def _subscribe(self, command: _Request) -> None:
-        """Subscribe to prices, or end that. Raises: Refusal."""
-        names = self.endpoint.request(self.stream.who, {}, self.http_request.peer).call.venue.names
-        for kind, wanted in self._wanted.items():
-            symbols = set(getattr(command, kind))
-            if "*" in symbols:
-                symbols = set(names.symbols)
-            if command.action == "unsubscribe":
-                wanted.difference_update(symbols)
-                continue
-            for symbol in symbols - wanted:
-                if symbol not in names.symbols:
-                    raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
-                await self.follow("market", symbol=symbol)
-                wanted.add(symbol)
-        self._send([{"T": "subscription"} | {k: sorted(v) for k, v in self._wanted.items()}])
+    async def _listen(self, request: _Request) -> None:
+        """Listen to exactly the named streams. A request without a list gets the only one."""
+        if request.action != "listen":
+            raise Refusal("MALFORMED", "action must be auth, authenticate or listen")
+        if self.owner is None:
+            raise Refusal("UNKNOWN_CREDENTIALS", "not authenticated")
+        is_wanted = request.data.streams is None or _TRADE_UPDATES in request.data.streams
+        before, account = self._account, queries.own_account(self.owner) if is_wanted else None
+        self._account = account
+        if before not in {None, account}:
+            leave = {"op": "unsubscribe", "channel": "orders", "account": before}
+            await self.stream.obey(encode(leave))
+        if account is not None and account != before:
+            await self.follow("orders", account=account)
+        streams = [_TRADE_UPDATES] if is_wanted else []
+        self._reply({"stream": "listening", "data": {"streams": streams}})
+
+    async def _obey_on_market(self, request: _Request, lists: dict[str, list[str]]) -> None:
+        if request.action in _AUTH_ACTIONS:
+            if self._feed is None:
+                self._feed = MarketFeed(self, await self._authenticate(request))
+                self._reply([{"T": "success", "msg": "authenticated"}])
+            else:
+                self._reply([_error(403)])
+        elif request.action not in {"subscribe", "unsubscribe"}:
+            raise Refusal("MALFORMED", "action must be auth, subscribe or unsubscribe")
+        elif self._feed is None:
+            self._reply([_error(401)])
+        else:
+            self._reply([await self._feed.change(lists, is_added=request.action == "subscribe")])
+
+    def _reply(self, message: object) -> None:
+        """Queue a response behind the events that came before it."""
+        self.stream.say(encode(message))
+
+    def _rejection(self, refusal: Refusal, action: str = "listen") -> object:
+        if self._path == _ACCOUNT_PATH:
+            return _authorization("unauthorized", action, message=refusal.detail)
+        return [_market_error(refusal)]
 
     # ---- to the client
 
     async def messages(self) -> AsyncIterator[bytes]:
-        """See Talk."""
         async for text in self.stream.messages():
-            told = json.loads(text)
-            if "type" not in told:
-                yield self._encode_message(told)  # an answer
-            elif told["type"] == "error":
-                self._refuse(Refusal(told["code"], told["detail"]))
-            elif "order" in told and self.owner is not None:
-                for update in await self._trade_updates.translate(self.owner, told):
-                    yield self._encode_message({"stream": "trade_updates", "data": update})
-            elif rows := await self._market_rows(told):
-                yield self._encode_message(rows)
+            message = json.loads(text)
+            if "type" not in message:
+                if self._feed is not None and message[0]["T"] == "subscription":
+                    self._feed.confirm(message[0])
+                yield self._encode(message)
+            elif message["type"] == "error":
+                self._account = None
+                yield self._encode(self._rejection(Refusal(message["code"], message["detail"])))
+            elif self._path == _ACCOUNT_PATH:
+                if "order" in message and self.owner is not None:
+                    for update in await self._trade_updates.translate(self.owner, message):
+                        yield self._encode({"stream": _TRADE_UPDATES, "data": update})
+            elif self._feed is not None:
+                if rows := await _market_rows(self._feed, message):
+                    yield self._encode(rows)
+            elif asyncio.get_running_loop().time() > self._connected_at + AUTHENTICATE_WITHIN_S:
+                yield self._encode([_error(404)])
+                self.stream.end(End.GONE)
+        if self._feed is not None and self.stream.why is End.TOO_SLOW:
+            yield self._encode([_error(407)])
 
-    def _encode_message(self, said: Any) -> bytes:  # type: ignore[explicit-any]  # JSON
+    def _encode(self, message: object) -> bytes:
         if not self.is_packed:
-            return encode(said)
-        for row in said:
+            return encode(message)
+        for row in message if isinstance(message, list) else ():
             if "t" in row:
-                row["t"] = datetime.fromisoformat(row["t"][:_MICROSECONDS] + "+00:00")
-        return msgspec.msgpack.encode(said)
+                row["t"] = _packed_time(row["t"])
+        return msgspec.msgpack.encode(message)
 
-    async def _market_rows(self, told: JsonMessage) -> list[JsonMessage]:
-        """A trade, the best prices, or what a minute came to."""
-        if told["type"] == "heartbeat":
-            return await self._finished_bars()
-        symbol = told["channel"].partition(":")[2]
-        if told.get("event") in {"TRADE", "CALL_TRADE"} and symbol in self._wanted["trades"]:
-            names = ("time", "price", "qty", "match_id")
-            return [{"T": "t", "S": symbol} | alpaca.trade(*(told[name] for name in names))]
-        if told.get("event") == "TOP" and symbol in self._wanted["quotes"]:
-            sides = [
-                (told.get(f"{side}_price", "0"), told.get(f"{side}_qty", "0"))
-                for side in ("bid", "ask")
-            ]
-            return [{"T": "q", "S": symbol} | alpaca.quote(told["time"], *sides)]
+
+async def _market_rows(feed: MarketFeed, message: JsonMessage) -> list[JsonMessage]:
+    if message["type"] == "event":
+        row = feed.translate(message)
+        return [] if row is None else [row]
+    if message["type"] != "heartbeat":
         return []
-
-    async def _finished_bars(self) -> list[JsonMessage]:
-        if not self._wanted["bars"] or self.owner is None:
+    try:
+        return await feed.tick()
+    except Refusal as refusal:
+        if refusal.code in {"UNAVAILABLE", "NOT_YET"}:  # The next heartbeat tries again.
             return []
-        last_ms = _last_finished_minute_ms(self.owner)
-        if last_ms <= self._told_ms:
-            return []
-        period = {"start": self._told_ms + queries.MINUTE_MS, "end": last_ms}
-        said = {name: write_time(at_ms * NS_PER_MS) for name, at_ms in period.items()}
-        request = self.owner._replace(parameters=said | {"timeframe": "1Min"})
-        rows = [
-            {"T": "b", "S": symbol} | row
-            for symbol in sorted(self._wanted["bars"])
-            for row in await ask_until_answered(partial(alpaca.bars, request, symbol))
-        ]
-        self._told_ms = last_ms
-        return rows
+        return [_market_error(refusal)]
 
 
-def _last_finished_minute_ms(request: DialectRequest) -> int:
-    """When it began."""
-    return queries.now_ms(request) // queries.MINUTE_MS * queries.MINUTE_MS - queries.MINUTE_MS
+def _authorization(status: str, action: str, **more: str) -> JsonMessage:
+    return {"stream": "authorization", "data": {"status": status, "action": action} | more}
+
+
+def _market_error(refusal: Refusal) -> JsonMessage:
+    error = _error(_ERROR_CODES.get(refusal.code, 500))
+    if refusal.code == "UNKNOWN_INSTRUMENT":  # Alpaca has no such error, and SDKs log only `msg`.
+        error["msg"] = refusal.detail
+    return error | {"quorate": {"code": refusal.code, "detail": refusal.detail}}
+
+
+def _error(code: int) -> JsonMessage:
+    return {"T": "error", "code": code, "msg": _ERRORS[code]}
+
+
+def _packed_time(text: str) -> msgspec.msgpack.Ext:
+    """MessagePack's timestamp of 64 bits, which keeps the nanoseconds."""
+    seconds, nanoseconds = divmod(read_time(text) or 0, NS)
+    packed = nanoseconds << _SECONDS_BITS | seconds
+    return msgspec.msgpack.Ext(_TIMESTAMP_TYPE, packed.to_bytes(8))

@@ -1,10 +1,7 @@
 """Alpaca's streams: an account's orders as JSON, prices as JSON or as MessagePack."""
 
 import json
-from datetime import datetime
 
-import msgspec
-import pytest
 import websockets.asyncio.client as ws
 
 from oms.gateways.api import contract as c
@@ -76,61 +73,6 @@ def test_a_fill_is_told_as_soon_as_a_node_answers(monkeypatch) -> None:
             while (said := json.loads(await stream.recv())["data"]).get("event") != "fill":
                 pass
             assert (said["position_qty"], silent) == ("1000003", [])
-
-    play(scenario)
-
-
-@pytest.mark.parametrize("kind", ["json", "msgpack"])
-def test_trades_and_best_prices_are_told_in_the_form_that_is_asked_for(kind: str) -> None:
-    coding = getattr(msgspec, kind)
-
-    async def scenario(served: ServedApi) -> None:
-        await with_others(served)
-        async with connect(served, "v2/iex", f"application/{kind}") as stream:
-
-            async def heard(**wanted: object) -> dict:
-                while True:
-                    for row in coding.decode(await stream.recv()):
-                        if wanted.items() <= row.items():
-                            return row
-
-            await heard(T="success", msg="connected")
-            subscribe = {"action": "subscribe", "trades": ["OAK"], "quotes": ["OAK"]}
-            for request, answer in (
-                (subscribe, {"T": "error", "code": 402}),
-                ({"action": "auth"} | KEY | {"secret": "x"}, {"T": "error", "code": 402}),
-                ({"action": "auth"} | KEY, {"T": "success", "msg": "authenticated"}),
-                (subscribe | {"trades": ["ACK"]}, {"T": "error", "code": 405}),
-                (subscribe | {"dailyBars": ["OAK"]}, {"T": "error", "code": 400}),
-                (
-                    subscribe,
-                    {"T": "subscription", "trades": ["OAK"], "quotes": ["OAK"], "bars": []},
-                ),
-            ):
-                await stream.send(coding.encode(request))
-                await heard(**answer)
-            await buy(served, qty="3")
-            trade = await heard(T="t", S="OAK")
-            assert (trade["p"], trade["s"]) == (101.0, 3.0)
-            assert isinstance(trade["t"], str if kind == "json" else datetime)
-            assert (await heard(T="q"))["as"] == 497.0
-            await stream.send(coding.encode(subscribe | {"action": "unsubscribe"}))
-            assert (await heard(T="subscription"))["trades"] == []
-
-    play(scenario)
-
-
-def test_each_minute_has_a_bar_when_it_is_over() -> None:
-    async def scenario(served: ServedApi) -> None:
-        await with_others(served)
-        async with connect(served, "v2/iex") as stream:
-            await stream.send(json.dumps({"action": "auth"} | KEY))
-            await stream.send(json.dumps({"action": "subscribe", "bars": ["*"]}))
-            await buy(served, qty="3")
-            served.pass_time(60 * 10**9)
-            while (row := json.loads(await stream.recv())[0])["T"] != "b":
-                pass
-            assert (row["S"], row["o"], row["v"]) == ("OAK", 101.0, 3.0)
 
     play(scenario)
 

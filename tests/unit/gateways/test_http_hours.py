@@ -81,9 +81,9 @@ def test_clock_and_calendar_follow_timetable_and_phase(tmp_path) -> None:
         Administrator(served).set_phase(Phase.HALTED, 0)
         assert not (await served.call("GET", "/v1/clock")).body["is_open"]
         days = (await alpaca.ask(served, "GET", "/calendar?start=2026-12-24&end=2026-12-28")).body
-        assert days == [
-            {"date": "2026-12-24", "open": "09:00", "close": "14:00"},
-            {"date": "2026-12-28", "open": "09:00", "close": "17:30"},
+        assert [(one["date"], one["open"], one["close"]) for one in days] == [
+            ("2026-12-24", "09:00", "14:00"),
+            ("2026-12-28", "09:00", "17:30"),
         ]
 
     play(scenario)

@@ -20,8 +20,9 @@ from oms.messages.event_records import unpack_auction, unpack_event
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.served_api import ServedApi
+from tests.unit.gateways.test_binance import give_key
 
-INSTRUMENTS = {"OAK": 1, "ELM": 2}
+INSTRUMENTS = {"OAK": 1, "ELM": 2, "ASH": 3}  # ASH is listed by `list_instrument`.
 SECOND_NS = 10**9
 
 
@@ -86,6 +87,10 @@ class TradedMarket:
     def set_phase(self, symbol: str | None, phase: Phase) -> None:
         self.administer(ac.SetPhase, INSTRUMENTS.get(symbol, 0), phase)
 
+    def list_instrument(self, symbol: str) -> None:
+        terms = (1, 100, 0, 1_000, 1_000, Phase.CLOSED)
+        self.administer(ac.AddInstrument, INSTRUMENTS[symbol], symbol.encode().ljust(8), *terms)
+
     def bust(self, match_id: int) -> None:
         self.administer(ac.BustTrade, match_id)
 
@@ -141,3 +146,9 @@ class TradedMarket:
             price = Decimal(event.price) / 10_000
             trades[trade_id] = PublicTrade(trade_id, event.timestamp_ns, price, Decimal(qty), side)
         return [one for one in trades.values() if one.qty]
+
+
+def with_api_key(served: ServedApi) -> TradedMarket:
+    """An empty market, whose data the key of `test_binance.py` can read."""
+    give_key(served)
+    return TradedMarket(served)
