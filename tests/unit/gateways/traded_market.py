@@ -15,12 +15,12 @@ from oms.gateways.dialects.history import PublicTrade
 from oms.history.following import follow, open_projector
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
-from oms.messages.enums import EventKind, Phase, Side
+from oms.messages.enums import CredentialKind, EventKind, Phase, Side
 from oms.messages.event_records import unpack_auction, unpack_event
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.served_api import ServedApi
-from tests.unit.gateways.test_binance import give_key
+from tests.unit.gateways.test_binance import KEY_ID, USER_ID
 
 INSTRUMENTS = {"OAK": 1, "ELM": 2, "ASH": 3}  # ASH is listed by `list_instrument`.
 SECOND_NS = 10**9
@@ -150,5 +150,7 @@ class TradedMarket:
 
 def with_api_key(served: ServedApi) -> TradedMarket:
     """An empty market, whose data the key of `test_binance.py` can read."""
-    give_key(served)
+    key = USER_ID, 1, CredentialKind.API_KEY, b"1", KEY_ID.encode()
+    as_owner(served.venue, (ac.SetCredential, *key))
+    served.venue.statuses()
     return TradedMarket(served)
