@@ -121,7 +121,7 @@ def time_sweeps(
     path, subscribe, last_fill = STREAMS[api]
     took_ms: dict[str, list[float]] = defaultdict(list)
     with (
-        Client.connect(venue.addresses_of("ouch"), MAKERS[0], password, from_seq=0) as seller,
+        Client.connect(venue.addresses_of("binary"), MAKERS[0], password, from_seq=0) as seller,
         closing(HTTPConnection(host, port)) as connection,
         connect(f"ws://{host}:{port}{path}", proxy=None) as socket,
     ):
