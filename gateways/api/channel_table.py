@@ -66,7 +66,7 @@ class ChannelTable:
         if is_new_for_role and len(self._unsurveyed) >= ROLE_ACCOUNTS_MAX:
             text = f"the gateway already follows {ROLE_ACCOUNTS_MAX} accounts for users with a role"
             raise Refusal("CAPACITY", f"{text}; use GET /v1/reports/orders instead")
-        content = partial(AccountContent, account_id)
+        content = partial(AccountContent, account_id, lambda: self._reader.day_seq)
         channel = await self._get(name, topic, content, self._reader.accounts, account_id, learn)
         assert isinstance(channel.content, AccountContent)
         self.accounts[account_id] = channel.content.states

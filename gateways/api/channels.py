@@ -13,6 +13,7 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import describe
+from oms.gateways.api.account_history import AccountHistory
 from oms.gateways.api.followed_topic import FollowedTopic
 from oms.gateways.api.names import Names
 from oms.gateways.api.order_states import OrderStates
@@ -55,15 +56,18 @@ class Content(Protocol):
 
 
 class AccountContent:
-    """An account's orders."""
+    """An account's orders. `day_seq` returns the first event of the trading day."""
 
-    def __init__(self, account_id: int, channel: str, names: GetNames) -> None:
+    def __init__(
+        self, account_id: int, day_seq: Callable[[], int], channel: str, names: GetNames
+    ) -> None:
         self.states = OrderStates(account_id)
+        self.history = AccountHistory(day_seq)
         self._channel = channel
         self._names = names
 
     def hear(self, data: bytes, offset: int, *, is_sent: bool) -> msgspec.Struct | None:
-        happened = self.states.apply(data, offset)
+        happened = self.history.apply(self.states, data, offset)
         if not is_sent:
             return None
         return describe.order_event(happened, self._channel, self._names(), data, offset)

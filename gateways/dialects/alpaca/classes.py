@@ -1,6 +1,6 @@
 """Translates Alpaca's order classes `bracket`, `oco` and `oto` into links.
 
-`alpaca/orders.py` calls this module. As at Alpaca, a fill of one leg reduces the other, and the
+`entry.py` calls this module. As at Alpaca, a fill of one leg reduces the other, and the
 legs start only when the entry is completely filled.
 """
 
@@ -24,11 +24,11 @@ _NOT_WITH_LEGS: Final = ("notional", "trail_price", "trail_percent")
 
 def class_asked_for(request: DialectRequest) -> str:
     """The request's order class, once its parameters are known to suit it. Raises: Refusal."""
-    said = request.parameters
+    given = request.parameters
     order_class = SIMPLE
-    if said.get("order_class"):
+    if given.get("order_class"):
         order_class = request.word("order_class", {one: one for one in _CLASSES})
-    legs = [name for name in _LEG_FIELDS if name in said]
+    legs = [name for name in _LEG_FIELDS if name in given]
     if order_class == SIMPLE:
         if legs:
             raise wrong_field(legs[0], "requires the order_class bracket, oco or oto")
@@ -44,11 +44,11 @@ def class_asked_for(request: DialectRequest) -> str:
         "extended_hours": ("false",),
     }
     for name, words in allowed.items():
-        if said.get(name, words[0]) not in words:
+        if given.get(name, words[0]) not in words:
             detail = f"must be {' or '.join(words)} for the order_class {order_class}"
             raise wrong_field(name, detail)
     for name in (*_NOT_WITH_LEGS, *(("stop_price",) if order_class == "oco" else ())):
-        if name in said:
+        if name in given:
             raise wrong_field(name, f"is not allowed for the order_class {order_class}")
     return order_class
 
@@ -61,7 +61,7 @@ async def enter_with_legs(request: DialectRequest, entry: JsonObject) -> c.Link:
     return await linked.enter(request, part, legs, reduces=True)
 
 
-async def enter_oco(request: DialectRequest) -> c.Link:
+async def enter_oco(request: DialectRequest, note: str | None) -> c.Link:
     """Enter two exits. The take-profit order is the parent, and comes first. Raises: Refusal."""
     side = request.word("side", {"buy": "BUY", "sell": "SELL"})
     take_profit, stop_loss = (_read_leg(request, name, side) for name in _LEG_FIELDS)
@@ -70,6 +70,7 @@ async def enter_oco(request: DialectRequest) -> c.Link:
         raise wrong_field("limit_price", "must be omitted, or equal to take_profit.limit_price")
     if "client_order_id" in request.parameters:
         take_profit.body["client_order_id"] = request.parameters["client_order_id"]
+    take_profit.body["note"] = note
     return await linked.enter(request, None, [take_profit, stop_loss], reduces=True)
 
 
@@ -103,7 +104,7 @@ def _read_prices(request: DialectRequest, name: str) -> dict[str, str]:
         found = None
     if not isinstance(found, dict):
         raise wrong_field(name, f"must be an object with the field {fields[0]}")
-    prices = {field: str(value) for field, value in found.items() if value is not None}
+    prices = {field: str(value) for field, value in found.items() if value not in (None, "")}
     if fields[0] not in prices:
         raise wrong_field(f"{name}.{fields[0]}", "is required", code="MISSING")
     for field, text in prices.items():
@@ -128,6 +129,8 @@ def status_of(order: c.Order, link: c.Link | None) -> str:
     if order.is_dormant:
         return "held" if order.link_role == "LEG" else "accepted"
     is_waiting = order.ord_status == "NEW" and order.stop_price and not order.is_triggered
-    if is_waiting and order.link_role == "LEG" and link is not None and len(link.legs) > 1:
-        return "held"
-    return order.ord_status.lower()
+    return "held" if is_waiting and is_one_of_two_legs(order, link) else order.ord_status.lower()
+
+
+def is_one_of_two_legs(order: c.Order, link: c.Link | None) -> bool:
+    return order.link_role == "LEG" and link is not None and len(link.legs) > 1

@@ -1,59 +1,110 @@
-"""Translates the events of an account's orders into Alpaca's trade updates."""
+"""Translates the events of an account's orders into Alpaca's trade updates.
 
+The WebSocket `/stream` and the server-sent events of `/v2/events/trades` both use this module.
+"""
+
+from decimal import Decimal
 from functools import partial
 
 import msgspec
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca.orders import order_json
-from oms.gateways.dialects.alpaca.words import WORDS, execution_id
+from oms.gateways.dialects.alpaca import classes, reports
+from oms.gateways.dialects.alpaca.notes import read_note
+from oms.gateways.dialects.alpaca.reports import Revision
+from oms.gateways.dialects.alpaca.words import WORDS, IdKind, execution_number, uuid_of
 from oms.gateways.dialects.connection import (
     JsonMessage,
     ask_until_answered,
     link_of,
     wait_for_answer,
 )
+from oms.gateways.dialects.positions import PositionTracker
 from oms.gateways.dialects.table import DialectRequest
 
 
 class TradeUpdates:
     """The trade updates of one connection."""
 
+    def __init__(self) -> None:
+        self._positions = PositionTracker()
+
     async def translate(self, request: DialectRequest, message: JsonMessage) -> list[JsonMessage]:
         """Return the updates for one message of the channel `orders`."""
-        update = await _order_update(request, message)
-        return [update] if update else []
+        if not WORDS.letters["updates"][message["event"]]:
+            return []
+        event = msgspec.convert(message, c.OrderEvent)
+        await wait_for_answer(request, queries.ms(event.time))
+        link = await link_of(request, event.order)
+        revision = await ask_until_answered(partial(reports.current_revision, request, event.order))
 
+        def update(name: str, about: Revision = revision) -> JsonMessage:
+            return {
+                "event": name,
+                "order": reports.order_json(about, link),
+                "timestamp": event.time,
+            }
 
-async def _order_update(request: DialectRequest, told: JsonMessage) -> JsonMessage | None:
-    """An order's event in Alpaca's form; None: Alpaca has no word for it."""
-    kind = WORDS.letters["updates"][told["event"]]
-    if not kind:
-        return None
-    await wait_for_answer(request, queries.ms(told["time"]))
-    order = msgspec.convert(told["order"], c.Order)
-    shown = order_json(order, await link_of(request, order))
-    said = {"order": shown, "timestamp": told["time"]}
-    is_waiting = shown["status"] in {"held", "accepted"}
-    if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and order.link_id):
-        if is_waiting:  # A released stop leg stays held.
-            return None
-        kind = "new"
-    elif kind == "new" and is_waiting:
-        kind = str(shown["status"])
-    elif kind == "canceled" and order.leaves_qty != "0":
-        kind = "replaced"
-    if kind == "fill":
-        held = {
-            one.symbol: one.qty
-            for one in (await ask_until_answered(partial(queries.held, request))).positions
+        if event.event == "EXECUTED":
+            name = "fill" if event.order.ord_status == "FILLED" else "partial_fill"
+            return [update(name) | await self._fill_fields(request, event)]
+        if event.event == "REPLACED":
+            replaced = await ask_until_answered(partial(_replaced_revision, request, event))
+            if replaced is not None:
+                return [update("replaced", replaced), update(_first_event(event.order, link))]
+        name = _event_name(event, link)
+        return [update(name)] if name else []
+
+    async def _fill_fields(self, request: DialectRequest, event: c.OrderEvent) -> JsonMessage:
+        position = await ask_until_answered(partial(self._position_after, request, event))
+        return {
+            "execution_id": uuid_of(IdKind.EXECUTION, execution_number(event.exec_id)),
+            "price": event.last_price,
+            "qty": event.last_qty,
+            "position_qty": queries.plain(position),
         }
-        said |= {
-            "execution_id": execution_id(told["exec_id"]), "price": told["last_price"],
-            "qty": told["last_qty"], "position_qty": held.get(order.symbol, "0"),
-        }  # fmt: skip
-        kind = "fill" if order.ord_status == "FILLED" else "partial_fill"
-    if order.ord_status == "EXPIRED":
-        kind = "expired"
-    return {"event": kind} | said
+
+    async def _position_after(self, request: DialectRequest, event: c.OrderEvent) -> Decimal:
+        try:
+            return await self._positions.after(request, event)
+        except Refusal as refusal:
+            if refusal.code == "NOT_YET":  # The gateway is behind the node that has answered.
+                raise Refusal("UNAVAILABLE", refusal.detail) from None
+            raise
+
+
+async def _replaced_revision(request: DialectRequest, event: c.OrderEvent) -> Revision | None:
+    """The revision that this event ends, or None if another protocol has changed the order."""
+    order = event.order
+    number = read_note(order.note).revision - 1
+    if number < 0:
+        return None
+    if all(
+        one.event_seq != int(order.seq) for one in await reports.replacements_of(request, order)
+    ):
+        return None
+    earlier = await reports.replaced_revisions(request, order)
+    # If its earlier events are no longer kept, the old order is shown with the new terms.
+    stand_in = Revision(order, number, order.created_at, event.time)
+    return next((one for one in earlier if one.number == number), stand_in)
+
+
+def _first_event(order: c.Order, link: c.Link | None) -> str:
+    """The event that announces an order."""
+    status = classes.status_of(order, link)
+    return status if status in {"held", "accepted", "canceled", "expired"} else "new"
+
+
+def _event_name(event: c.OrderEvent, link: c.Link | None) -> str | None:
+    """Alpaca's name for an event that is no fill. It has none for a mere change of the terms."""
+    order = event.order
+    if event.event == "ACCEPTED":
+        return _first_event(order, link)
+    if order.ord_status in WORDS.events:
+        return "expired" if order.ord_status == "EXPIRED" else "canceled"
+    has_started = event.cause == "RELEASED" or (
+        event.cause == "ELECTED" and classes.is_one_of_two_legs(order, link)
+    )
+    return "new" if has_started and _first_event(order, link) == "new" else None

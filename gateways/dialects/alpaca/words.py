@@ -5,27 +5,77 @@ in force and status of the venue has a word.
 """
 
 from datetime import UTC, datetime
+from enum import IntEnum
 from typing import Final
 from uuid import UUID
 
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.text import read_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import read_words
 
 WORDS: Final = read_words("alpaca")
+_NUMBER_BITS: Final = 64
+_KIND_BITS: Final = 8
+_MICROSECONDS: Final = len("2026-03-02T09:30:00.123456")
+
+
+class IdKind(IntEnum):
+    """What a UUID identifies."""
+
+    ORDER = 1
+    ASSET = 2
+    ACCOUNT = 3
+    EXECUTION = 4
+    FEE = 5
+    MOVEMENT = 6
 
 
 def uuid_of(kind: int, number: int) -> str:
-    """The UUID for a number of ours: kind 1 orders, 2 instruments, 3 accounts, 4 executions."""
-    return str(UUID(int=kind << 64 | number))
+    """The UUID for one of the venue's numbers."""
+    return str(UUID(int=kind << _NUMBER_BITS | number))
 
 
-def execution_id(exec_id: str) -> str:
-    return uuid_of(4, int(exec_id.replace("-", "")))
+def order_uuid(order_id: str, revision: int) -> str:
+    """The ID of an order after so many replaces."""
+    return uuid_of(revision << _KIND_BITS | IdKind.ORDER, int(order_id))
+
+
+def read_order_uuid(text: str) -> tuple[str, int]:
+    """The venue's order ID and the revision in an order's UUID. Raises: Refusal."""
+    try:
+        head, order_id = divmod(UUID(text).int, 1 << _NUMBER_BITS)
+    except ValueError:
+        head = order_id = 0
+    revision, kind = divmod(head, 1 << _KIND_BITS)
+    if kind != IdKind.ORDER:
+        raise Refusal("NOT_FOUND", f"{text!r} is not a valid order ID")
+    return str(order_id), revision
+
+
+def execution_number(exec_id: str) -> int:
+    return int(exec_id.replace("-", ""))
+
+
+def account_uuid(account_id: int) -> str:
+    return uuid_of(IdKind.ACCOUNT, account_id)
 
 
 def asset_id(symbol: str) -> str:
-    return uuid_of(2, int.from_bytes(symbol.encode()))
+    return uuid_of(IdKind.ASSET, int.from_bytes(symbol.encode()))
+
+
+def in_microseconds(time: str) -> str:
+    """Shorten a time of the REST API, so that an SDK can send it back exactly as a list's bound."""
+    return time[:_MICROSECONDS] + "Z"
+
+
+def is_between(time: str, after_ns: int | None, until_ns: int | None) -> bool:
+    """Whether a time, as the client sees it, lies strictly between the bounds that are given."""
+    if after_ns is None and until_ns is None:
+        return True
+    time_ns = read_time(in_microseconds(time)) or 0
+    return (after_ns is None or time_ns > after_ns) and (until_ns is None or time_ns < until_ns)
 
 
 def time_ms(text: str | None, *, is_end: bool = False) -> int:

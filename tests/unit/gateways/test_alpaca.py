@@ -1,6 +1,7 @@
 """Alpaca's dialect: what its SDK sends, what is refused as a whole."""
 
 import json
+from decimal import Decimal
 
 from oms.messages.admin_commands import DepositCash
 from oms.messages.enums import Phase
@@ -30,7 +31,7 @@ def test_an_order_is_entered_found_and_canceled_and_what_is_held_is_sold() -> No
         for where in (path, "/orders:by_client_order_id?client_order_id=mine"):
             assert (await ask(served, "GET", where)).body == said.body
         assert (await ask(served, "GET", "/orders?symbols=OAK")).body == [said.body]
-        assert (await ask(served, "DELETE", path)).status == 200
+        assert (await ask(served, "DELETE", path)).status == 204
         assert (await ask(served, "DELETE", path)).body["code"] == 42210000
         assert (await ask(served, "GET", path)).body["status"] == "canceled"
         held = (await ask(served, "GET", "/positions/OAK")).body
@@ -80,7 +81,7 @@ def test_what_is_not_offered_is_refused_whole_and_in_alpacas_form() -> None:
         limit = ORDER | {"qty": "1", "limit_price": "99"}
         for wrong, code, name in (
             ({"order_class": "bracket"}, 40010001, "take_profit"),
-            ({"position_intent": "buy_to_open"}, 42210000, "position_intent"),
+            ({"legs": [{"symbol": "OAK"}]}, 42210000, "legs"),
             ({"limit_price": None}, 40010001, "limit_price"),
             ({"time_in_force": "gtx"}, 40010001, "time_in_force"),
             ({"qty": "a"}, 40010001, "qty"),
@@ -137,7 +138,10 @@ def test_a_trail_in_percent_is_one_of_the_last_price_in_ticks() -> None:
             said = await ask(
                 served, "POST", "/orders", **ORDER | trailing | {"trail_percent": percent}
             )
-            assert (said.status, said.body["trail_price"]) == (200, trail)
+            order = said.body
+            assert (order["trail_percent"], order["trail_price"]) == (str(percent), None)
+            assert Decimal(order["hwm"]) - Decimal(order["stop_price"]) == Decimal(trail)
+            assert order["hwm"] == "101"
         said = await ask(served, "POST", "/orders", **ORDER | trailing | {"trail_percent": "a"})
         assert (said.status, said.body["code"]) == (422, 40010001)
 
@@ -150,8 +154,7 @@ def test_who_buys_for_all_that_it_has_gets_what_that_pays() -> None:
         rest = (1_000_000_000 - 1_020) * 10_000
         served.venue.apply([DepositCash(1, 1, 5, 1 << 62, 2, -rest)])
         buys = ORDER | {"type": "market"}
-        for more in ({"qty": 11}, {"qty": 10, "client_order_id": "spent"}):
-            assert (await ask(served, "POST", "/orders", **buys, **more)).status == 403
+        assert (await ask(served, "POST", "/orders", **buys, qty=11)).status == 403
         said = (await ask(served, "POST", "/orders", **buys, qty=10)).body
         assert (said["filled_qty"], said["filled_avg_price"]) == ("10", "101")
 

@@ -1,5 +1,6 @@
 """Alpaca's order classes, its replace request, and its orders for the open and the close."""
 
+import asyncio
 import json
 
 import pytest
@@ -27,7 +28,7 @@ async def call(served, method, path, **said):
     served.venue.run()
     give_key(served)  # A change of the directory drops the key.
     answer = await ask(served, method, path, **said)
-    assert answer.status == 200, answer
+    assert answer.status in {200, 204, 207}, answer
     return answer.body
 
 
@@ -130,10 +131,14 @@ def test_a_stop_leg_is_moved_and_stays_in_its_bracket():
     async def scenario(served):
         parent = await enter(served, BRACKET)
         path = f"/orders/{parent['legs'][1]['id']}"
-        assert (await call(served, "PATCH", path, stop_price=97))["status"] == "held"
+        first = await call(served, "PATCH", path, stop_price=97)
+        assert (first["status"], first["replaces"]) == ("held", parent["legs"][1]["id"])
+        path = f"/orders/{first['id']}"
         await other_enters(served, "SELL", 99, 10)
         moved = await call(served, "PATCH", path, stop_price=98.0, client_order_id="moved")
-        assert (moved["id"], moved["client_order_id"]) == (parent["legs"][1]["id"], "moved")
+        assert (moved["replaces"], moved["client_order_id"]) == (first["id"], "moved")
+        assert (await family(served, parent, "id"))[2] == moved["id"]
+        path = f"/orders/{moved['id']}"
         for wrong, text in (
             ({"qty": 11}, "the open quantity of a linked order cannot be increased"),
             ({"stop_price": "x"}, "stop_price must be a decimal"),
@@ -271,7 +276,7 @@ async def listen(served, stream):
 
 
 async def updates(stream, count):
-    rows = [json.loads(await stream.recv())["data"] for _ in range(count)]
+    rows = [json.loads(await asyncio.wait_for(stream.recv(), 30))["data"] for _ in range(count)]
     return [(one["order"]["type"], one["event"], one["order"]["status"]) for one in rows]
 
 
@@ -297,7 +302,7 @@ def test_an_order_for_an_auction_is_accepted_during_continuous_trading(time_in_f
     play(scenario)
 
 
-def test_the_stream_reports_a_reduced_leg_as_replaced_and_not_as_canceled():
+def test_the_stream_reports_a_reduced_leg_neither_as_replaced_nor_as_canceled():
     async def scenario(served):
         async with connect(served, "stream") as stream:
             await listen(served, stream)
@@ -305,14 +310,13 @@ def test_the_stream_reports_a_reduced_leg_as_replaced_and_not_as_canceled():
             await other_enters(served, "SELL", 99, 10)
             await other_enters(served, "BUY", 104, 3)
             await other_enters(served, "BUY", 104, 7)
-            assert await updates(stream, 9) == [
+            assert await updates(stream, 8) == [
                 ("limit", "new", "new"),
                 ("limit", "held", "held"),
                 ("stop", "held", "held"),
                 ("limit", "fill", "filled"),
                 ("limit", "new", "new"),
                 ("limit", "partial_fill", "partially_filled"),
-                ("stop", "replaced", "held"),
                 ("limit", "fill", "filled"),
                 ("stop", "canceled", "canceled"),
             ]

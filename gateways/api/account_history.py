@@ -1,0 +1,128 @@
+"""Keeps what an account's present state does not show: today's trading, and replaced orders.
+
+`channels.py` calls this module for each event of a followed account. It is pure. Everything is
+derived from the events that the nodes keep, so every gateway has the same figures.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from copy import copy
+from typing import Final, NamedTuple
+
+from oms.messages.enums import Side
+from oms.messages.event_records import Event, unpack_event
+from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
+
+REPLACEMENTS_MAX: Final = 10_000  # The newest ones are kept.
+_RECENT_FILLS_MAX: Final = 10_000  # A node's answer is never older than so many fills.
+_BUY: Final = int(Side.BUY)
+
+
+class Turnover(NamedTuple):
+    """The sums of an account's fills in one instrument, in the venue's units."""
+
+    bought_qty: int = 0
+    bought_value: int = 0
+    sold_qty: int = 0
+    sold_value: int = 0
+    fees: int = 0
+
+    def plus(self, event: Event, sign: int = 1) -> "Turnover":
+        """Add an execution or a bust. With `sign` -1, take it out again."""
+        qty = sign * (event.qty if event.kind == EXECUTED else -event.qty)
+        value, fees = qty * event.price, self.fees + sign * event.fee
+        bought_qty, bought_value, sold_qty, sold_value, _ = self
+        if event.side == _BUY:
+            return Turnover(bought_qty + qty, bought_value + value, sold_qty, sold_value, fees)
+        return Turnover(bought_qty, bought_value, sold_qty + qty, sold_value + value, fees)
+
+    @property
+    def qty_change(self) -> int:
+        return self.bought_qty - self.sold_qty
+
+    @property
+    def cash_change(self) -> int:
+        return self.sold_value - self.bought_value - self.fees
+
+
+class Replacement(NamedTuple):
+    """A replace that gave an order another note."""
+
+    event_seq: int
+    time_ns: int
+    note: str  # The note after the replace.
+    before: OrderState | None  # It is None if the order's earlier events are no longer kept.
+
+
+class AccountHistory:
+    """The history of one account. `day_seq` returns the first event of the trading day."""
+
+    def __init__(self, day_seq: Callable[[], int]) -> None:
+        self._day_seq = day_seq
+        self._counted_since = 0
+        self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
+        self._recent_fills: deque[Event] = deque(maxlen=_RECENT_FILLS_MAX)
+        self._replacements: dict[int, deque[Replacement]] = {}  # The keys are order IDs.
+        self._replaced_ids: deque[int] = deque()  # One for each replacement, the oldest first.
+
+    def apply(self, orders: Orders, data: bytes, offset: int) -> Happened:
+        """Apply the account's next event to its orders, and record it."""
+        before = None
+        if data[offset] == REPLACED:
+            before = copy(orders.by_id.get(unpack_event(data, offset).order_id))
+        happened = orders.apply(data, offset)
+        event, order = happened.event, happened.order
+        if event.kind in {EXECUTED, BUSTED}:
+            self._count(event)
+        elif event.kind == REPLACED and order.note != (before.note if before else ""):
+            self._record(
+                Replacement(event.event_seq, event.timestamp_ns, order.note, before), order
+            )
+        return happened
+
+    def turnovers(self, until_seq: int) -> dict[int, Turnover]:
+        """Today's sums up to an event that has been applied, by instrument ID."""
+        self._follow_day()
+        found = dict(self._turnovers)
+        for event in reversed(self._recent_fills):
+            if event.event_seq <= until_seq:
+                break
+            found[event.instrument_id] = found[event.instrument_id].plus(event, -1)
+        return found
+
+    def replacements(self, order_id: int) -> list[Replacement]:
+        """An order's replacements on this and the previous trading day, the oldest first."""
+        self._follow_day()
+        return list(self._replacements.get(order_id, ()))
+
+    def _count(self, event: Event) -> None:
+        self._follow_day()
+        if event.event_seq >= self._counted_since:
+            turnover = self._turnovers.get(event.instrument_id, Turnover())
+            self._turnovers[event.instrument_id] = turnover.plus(event)
+            self._recent_fills.append(event)
+
+    def _record(self, replacement: Replacement, order: OrderState) -> None:
+        self._follow_day()
+        self._replacements.setdefault(order.order_id, deque()).append(replacement)
+        self._replaced_ids.append(order.order_id)
+        if len(self._replaced_ids) > REPLACEMENTS_MAX:
+            self._forget_oldest()
+
+    def _forget_oldest(self) -> None:
+        order_id = self._replaced_ids.popleft()
+        self._replacements[order_id].popleft()
+        if not self._replacements[order_id]:
+            del self._replacements[order_id]
+
+    def _follow_day(self) -> None:
+        """Start new sums if a trading day has begun, and forget what is older than the last one."""
+        if self._day_seq() == self._counted_since:
+            return
+        previous_day_seq, self._counted_since = self._counted_since, self._day_seq()
+        self._turnovers.clear()
+        self._recent_fills.clear()
+        while self._replaced_ids:
+            if self._replacements[self._replaced_ids[0]][0].event_seq >= previous_day_seq:
+                break
+            self._forget_oldest()

@@ -1,0 +1,68 @@
+"""Describes the account and its settings in Alpaca's dialect.
+
+The account is a cash account: the venue lends no money and has no rule for pattern day traders.
+"""
+
+from decimal import Decimal
+from typing import Final
+
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca import holdings
+from oms.gateways.dialects.alpaca.holdings import money
+from oms.gateways.dialects.alpaca.words import WORDS, account_uuid
+from oms.gateways.dialects.table import DialectRequest, Operation
+
+_FIRST_CURRENCY: Final = 1
+
+
+async def _describe_account(request: DialectRequest) -> object:
+    """Alpaca's account has one currency, so the figures leave out the venue's other currencies."""
+    account, all_holdings = await holdings.read_holdings(request)
+    counted = [one for one in all_holdings if one.instrument.currency_id == _FIRST_CURRENCY]
+    long_value = sum((one.value for one in counted if one.qty > 0), Decimal(0))
+    short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
+    cash, free_cash = money(account.cash), money(max(account.cash - account.hold, 0))
+    last_equity = cash - money(sum(one.today.cash_change for one in counted))
+    for one in counted:
+        if one.opening_qty:
+            last_equity += one.opening_qty * await holdings.previous_close(request, one.instrument)
+    amounts = {
+        "cash": cash,
+        "buying_power": free_cash,
+        "regt_buying_power": free_cash,
+        "effective_buying_power": free_cash,
+        "non_marginable_buying_power": free_cash,
+        "equity": cash + long_value + short_value,
+        "portfolio_value": cash + long_value + short_value,
+        "last_equity": last_equity,
+        "long_market_value": long_value,
+        "short_market_value": short_value,
+        "position_market_value": long_value - short_value,
+    }
+    names = request.call.venue.names
+    return {
+        "id": account_uuid(account.account_id),
+        "account_number": names.accounts[account.account_id],
+        "currency": names.currencies.get(_FIRST_CURRENCY) or queries.CURRENCY,
+        "trading_blocked": account.is_killed or names.directory.is_killed,
+        "account_blocked": account.is_killed,
+        "shorting_enabled": account.short_limit > 0,
+        **{name: queries.plain(amount) for name, amount in amounts.items()},
+        **WORDS.same["account"],
+    }
+
+
+async def _describe_settings(request: DialectRequest) -> object:
+    account, _ = await holdings.account_view(request)
+    instruments = request.call.venue.names.instruments.values()
+    return {
+        "no_shorting": account.short_limit == 0,
+        "fractional_trading": any(one.quantity_scale for one in instruments),
+        **WORDS.same["configurations"],
+    }
+
+
+ACCOUNT: Final = {
+    "GET /v2/account": Operation(_describe_account),
+    "GET /v2/account/configurations": Operation(_describe_settings),
+}

@@ -1,0 +1,169 @@
+"""Filters and pages an account's activities in Alpaca's dialect."""
+
+import asyncio
+import re
+import sqlite3
+from collections.abc import Iterable
+from contextlib import closing
+from typing import Final, NamedTuple
+
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.text import read_time
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca import activity_rows, holdings, parameters
+from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
+from oms.gateways.dialects.alpaca.words import is_between
+from oms.gateways.dialects.table import DialectRequest, Operation, number
+from oms.messages.words import NS_PER_MS
+
+_PAGE_SIZE_MAX: Final = 100
+_UNBOUNDED: Final = (1 << 63) - 1
+_DAY_NS: Final = queries.DAY_MS * NS_PER_MS
+_TOKEN: Final = re.compile(r"(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d{3})::[-0-9a-f]{36}", re.ASCII)
+_KNOWN_TYPES: Final = FILL_TYPES | MOVEMENT_TYPES
+_GROUPS: Final = {"TRANS": ("CSD", "CSW"), "JNL": ("JNLC", "JNLS")}
+# Alpaca has these types too, but nothing of their kind happens at this venue.
+_OTHER_TYPES: Final = frozenset(
+    re.findall(
+        r"\w+",
+        "ACATC CFEE DIV DIVCGL DIVCGS DIVFEE DIVFT DIVNRA DIVROC DIVTW DIVTXEX INT INTNRA INTTW MA"
+        " MISC NC OPASN OPEXP OPXRC PTC PTR REORG SC SSO",
+    )
+)
+
+
+class _Query(NamedTuple):
+    types: frozenset[str]
+    after_ns: int | None  # Both bounds are exclusive.
+    until_ns: int | None
+    is_ascending: bool
+    page_size: int
+    page_token: str
+
+    def matches(self, activity: Activity) -> bool:
+        token = self.page_token
+        is_on_page = not token or (
+            activity.id > token if self.is_ascending else activity.id < token
+        )
+        is_in_period = is_between(activity.time, self.after_ns, self.until_ns)
+        return is_on_page and is_in_period and activity.row["activity_type"] in self.types
+
+    def candidates(self, activities: Iterable[Activity]) -> list[Activity]:
+        """The matches that can be on the page. The activities must be sorted by their times."""
+        found: list[Activity] = []
+        for activity in filter(self.matches, activities):
+            if len(found) >= self.page_size and _millisecond(activity) != _millisecond(found[-1]):
+                break
+            found.append(activity)
+        return found
+
+    def period_ns(self) -> tuple[int, int]:
+        """Inclusive bounds outside which no activity of the page lies."""
+        first_ns = 0 if self.after_ns is None else min(max(self.after_ns, 0), _UNBOUNDED)
+        last_ns = _UNBOUNDED if self.until_ns is None else self.until_ns + NS_PER_MS
+        if self.page_token and self.is_ascending:
+            first_ns = max(first_ns, _time_of_token(self.page_token))
+        elif self.page_token:
+            last_ns = min(last_ns, _time_of_token(self.page_token) + NS_PER_MS)
+        return min(first_ns, _UNBOUNDED), min(max(last_ns, 0), _UNBOUNDED)
+
+
+def _millisecond(activity: Activity) -> str:
+    return activity.id.partition("::")[0]
+
+
+def _time_of_token(token: str) -> int:
+    """Raises: Refusal, if the text is not the ID of an activity."""
+    match = _TOKEN.fullmatch(token)
+    time_ns = read_time("{}-{}-{}T{}:{}:{}.{}Z".format(*match.groups())) if match else None
+    if time_ns is None:
+        raise wrong_field("page_token", "must be the id of an activity")
+    return time_ns
+
+
+def _read_types(request: DialectRequest) -> frozenset[str]:
+    """Raises: Refusal, also for a type that only the missing reporting database would know."""
+    parameters.reject_combination(request, "category", "activity_types")
+    category = parameters.choice(request, "category", ("trade_activity", "non_trade_activity"))
+    name = "activity_type" if "activity_type" in request.parameters else "activity_types"
+    if name not in request.parameters:
+        if category == "trade_activity":
+            return frozenset(("FILL",))
+        return _KNOWN_TYPES - {"FILL"} if category else _KNOWN_TYPES
+    asked = request.parameters[name].upper().split(",")
+    types = frozenset(one for word in asked for one in _GROUPS.get(word, (word,)))
+    if unknown := types - _KNOWN_TYPES - _OTHER_TYPES:
+        raise wrong_field(name, f"must name activity types such as FILL, not {min(unknown)!r}")
+    if types & MOVEMENT_TYPES and not request.call.venue.past_days.is_offered:
+        text = f"the activity type {min(types & MOVEMENT_TYPES)} requires the reporting database"
+        raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
+    return types
+
+
+def _read_query(request: DialectRequest) -> _Query:
+    parameters.reject_combination(request, "date", "after", "until")
+    after_ns, until_ns, date_ns = (
+        parameters.time_ns(request, name) for name in ("after", "until", "date")
+    )
+    size_max = _PAGE_SIZE_MAX
+    if date_ns is not None:
+        midnight_ns = date_ns - date_ns % _DAY_NS
+        after_ns, until_ns, size_max = midnight_ns - 1, midnight_ns + _DAY_NS, _UNBOUNDED
+    page_size = number(request.parameters, "page_size", size_max)
+    if not 0 < page_size <= size_max:
+        raise wrong_field(
+            "page_size", f"must be positive, and at most {_PAGE_SIZE_MAX} without date"
+        )
+    token = request.parameters.get("page_token", "")
+    is_ascending = parameters.is_ascending(request)
+    return _Query(_read_types(request), after_ns, until_ns, is_ascending, page_size, token)
+
+
+async def _list_activities(request: DialectRequest) -> object:
+    query, venue = _read_query(request), request.call.venue
+    first_ns, last_ns = query.period_ns()
+    content = await holdings.account_content(request, queries.own_account(request))
+    states, account_id = content.states, content.states.account_id
+    recent = activity_rows.recent_fills(states, content.history, venue.names)
+    found = query.candidates(reversed(list(recent)) if query.is_ascending else recent)
+    oldest = states.fills[0].event if states.fills else None
+    if not query.is_ascending and len(found) >= query.page_size:  # Older rows are not needed.
+        first_ns = _time_of_token(found[-1].id)
+    has_all_fills = oldest is not None and oldest.timestamp_ns < first_ns
+    is_incomplete = query.types & MOVEMENT_TYPES or (query.types & FILL_TYPES and not has_all_fills)
+    if is_incomplete and venue.past_days.is_offered:
+        before_seq = venue.seq + 1 if oldest is None else oldest.event_seq
+        direction = 1 if query.is_ascending else -1
+        wanted = activity_rows.StoredRange(account_id, first_ns, last_ns, direction, before_seq)
+        await venue.past_days.catch_up(0, is_fresh=True)
+        found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query)
+    found.sort(key=lambda activity: activity.id, reverse=not query.is_ascending)
+    return [activity.row for activity in found[: query.page_size]]
+
+
+def _read_stored(
+    tables: PastDays, wanted: activity_rows.StoredRange, query: _Query
+) -> list[Activity]:
+    """Read the reporting database. This blocks, so it is called in a thread. Raises: Refusal."""
+    found: list[Activity] = []
+    try:
+        with closing(tables.connect()) as db:
+            if query.types & FILL_TYPES:
+                found += query.candidates(activity_rows.stored_fills(db, wanted))
+            if query.types & MOVEMENT_TYPES:
+                found += query.candidates(activity_rows.stored_movements(db, wanted))
+    except sqlite3.Error as error:
+        raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
+    return found
+
+
+_FILTERS: Final = "date after until direction page_size page_token"
+ACTIVITIES: Final = {
+    "GET /v2/account/activities": Operation(
+        _list_activities, takes=f"activity_types category {_FILTERS}"
+    ),
+    "GET /v2/account/activities/{activity_type}": Operation(
+        _list_activities, "activity_type", _FILTERS
+    ),
+}

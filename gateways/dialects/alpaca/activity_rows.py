@@ -1,0 +1,209 @@
+"""Finds an account's activities, and describes them in Alpaca's form.
+
+Recent fills come from the gateway's own state. Older fills, and movements of cash and shares, come
+from the reporting database.
+"""
+
+import sqlite3
+from collections.abc import Iterator
+from decimal import Decimal
+from typing import Final, NamedTuple
+
+from oms.gateways.api import describe
+from oms.gateways.api.account_history import AccountHistory
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.names import Names
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.alpaca.notes import read_note
+from oms.gateways.dialects.alpaca.words import (
+    IdKind,
+    account_uuid,
+    execution_number,
+    in_microseconds,
+    order_uuid,
+    uuid_of,
+)
+from oms.messages import words
+from oms.messages.order import read_standing
+
+_E4: Final = 4  # The reporting database has every amount with so many decimals.
+_SIDE_CODES: Final = words.SIDES.codes()
+_LINE_BITS: Final = 24  # The number of a movement is its log index, followed by its line.
+# The activity type of each kind of movement: first for cash, then for shares.
+_MOVEMENT_TYPES: Final = {
+    "DEPOSIT": ("CSD", "ACATS"),
+    "WITHDRAWAL": ("CSW", "ACATS"),
+    "TRANSFER": ("JNLC", "JNLS"),
+    "SPLIT": ("SSP", "SSP"),
+}
+FILL_TYPES: Final = frozenset(("FILL", "FEE"))
+MOVEMENT_TYPES: Final = frozenset(name for pair in _MOVEMENT_TYPES.values() for name in pair)
+
+_FILLS: Final = """
+SELECT f.*, e.time_ns, i.symbol, o.order_id, k.side, k.standing, (
+  SELECT count(*) FROM event_rows AS r
+  WHERE r.first_seq = f.first_seq AND r.event_seq > f.event_seq AND r.what = 'REPLACED'
+) AS later_replaces
+FROM (
+  SELECT event_seq, place, first_seq, instrument_id, match_id, price_e4, quantity_e4, open_e4,
+    fee_e4, sum(quantity_e4) OVER (PARTITION BY first_seq ORDER BY event_seq) AS cum_e4
+  FROM fill_rows WHERE account_id = :account_id AND busted_seq IS NULL AND event_seq < :before_seq
+) AS f JOIN entries AS e ON e.event_seq = f.event_seq - f.place
+  JOIN instruments AS i ON i.instrument_id = f.instrument_id
+  JOIN order_rows AS o ON o.first_seq = f.first_seq JOIN kinds AS k ON k.kind = o.kind
+WHERE e.time_ns BETWEEN :first_ns AND :last_ns
+ORDER BY :direction * f.event_seq
+"""
+_MOVEMENTS: Final = """
+SELECT m.log_index, m.line, m.time_ns, m.amount_e4, m.what, i.symbol
+FROM move_rows AS m LEFT JOIN instruments AS i USING (instrument_id)
+WHERE m.account_id = :account_id AND m.currency_id <= 1
+  AND m.time_ns BETWEEN :first_ns AND :last_ns
+ORDER BY :direction * m.log_index
+"""
+
+
+class Activity(NamedTuple):
+    """An activity. Activities are listed in the order of their IDs, which start with their time."""
+
+    id: str
+    time: str
+    row: JsonObject
+
+
+class StoredRange(NamedTuple):
+    """Which rows to read from the reporting database."""
+
+    account_id: int
+    first_ns: int
+    last_ns: int
+    direction: int  # It is 1 for the oldest first, and -1 for the newest first.
+    before_seq: int  # The gateway itself has the fills from this event on.
+
+
+class _Fill(NamedTuple):
+    time_ns: int
+    exec_id: str
+    order_id: str  # This is Alpaca's ID.
+    symbol: str
+    side: str
+    price: str
+    qty: str
+    cum_qty: str
+    leaves_qty: str
+    fee: str
+
+
+def recent_fills(states: OrderStates, history: AccountHistory, names: Names) -> Iterator[Activity]:
+    """The activities of the fills that the gateway keeps, the newest first."""
+    traded: dict[int, int] = {}  # What each order had traded after its next older fill.
+    for fill in reversed(states.fills):
+        event = fill.event
+        if fill.is_busted:
+            continue
+        order = states.by_id.get(event.order_id)
+        cum_qty = max(traded.get(event.order_id, order.traded if order else 0), event.qty)
+        traded[event.order_id] = cum_qty - event.qty
+        revision = read_note(order.note if order else None).revision
+        for replacement in history.replacements(event.order_id) if revision else ():
+            if replacement.event_seq > event.event_seq:
+                revision = max(read_note(replacement.note).revision - 1, 0)
+                break
+        symbol, price_scale, quantity_scale = names.label(event.instrument_id)
+        described = _Fill(
+            time_ns=event.timestamp_ns,
+            exec_id=describe.exec_id(event.match_id, event.side),
+            order_id=order_uuid(str(event.order_id), revision),
+            symbol=symbol,
+            side=words.SIDES[event.side],
+            price=write_decimal(event.price, price_scale),
+            qty=write_decimal(event.qty, quantity_scale),
+            cum_qty=write_decimal(cum_qty, quantity_scale),
+            leaves_qty=write_decimal(event.leaves_qty, quantity_scale),
+            fee=write_decimal(event.fee, words.MONEY_DIGITS),
+        )
+        yield from _fill_activities(states.account_id, described)
+
+
+def stored_fills(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:
+    """The activities of the fills in the reporting database. This blocks."""
+    for row in db.execute(_FILLS, wanted._asdict()):
+        last_revision = read_note(read_standing(row["standing"]).order.note).revision
+        described = _Fill(
+            time_ns=row["time_ns"],
+            exec_id=describe.exec_id(row["match_id"], _SIDE_CODES[row["side"]]),
+            order_id=order_uuid(row["order_id"], max(last_revision - row["later_replaces"], 0)),
+            symbol=row["symbol"],
+            side=row["side"],
+            price=write_decimal(row["price_e4"], _E4),
+            qty=write_decimal(row["quantity_e4"], _E4),
+            cum_qty=write_decimal(row["cum_e4"], _E4),
+            leaves_qty=write_decimal(row["open_e4"], _E4),
+            fee=write_decimal(row["fee_e4"], _E4),
+        )
+        yield from _fill_activities(wanted.account_id, described)
+
+
+def stored_movements(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:
+    """Deposits, withdrawals, transfers and splits, in the first currency. This blocks."""
+    for row in db.execute(_MOVEMENTS, wanted._asdict()):
+        if row["what"] not in _MOVEMENT_TYPES:  # A busted fill is left out instead.
+            continue
+        cash_type, shares_type = _MOVEMENT_TYPES[row["what"]]
+        amount, subject = write_decimal(row["amount_e4"], _E4), row["symbol"] or "cash"
+        details: JsonObject = {"activity_type": cash_type, "net_amount": amount}
+        if row["symbol"]:
+            details = {
+                "activity_type": shares_type,
+                "net_amount": "0",
+                "symbol": subject,
+                "qty": amount,
+            }
+        details["description"] = f"{row['what'].capitalize()} ({subject})"
+        uuid = uuid_of(IdKind.MOVEMENT, row["log_index"] << _LINE_BITS | row["line"])
+        yield _non_trade(wanted.account_id, write_time(row["time_ns"]), uuid, details)
+
+
+def _fill_activities(account_id: int, fill: _Fill) -> Iterator[Activity]:
+    time, number = write_time(fill.time_ns), execution_number(fill.exec_id)
+    is_complete = fill.leaves_qty == "0"
+    yield _activity(
+        account_id,
+        time,
+        uuid_of(IdKind.EXECUTION, number),
+        {
+            "activity_type": "FILL",
+            "transaction_time": in_microseconds(time),
+            "type": "fill" if is_complete else "partial_fill",
+            "order_id": fill.order_id,
+            "order_status": "filled" if is_complete else "partially_filled",
+            "symbol": fill.symbol,
+            "side": "buy" if fill.side == "BUY" else "sell",
+            "price": fill.price,
+            "qty": fill.qty,
+            "cum_qty": fill.cum_qty,
+            "leaves_qty": fill.leaves_qty,
+        },
+    )
+    if fee := Decimal(fill.fee):
+        details: JsonObject = {
+            "activity_type": "FEE",
+            "net_amount": queries.plain(-fee),
+            "symbol": fill.symbol,
+            "description": f"Fee for {fill.qty} {fill.symbol} at {fill.price}",
+        }
+        yield _non_trade(account_id, time, uuid_of(IdKind.FEE, number), details)
+
+
+def _non_trade(account_id: int, time: str, uuid: str, details: JsonObject) -> Activity:
+    common = {"date": time.partition("T")[0], "status": "executed"}
+    return _activity(account_id, time, uuid, details | common)
+
+
+def _activity(account_id: int, time: str, uuid: str, details: JsonObject) -> Activity:
+    milliseconds = "".join(filter(str.isdigit, time))[: len("yyyymmddHHMMSSmmm")]
+    activity_id = f"{milliseconds}::{uuid}"
+    row = {"id": activity_id, "account_id": account_uuid(account_id)} | details
+    return Activity(activity_id, time, row)

@@ -1,0 +1,101 @@
+"""Converts an order's `notional` and `trail_percent` into a quantity and a distance."""
+
+from decimal import ROUND_DOWN, Decimal
+from typing import Final
+
+from oms.gateways.api import contract as c
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.table import DialectRequest
+
+_SMALLEST: Final = Decimal("0.0001")
+_NOTIONAL_MAX: Final = 1_000_000_000
+
+
+async def instrument(request: DialectRequest, symbol: str) -> c.Instrument:
+    return await request.perform(c.Instrument, "GET /v1/instruments/{symbol}", {"symbol": symbol})
+
+
+def _market_price(listing: c.Instrument) -> Decimal:
+    return Decimal(listing.last_price or listing.reference_price or 0)
+
+
+def _tick_at(listing: c.Instrument, price: Decimal) -> Decimal:
+    return [Decimal(row.tick) for row in listing.ticks if Decimal(row.price) <= price][-1]
+
+
+def _positive(request: DialectRequest, name: str, below: int) -> Decimal | None:
+    """A parameter, rounded down to the venue's four decimals. Raises: Refusal."""
+    if name not in request.parameters:
+        return None
+    amount = queries.amount(request, name).quantize(_SMALLEST, ROUND_DOWN)
+    if not 0 < amount < below:
+        raise wrong_field(name, f"must be at least {_SMALLEST} and less than {below:,}")
+    return amount
+
+
+def read_notional(request: DialectRequest) -> Decimal | None:
+    return _positive(request, "notional", _NOTIONAL_MAX)
+
+
+def read_percent(request: DialectRequest, name: str) -> Decimal | None:
+    return _positive(request, name, 100)
+
+
+async def trail_for(request: DialectRequest, symbol: str, percent: Decimal) -> str:
+    """That percentage of the last price, rounded down to ticks. Raises: Refusal."""
+    listing = await instrument(request, symbol)
+    price = _market_price(listing)
+    tick = _tick_at(listing, price)
+    return queries.plain(max(price * percent / 100 // tick, Decimal(1)) * tick)
+
+
+async def quantity_for(request: DialectRequest, notional: Decimal, *, is_buy: bool) -> str:
+    """The most lots whose value does not exceed `notional`. Raises: Refusal.
+
+    An order with a price is valued at that price, and any other order at the prices in the book.
+    """
+    listing = await instrument(request, request.parameters["symbol"])
+    lot = Decimal(listing.lot_size)
+    own_price = next(
+        (name for name in ("limit_price", "stop_price") if name in request.parameters), ""
+    )
+    levels: list[c.Level] = []
+    if own_price:
+        price = queries.amount(request, own_price)
+    else:
+        price = _market_price(listing)
+        if listing.ask_price if is_buy else listing.bid_price:
+            path, query = {"symbol": listing.symbol}, {"depth": c.DEPTH_MAX}
+            book = await request.perform(c.Book, "GET /v1/instruments/{symbol}/book", path, query)
+            levels = book.asks if is_buy else book.bids
+    quantity = _quantity_within(notional, levels, price) // lot * lot
+    if not quantity:
+        raise wrong_field("notional", f"is less than the value of the smallest quantity, {lot}")
+    return queries.plain(quantity)
+
+
+def _quantity_within(money: Decimal, levels: list[c.Level], price: Decimal) -> Decimal:
+    """What the money buys from these levels. Beyond them, the last price applies, or `price`."""
+    quantity = Decimal(0)
+    for level in levels:
+        price, available = Decimal(level.price), Decimal(level.qty)
+        if available * price >= money:
+            break
+        quantity += available
+        money -= available * price
+    if not price:
+        raise Refusal("NO_REFERENCE_PRICE", "no price is available to convert notional to lots")
+    return quantity + money / price
+
+
+async def affordable_price(request: DialectRequest, symbol: str, quantity: Decimal) -> str | None:
+    """The highest price at which the free cash buys the quantity, if anybody sells at it."""
+    listing = await instrument(request, symbol)
+    balances = (await queries.held(request)).balances
+    balance = next(one for one in balances if one.currency == listing.currency)
+    price = max(Decimal(balance.cash) - Decimal(balance.hold), Decimal(0)) / quantity
+    price -= price % _tick_at(listing, price)
+    return (
+        queries.plain(price) if listing.ask_price and price >= Decimal(listing.ask_price) else None
+    )

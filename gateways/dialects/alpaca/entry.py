@@ -1,0 +1,190 @@
+"""Enters an order in Alpaca's dialect."""
+
+from decimal import Decimal
+from typing import Final
+
+from oms.gateways.api import contract as c
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects.alpaca import amounts, classes, parameters, reports
+from oms.gateways.dialects.alpaca.notes import INTENTS, SECOND_ATTEMPT, OrderNote, read_note
+from oms.gateways.dialects.alpaca.words import WORDS
+from oms.gateways.dialects.table import DialectRequest
+from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
+from oms.messages.words import REFUSALS
+
+_OTHER_SALE: Final[dict[object, str]] = {"SELL": "SELL_SHORT", "SELL_SHORT": "SELL"}
+# The codes that are left out can also mean that the log has refused the query itself.
+_REJECTIONS: Final = {*REFUSALS.values()} - {"RATE_LIMIT", "CAPACITY", "STORAGE_FULL", "TOO_LATE"}
+
+
+async def enter_order(request: DialectRequest) -> JsonObject:
+    """Answer `POST /v2/orders`. Raises: Refusal."""
+    order_class = classes.class_asked_for(request)
+    note = _read_note(request)
+    if order_class == "oco":
+        await _check_intent(request, note)
+        return await _link_json(request, await classes.enter_oco(request, note.text()))
+    body = await _read_entry(request, note)
+    await _check_intent(request, note)
+    return await submit(request, body, order_class)
+
+
+def _read_note(request: DialectRequest) -> OrderNote:
+    """Read the attributes that the venue's orders do not have. Raises: Refusal."""
+    given = request.parameters
+    parameters.reject_combination(request, "notional", "qty")
+    parameters.reject_combination(request, "trail_percent", "trail_price")
+    if "trail_percent" in given and given["type"] != "trailing_stop":
+        raise wrong_field("trail_percent", "requires the type trailing_stop")
+    extended_hours = parameters.flag(request, "extended_hours")
+    if extended_hours and (
+        given["type"] != "limit" or given["time_in_force"] not in {"day", "gtc"}
+    ):
+        raise wrong_field("extended_hours", "requires a limit order that is day or gtc")
+    notional = amounts.read_notional(request)
+    percent = amounts.read_percent(request, "trail_percent")
+    return OrderNote(
+        notional=None if notional is None else queries.plain(notional),
+        trail_percent=None if percent is None else queries.plain(percent),
+        position_intent=parameters.choice(request, "position_intent", INTENTS) or None,
+        extended_hours=extended_hours,
+        is_gtc=(given["type"], given["time_in_force"]) == ("market", "gtc"),
+    )
+
+
+async def _read_entry(request: DialectRequest, note: OrderNote) -> JsonObject:
+    """The order in the words of the REST API. Raises: Refusal."""
+    is_buy = request.word("side", {"buy": True, "sell": False})
+    if note.trail_percent:
+        symbol = request.parameters["symbol"]
+        trail = await amounts.trail_for(request, symbol, Decimal(note.trail_percent))
+        request = request._replace(parameters={**request.parameters, "trail_price": trail})
+    body = WORDS.read_order(request) | {"note": note.text(), "side": "BUY"}
+    if note.is_gtc:  # A market order never rests in the book.
+        body["time_in_force"] = "DAY"
+    if note.notional:
+        body["order_qty"] = await amounts.quantity_for(
+            request, Decimal(note.notional), is_buy=is_buy
+        )
+    if not is_buy:  # Alpaca has one word for both, and a refusal would use up the client order ID.
+        body["side"] = "SELL" if await _position(request) > 0 else "SELL_SHORT"
+    return body
+
+
+async def _position(request: DialectRequest) -> Decimal:
+    positions = {one.symbol: one.qty for one in (await queries.held(request)).positions}
+    return Decimal(positions.get(request.parameters["symbol"], 0))
+
+
+async def _check_intent(request: DialectRequest, note: OrderNote) -> None:
+    """Reject a `position_intent` that contradicts the side or the position. Raises: Refusal."""
+    if note.position_intent is None:
+        return
+    position, side = await _position(request), request.parameters["side"]
+    is_closing = position < 0 if side == "buy" else position > 0
+    intent = f"{side}_to_{'close' if is_closing else 'open'}"
+    if note.position_intent == intent:
+        return
+    name = request.parameters.get("client_order_id")
+    if name is None or await find_by_name(request, name) is None:  # Otherwise it is a repeat.
+        raise wrong_field("position_intent", f"must be {intent} for a position of {position}")
+
+
+async def submit(request: DialectRequest, body: JsonObject, order_class: str) -> JsonObject:
+    """Enter an order that is in the words of the REST API. Raises: Refusal.
+
+    The venue reserves cash for the collar of a market order. If the account has less, the order is
+    entered again with the highest limit that it can pay, and is still reported as a market order.
+    """
+    name = body.get("client_order_id")
+    second_name = None if name is None else f"{name}{SECOND_ATTEMPT}"
+    try:
+        return await _enter_once(request, body, order_class)
+    except Refusal as refusal:
+        is_market_order_unpaid = (refusal.code, body["ord_type"]) == ("INSUFFICIENT_CASH", "MARKET")
+        if not is_market_order_unpaid or len(second_name or "") > CLIENT_ORDER_ID_BYTES_MAX:
+            raise
+        if refusal.is_replayed and (earlier := await find_by_name(request, second_name or "")):
+            return await _order_json(request, earlier)
+        quantity = Decimal(str(body["order_qty"]))
+        price = await amounts.affordable_price(request, str(body["symbol"]), quantity)
+        if price is None:
+            raise
+    note = _note_of(body)._replace(is_market=True).text()
+    limit = {"ord_type": "LIMIT", "price": price, "note": note, "client_order_id": second_name}
+    return await _enter_once(request, body | limit, order_class)
+
+
+async def _enter_once(request: DialectRequest, body: JsonObject, order_class: str) -> JsonObject:
+    """Enter an order, or return the one that the same request has entered. Raises: Refusal."""
+    try:
+        return await _enter(request, body, order_class)
+    except Refusal as refusal:
+        if refusal.code != "CLIENT_ORDER_ID_USED":
+            raise
+        # The market or the position may have changed since, and with them the request's terms.
+        if refusal.order is not None and _differs_only_by_market(body, refusal.order):
+            return await _order_json(request, refusal.order)
+        if body["side"] not in _OTHER_SALE:
+            raise
+    return await _enter(request, body | {"side": _OTHER_SALE[body["side"]]}, order_class)
+
+
+async def _enter(request: DialectRequest, body: JsonObject, order_class: str) -> JsonObject:
+    if order_class != classes.SIMPLE:
+        return await _link_json(request, await classes.enter_with_legs(request, body))
+    return await _order_json(request, await request.perform(c.Order, "POST /v1/orders", body=body))
+
+
+def _differs_only_by_market(body: JsonObject, order: c.Order) -> bool:
+    """Whether a request with `notional` or `trail_percent` is the one that entered this order."""
+    note = _note_of(body)
+    if not (note.notional or note.trail_percent):
+        return False
+    amounts_asked = {"price": order.price}
+    if not note.notional:
+        amounts_asked["order_qty"] = order.order_qty
+    if not order.trail:
+        amounts_asked["stop_price"] = order.stop_price
+    return (
+        note == read_note(order.note)
+        and (body["symbol"], body["ord_type"]) == (order.symbol, linked.shown_type(order))
+        and (body["side"] == "BUY") == (order.side == "BUY")
+        and body["time_in_force"] == order.time_in_force
+        and all(
+            Decimal(str(body[field])) == Decimal(value or 0)
+            for field, value in amounts_asked.items()
+            if field in body
+        )
+    )
+
+
+def _note_of(body: JsonObject) -> OrderNote:
+    return read_note(str(body.get("note") or ""))
+
+
+async def find_by_name(request: DialectRequest, name: str) -> c.Order | None:
+    """The order with this client order ID at the venue, if one was accepted. Raises: Refusal."""
+    try:
+        query = {"client_order_id": name}
+        return await request.perform(c.Order, "GET /v1/orders/by-client-order-id", query=query)
+    except Refusal as refusal:
+        if refusal.code in {"NOT_FOUND", "MALFORMED"} or is_rejection(refusal):
+            return None
+        raise
+
+
+def is_rejection(refusal: Refusal) -> bool:
+    """Whether a query by client order ID failed because the venue had rejected that order."""
+    return refusal.code in _REJECTIONS
+
+
+async def _order_json(request: DialectRequest, order: c.Order) -> JsonObject:
+    return await reports.report(request, await reports.current_revision(request, order))
+
+
+async def _link_json(request: DialectRequest, link: c.Link) -> JsonObject:
+    parent = await reports.current_revision(request, linked.orders_of(link)[0])
+    return await reports.nested_json(request, parent, link)

@@ -1,0 +1,114 @@
+"""Values an account's cash and positions, now and at the previous close.
+
+The state at the previous close is the present one without today's fills. A deposit or withdrawal
+therefore counts for both, and the difference between the two is the day's profit.
+"""
+
+from decimal import Decimal
+from typing import NamedTuple
+
+from oms.gateways.api.account_history import Turnover
+from oms.gateways.api.channels import AccountContent
+from oms.gateways.api.problems import Refusal
+from oms.gateways.dialects import history, queries
+from oms.gateways.dialects.table import DialectRequest
+from oms.messages.link import GetAccount
+from oms.messages.views import AccountView, InstrumentView, PositionView
+from oms.messages.words import MONEY_DIGITS
+
+
+def money(units: int) -> Decimal:
+    return Decimal(units).scaleb(-MONEY_DIGITS)
+
+
+class Holding(NamedTuple):
+    """An account's position in one instrument, with today's fills in it."""
+
+    instrument: InstrumentView
+    position: PositionView
+    today: Turnover
+    price: Decimal
+
+    def shares(self, units: int) -> Decimal:
+        return Decimal(units).scaleb(-self.instrument.quantity_scale)
+
+    @property
+    def qty(self) -> Decimal:
+        return self.shares(self.position.qty)
+
+    @property
+    def opening_qty(self) -> Decimal:
+        return self.shares(self.position.qty - self.today.qty_change)
+
+    @property
+    def available_qty(self) -> Decimal:
+        """The part of the position that no open order would close."""
+        position = self.position
+        if position.qty > 0:
+            return self.shares(max(position.qty - position.held_qty, 0))
+        return self.shares(min(position.qty + position.open_buy_qty, 0))
+
+    @property
+    def value(self) -> Decimal:
+        return self.qty * self.price
+
+    def intraday_cost(self, previous_close: Decimal) -> Decimal:
+        """The cost of the position, if the shares of earlier days cost the previous close."""
+        opening_qty, today = self.opening_qty, self.today
+        if opening_qty * self.qty <= 0:
+            return money(self.position.cost)
+        if self.qty > 0:
+            added_qty, added_value = today.bought_qty, today.bought_value
+        else:
+            added_qty, added_value = today.sold_qty, today.sold_value
+        total_cost = abs(opening_qty) * previous_close + money(added_value)
+        return round(
+            self.qty * total_cost / (abs(opening_qty) + self.shares(added_qty)), MONEY_DIGITS
+        )
+
+
+async def account_content(request: DialectRequest, account: str) -> AccountContent:
+    """What the gateway keeps of an account's events. Raises: Refusal."""
+    channel = await request.call.venue.account_channel(request.call.asker, account)
+    assert isinstance(channel.content, AccountContent)
+    return channel.content
+
+
+async def account_view(request: DialectRequest) -> tuple[AccountView, int]:
+    """The login's account, and the last event that it includes. Raises: Refusal."""
+    venue = request.call.venue
+    account_id = venue.account_id(request.call.asker, queries.own_account(request))
+    return await venue.questions.ask(GetAccount(account_id), AccountView)
+
+
+async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Holding]]:
+    """The login's account, and what it holds or has traded today. Raises: Refusal."""
+    venue = request.call.venue
+    content = await account_content(request, queries.own_account(request))
+    account, seq = await account_view(request)
+    try:
+        await venue.wait_for_seq(seq)
+    except Refusal:
+        text = "the gateway has not yet received the account's latest events"
+        raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+    turnovers = content.history.turnovers(seq)
+    positions = {one.instrument_id: one for one in account.positions if one.qty}
+    holdings = []
+    for instrument_id in sorted(positions.keys() | turnovers.keys()):
+        instrument = venue.names.instruments[instrument_id]
+        price = venue.last_price(instrument.symbol) or instrument.reference_price
+        holdings.append(
+            Holding(
+                instrument,
+                positions.get(instrument_id) or PositionView(instrument_id, 0, 0, 0, 0),
+                turnovers.get(instrument_id, Turnover()),
+                Decimal(price).scaleb(-instrument.price_scale),
+            )
+        )
+    return account, holdings
+
+
+async def previous_close(request: DialectRequest, instrument: InstrumentView) -> Decimal:
+    """The last trade's price before today, or else the reference price. Raises: Refusal."""
+    price = await history.previous_close(request, instrument.symbol)
+    return price or Decimal(instrument.reference_price).scaleb(-instrument.price_scale)

@@ -1,0 +1,162 @@
+"""Describes orders in Alpaca's form.
+
+At Alpaca, a replace ends an order and creates another one. The venue changes the order instead, so
+one order of the venue appears as a series of *revisions*, each with its own ID.
+"""
+
+from decimal import Decimal
+from typing import Final, NamedTuple
+
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe
+from oms.gateways.api.account_history import Replacement
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.text import write_time
+from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects.alpaca import classes
+from oms.gateways.dialects.alpaca.holdings import account_content
+from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
+from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
+from oms.gateways.dialects.table import DialectRequest
+
+_END_TIMES: Final = (*WORDS.events.values(), "replaced_at")
+_WITHOUT_LIMIT: Final = frozenset(("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP"))
+
+
+class Revision(NamedTuple):
+    """What Alpaca calls an order."""
+
+    order: c.Order  # The present state, or the last one before it was replaced.
+    number: int
+    submitted_at: str
+    replaced_at: str | None = None
+
+    @property
+    def id(self) -> str:
+        return order_uuid(self.order.order_id, self.number)
+
+    @property
+    def is_open(self) -> bool:
+        return self.replaced_at is None and self.order.ord_status not in WORDS.events
+
+    @property
+    def client_order_id(self) -> str:
+        name = self.order.client_order_id or ""
+        return name.removesuffix(SECOND_ATTEMPT) if read_note(self.order.note).is_market else name
+
+
+async def replacements_of(request: DialectRequest, order: c.Order) -> list[Replacement]:
+    """The replaces that gave an order another note, the oldest first. Raises: Refusal."""
+    content = await account_content(request, order.account)
+    return content.history.replacements(int(order.order_id))
+
+
+async def current_revision(request: DialectRequest, order: c.Order) -> Revision:
+    """The revision that this state of an order belongs to. Raises: Refusal."""
+    number = read_note(order.note).revision
+    if number:
+        for replacement in reversed(await replacements_of(request, order)):
+            if read_note(replacement.note).revision == number:
+                return Revision(order, number, write_time(replacement.time_ns))
+    return Revision(order, number, order.created_at)
+
+
+async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Revision]:
+    """An order's earlier revisions that are still kept, the oldest first. Raises: Refusal."""
+    if not read_note(order.note).revision:
+        return []
+    found: list[Revision] = []
+    submitted_at = order.created_at
+    for replacement in await replacements_of(request, order):
+        number, replaced_at = (
+            read_note(replacement.note).revision - 1,
+            write_time(replacement.time_ns),
+        )
+        if number >= 0 and replacement.before is not None:
+            before = describe.order(replacement.before, request.call.venue.names)
+            found.append(Revision(before, number, submitted_at, replaced_at))
+        submitted_at = replaced_at
+    return found
+
+
+def order_type(order: c.Order) -> str:
+    """The type with which the client entered the order, in the venue's words."""
+    return "MARKET" if read_note(order.note).is_market else linked.shown_type(order)
+
+
+def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
+    """An order without its legs. `link` is its link, if it has one."""
+    order, number = revision.order, revision.number
+    note, ord_type = read_note(order.note), order_type(order)
+    submitted_at = in_microseconds(revision.submitted_at)
+    updated_at = in_microseconds(revision.replaced_at or order.updated_at)
+    is_replaced = revision.replaced_at is not None
+    end_time = "replaced_at" if is_replaced else WORDS.events.get(order.ord_status)
+    return {
+        "id": revision.id,
+        "client_order_id": revision.client_order_id,
+        "created_at": submitted_at,
+        "submitted_at": submitted_at,
+        "updated_at": updated_at,
+        **{name: updated_at if name == end_time else None for name in _END_TIMES},
+        "replaced_by": order_uuid(order.order_id, number + 1) if is_replaced else None,
+        "replaces": order_uuid(order.order_id, number - 1) if number else None,
+        "asset_id": asset_id(order.symbol),
+        "symbol": order.symbol,
+        "asset_class": "us_equity",
+        "notional": note.notional,
+        "qty": None if note.notional else order.order_qty,
+        "filled_qty": order.cum_qty,
+        "filled_avg_price": order.avg_price,
+        "order_class": classes.class_of(link),
+        "order_type": WORDS.types_shown[ord_type],
+        "type": WORDS.types_shown[ord_type],
+        "side": "buy" if order.side == "BUY" else "sell",
+        "position_intent": note.position_intent,
+        "time_in_force": "gtc" if note.is_gtc else WORDS.times_shown[order.time_in_force],
+        "limit_price": None if ord_type in _WITHOUT_LIMIT else order.price,
+        "stop_price": order.stop_price,
+        "status": "replaced" if is_replaced else classes.status_of(order, link),
+        "extended_hours": note.extended_hours,
+        "legs": None,
+        **_trailing_fields(order, note),
+    }
+
+
+def _trailing_fields(order: c.Order, note: OrderNote) -> JsonObject:
+    high_water_mark = None
+    if order.trail and order.stop_price:
+        stop_price, trail = Decimal(order.stop_price), Decimal(order.trail)
+        mark = stop_price - trail if order.side == "BUY" else stop_price + trail
+        high_water_mark = queries.plain(mark)
+    return {
+        "trail_percent": note.trail_percent,
+        "trail_price": None if note.trail_percent else order.trail,
+        "hwm": high_water_mark,
+    }
+
+
+def is_parent(revision: Revision) -> bool:
+    """Whether the other orders of its link are shown as its legs."""
+    return revision.replaced_at is None and revision.order.order_id == revision.order.link_id
+
+
+async def nested_json(
+    request: DialectRequest, revision: Revision, link: c.Link | None
+) -> JsonObject:
+    """An order with its legs, if it is the first order of a link. Raises: Refusal."""
+    row = order_json(revision, link)
+    if link is not None and is_parent(revision):
+        legs = [leg for leg in linked.orders_of(link) if leg.order_id != revision.order.order_id]
+        row["legs"] = [
+            order_json(await current_revision(request, leg), link) for leg in legs
+        ] or None
+    return row
+
+
+async def report(
+    request: DialectRequest, revision: Revision, *, is_nested: bool = True
+) -> JsonObject:
+    """Describe an order with what is known of its link. Raises: Refusal."""
+    link = (await linked.links_of(request, [revision.order])).get(revision.order.link_id)
+    return await nested_json(request, revision, link) if is_nested else order_json(revision, link)
