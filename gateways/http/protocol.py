@@ -88,6 +88,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     _head_bytes = 0  # read since the last request's headers were complete
     _deadline: asyncio.TimerHandle | None = None
     _unparsed_request: HttpRequest | None = None  # the latest request, if `heads` had its head
+    url = b""  # of the latest request that the parser has read
     _wire: asyncio.Transport
     cycle: uvicorns_http.RequestResponseCycle | _Whole | None  # type: ignore[assignment]
 
@@ -113,7 +114,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         peer = self.client[0] if self.client else ""
         if self._unparsed_request is not None:
             return self._unparsed_request._replace(peer=peer)
-        if self.headers is None:
+        if not self.url:
             return HttpRequest("", "", b"", {}, b"", {}, peer)
         method, target = self.parser.get_method().decode(), self.url.decode("latin-1")
         return HttpRequest(method, target, b"", dict(self.headers), b"", {}, peer)

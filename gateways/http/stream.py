@@ -1,6 +1,6 @@
 """Carries streams of `gateways/api/stream.py` over WebSockets, at /v1/stream and in dialects.
 
-Called by the server for each connection.
+The server calls it for each connection. Faults are injected around it, by `provoked_streams.py`.
 """
 
 import asyncio
@@ -20,11 +20,18 @@ from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
 from oms.gateways.http.endpoint import JSON, asked_of, login_of, respond
 from oms.gateways.revocation import REVOKED
 
-SUBPROTOCOL: Final = "quorate"  # of browsers, which cannot set headers: the token is the next one
-SECRETS_PERIOD_S: Final = 1.0  # how often the secrets of a stream's API keys are checked
-_UNKNOWN: Final = 4001
-_CODES: Final = {End.GONE: 1001, End.TOO_SLOW: 4008, End.FAULT: 1011, End.REVOKED: _UNKNOWN}
-_HOW: Final = "`Authorization: Bearer TOKEN`, a signature, or the subprotocols `quorate, TOKEN`"
+SUBPROTOCOL: Final = "quorate"  # Browsers cannot set headers, so they offer this and a token.
+SECRETS_PERIOD_S: Final = 1.0  # The secrets of a stream's API keys are checked this often.
+_UNAUTHORIZED_CLOSE_CODE: Final = 4001
+_CLOSE_CODES: Final = {
+    End.GONE: 1001,
+    End.TOO_SLOW: 4008,
+    End.FAULT: 1011,
+    End.REVOKED: _UNAUTHORIZED_CLOSE_CODE,
+}
+_WAYS_TO_LOG_IN: Final = (
+    "`Authorization: Bearer TOKEN`, a signature, or the subprotocols `quorate, TOKEN`"
+)
 _encode = msgspec.json.Encoder().encode
 
 
@@ -46,32 +53,34 @@ class StreamRoute:
         # follows on it.
         await send({"type": "websocket.accept", "subprotocol": accepted})
         try:
-            who = login_of(self._shared, scope, _HOW)
+            who = login_of(self._shared, scope, _WAYS_TO_LOG_IN)
         except Refusal as refusal:
             error = _encode(StreamError(refusal.code, refusal.detail)).decode()
             await send({"type": "websocket.send", "text": error})
-            await send({"type": "websocket.close", "code": _UNKNOWN, "reason": "unknown"})
+            await send(
+                {"type": "websocket.close", "code": _UNAUTHORIZED_CLOSE_CODE, "reason": "unknown"}
+            )
             return
         with self._streams.open(who) as stream:
             stream.peer = tuple(scope.get("client") or ())
-            await _talk(stream, stream, receive, send)
+            await _exchange_messages(stream, stream, receive, send)
 
 
 class DialectStreamRoute:
     """Serves the WebSockets below a dialect's prefix."""
 
     def __init__(
-        self, spoken: DialectEndpoint, streams: Streams, connection: type[DialectConnection]
+        self, endpoint: DialectEndpoint, streams: Streams, connection_type: type[DialectConnection]
     ) -> None:
-        self._spoken = spoken
-        self._talk = connection
+        self._endpoint = endpoint
+        self._connection_type = connection_type
         self._streams = streams
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         await receive()  # websocket.connect
         with self._streams.open(ANYBODY) as stream:
             stream.peer = tuple(scope.get("client") or ())
-            connection = self._talk(self._spoken, stream, asked_of(scope))
+            connection = self._connection_type(self._endpoint, stream, asked_of(scope))
             with closing(connection):
                 await self._serve(connection, receive, send)
 
@@ -79,13 +88,13 @@ class DialectStreamRoute:
         try:
             await connection.begin()
         except Refusal as refusal:
-            error = self._spoken.dialect.refuse(refusal, "", {}).body
+            error = self._endpoint.dialect.refuse(refusal, "", {}).body
             await respond(send, HTTPStatus.FORBIDDEN, _encode(error), [JSON])
             return
         await send({"type": "websocket.accept"})
         checking = asyncio.ensure_future(_recheck_secrets(connection))
         try:
-            await _talk(connection.stream, connection, receive, send)
+            await _exchange_messages(connection.stream, connection, receive, send)
         finally:
             checking.cancel()
 
@@ -96,10 +105,10 @@ async def _recheck_secrets(connection: DialectConnection) -> None:
         connection.recheck_secrets()
 
 
-async def _talk(
+async def _exchange_messages(
     stream: Stream, connection: Stream | DialectConnection, receive: Receive, send: Send
 ) -> None:
-    """Send messages until the stream is over; `talk` makes them, and takes those of the client."""
+    """Send the connection's messages, and pass it those of the client, until the stream ends."""
     reading = asyncio.ensure_future(_read_messages(stream, connection, receive))
     is_packed = isinstance(connection, DialectConnection) and connection.is_packed
     try:
@@ -109,10 +118,10 @@ async def _talk(
         reason = stream.last_numbers() if stream.why is End.TOO_SLOW else ""
         if stream.why is End.REVOKED:
             reason = REVOKED
-            if connection is stream:  # the other APIs have no message for it
+            if connection is stream:  # The dialects have no message for this.
                 error = _encode(StreamError("UNKNOWN_CREDENTIALS", REVOKED))
                 await send({"type": "websocket.send", "text": error.decode()})
-        await send({"type": "websocket.close", "code": _CODES[stream.why], "reason": reason})
+        await send({"type": "websocket.close", "code": _CLOSE_CODES[stream.why], "reason": reason})
     finally:
         reading.cancel()
 

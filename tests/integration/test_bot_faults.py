@@ -134,8 +134,8 @@ def test_a_request_with_an_unknown_outcome_was_carried_out(venue, person, api):
     ):
 
         def open_quantities():
-            orders = witness.ask("GET", "/v1/orders")[1]["orders"]
-            return [one["leaves_qty"] for one in orders if one["leaves_qty"] != "0"]
+            orders = witness.ask("GET", "/v1/orders?open=true")[1]["orders"]
+            return [one["leaves_qty"] for one in orders]
 
         for aim, request, left in (
             ("cancel", client.cancel, []),
@@ -304,7 +304,8 @@ def test_a_misspelled_name_is_not_counted_as_zero(venue):
 
 def test_the_command_injects_and_counts_a_fault_at_a_rate(venue, keyless):
     def oms_provoke(*words):
-        return oms_here("provoke", "anonymous", *words, "--data", venue.folder.path)
+        data = str(venue.folder.path)
+        return oms_here("provoke", "anonymous", *words, "--data", data, environment={})
 
     injected = oms_provoke("lost", "--of", "read", "--rate", "1", "--seed", "4")
     assert injected.stdout == (

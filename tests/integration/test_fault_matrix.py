@@ -94,12 +94,11 @@ def shows_unknown(client, inject):
 def shows_rejections(client, inject):
     """All faults wait at once, and each request meets the fault of its own kind."""
     requests = {"order": client.enter, "replace": client.replace, "cancel": client.cancel}
-    kinds = [kind for kind, request in requests.items() if request is not None]
-    for kind in reversed(kinds):
+    for kind in reversed(requests):
         inject(reason="HALTED", of=kind)
         inject(reason="RATE_LIMIT", of=kind)
-    for kind in kinds:
-        results = [requests[kind]().partition(":")[0] for _ in range(3)]
+    for kind, request in requests.items():
+        results = [request().partition(":")[0] for _ in range(3)]
         assert results == ["rejected", "rejected", "ok"], kind
 
 

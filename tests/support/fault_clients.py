@@ -258,8 +258,6 @@ class Alpaca(Rest):
 
 
 class Binance(Rest):
-    replace = None  # The dialect has no such request.
-
     def __init__(self, person):
         super().__init__(person, lambda *_: {"x-mbx-apikey": person.api_key.key_id})
 
@@ -279,6 +277,15 @@ class Binance(Rest):
         return self._signed(
             "POST", side="BUY", type="LIMIT", timeInForce="GTC", quantity=10, price=90
         )
+
+    def replace(self):
+        result = self._signed(
+            "POST", "order/cancelReplace", side="BUY", type="LIMIT", timeInForce="GTC", quantity=20,
+            price=89, cancelOrderId=self._order_id, cancelReplaceMode="STOP_ON_FAILURE",
+        )  # fmt: skip
+        if result == "ok":
+            self._order_id = self.body["newOrderResponse"]["orderId"]
+        return result
 
     def cancel(self):
         return self._signed("DELETE", orderId=self.order)

@@ -1,4 +1,4 @@
-"""Faults at a rate, injected rate limits, and the kinds of requests and events that faults aim at."""
+"""Faults at a rate, injected rate limits, and the kinds of requests and of events."""
 
 import msgspec
 import pytest
