@@ -270,7 +270,7 @@ def test_faults_reach_clients_of_rest_and_ouch(root, guest, venue_client):
 
 def test_a_fault_at_a_rate_is_counted_and_ended_by_rest(root, guest):
     limit = {"user": GUEST, "fault": "rate-limit"}
-    options = {"of": "order", "ms": 600_000, "rate": 1, "seed": 3}
+    options = {"gateway": "h1", "of": "order", "ms": 600_000, "rate": 1, "seed": 3}
     assert "probability 1 (seed 3)" in root.post("/v1/test/provoke", limit | options).body["effect"]
     assert [guest.post("/v1/orders", ORDER).status for _ in range(2)] == [429, 429]
     assert root.post("/v1/test/provoke", limit | {"count": True}).body["count"] == 2
