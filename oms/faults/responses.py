@@ -71,6 +71,14 @@ def _value_of(message: bytes, tag: bytes) -> bytes:
     return message.partition(SOH + tag + b"=")[2].partition(SOH)[0]
 
 
+def _half(message: bytes) -> bytes:
+    """Some HTTP clients accept truncated headers, so the cut is in the body or the status line."""
+    if not message.startswith(b"HTTP/"):
+        return message[: len(message) // 2]
+    head, end_of_head, body = message.partition(b"\r\n\r\n")
+    return head + end_of_head + body[: len(body) // 2] if body else b"HTTP/"
+
+
 def _again(message: bytes) -> bytes:
     """The message twice, the second time marked as a repeat."""
     begin, _length, *fields, _checksum = parse(message) or []
@@ -94,7 +102,7 @@ _MESSAGES: Final = {"binary": _soup_messages, "fix": _fix_messages, "http": _htt
 _CHANGES: Final[dict[str, Callable[[bytes], bytes]]] = {
     "lost": lambda _message: b"",
     "cut": lambda _message: b"",
-    "half": lambda message: message[: len(message) // 2],
+    "half": _half,
     "gap": lambda _message: b"",
     "twice": lambda message: message + message,
     "again": _again,

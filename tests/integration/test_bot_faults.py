@@ -120,6 +120,11 @@ def test_an_aimed_fault_meets_its_kind_of_request_and_no_other(venue, person, ap
             if status is None:
                 assert result == "ok"
                 assert time.monotonic() - began >= (DELAY_MS - 2) / 1_000  # Timers round.
+            elif (api, fault, aim) == ("binance", "refuse", "replace"):
+                assert (client.body["code"], client.body["data"]["cancelResult"]) == (
+                    -2022,
+                    "FAILURE",
+                )
             else:
                 assert client.status == status, result
             assert venue.fault_count(person.user, fault) == 1

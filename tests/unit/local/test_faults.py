@@ -92,6 +92,18 @@ def test_what_an_engine_of_fix_reads(fault, numbers, garbled):
     assert repeat == ((b"Y", heard[-1][b"52"]) if fault == "again" else (None, None))
 
 
+@pytest.mark.parametrize(
+    ("response", "sent"),
+    [
+        (b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}", slice(-1)),
+        (b"HTTP/1.1 204 No Content\r\ncache-control: no-store\r\n\r\n", slice(5)),
+    ],
+)
+def test_half_of_a_short_http_response_cannot_be_taken_for_a_whole_one(response, sent):
+    passed = pass_on(lambda: Wish("GUEST", "half"), "http", response)
+    assert passed == Passed(response[sent], ends=True)
+
+
 def test_a_pending_report_is_not_a_response():
     pending = fix(b"8", 6, (b"150", b"A"))
     assert pass_on(lambda: Wish("GUEST", "gap"), "fix", pending + REPORT) == Passed(pending)
