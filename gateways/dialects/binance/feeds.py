@@ -11,12 +11,13 @@ from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
+from oms.gateways.api.minutes import Bar
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import depth, klines, market, tickers, trades
 from oms.gateways.dialects.connection import JsonMessage
-from oms.gateways.dialects.history import Candle, PublicTrade
+from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import NS_PER_MS
 
@@ -191,7 +192,7 @@ class _Klines(PolledFeed):
         self._open_ns, self._sent = present_ns, rows[-1] if rows else {}
         return [_head(self._request, "kline", self._symbol) | {"k": row} for row in changed]
 
-    def _describe(self, candle: Candle, *, is_closed: bool) -> JsonMessage:
+    def _describe(self, candle: Bar, *, is_closed: bool) -> JsonMessage:
         row = dict(zip("tohlcvTqnVQB", klines.write_row(candle, self._interval), strict=True))
         ids = {"f": candle.first_id, "L": candle.last_id}
         return row | ids | {"s": self._symbol, "i": self._name, "x": is_closed}

@@ -5,14 +5,15 @@ previous closing price.
 """
 
 from datetime import tzinfo
-from decimal import Decimal
-from itertools import groupby
+from functools import lru_cache
 from typing import Final, NamedTuple
 
+from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join
+from oms.gateways.api.text import write_decimal
+from oms.gateways.api.trade_history import BarQuery
 from oms.gateways.dialects import history
 from oms.gateways.dialects.binance import market, trades
-from oms.gateways.dialects.history import Candle, Interval, PublicTrade
-from oms.gateways.dialects.queries import plain
+from oms.gateways.dialects.history import Interval
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal
 from oms.messages.words import NS_PER_MS
 
@@ -35,7 +36,9 @@ _MINUTES: Final = {
     "1w": 10_080,
 }
 INTERVALS: Final = ("1s", *_MINUTES, "1M")
-_ZERO: Final = Decimal(0)
+_DIGITS: Final = 4  # The history's integers count units of 0.0001.
+_TRADES_PAGE: Final = 1_000
+_ROWS_KEPT: Final = 16_384  # Bots ask for the same candles again and again.
 
 
 class KlineInterval(NamedTuple):
@@ -58,6 +61,16 @@ class KlineInterval(NamedTuple):
         for _ in range(-count):
             start_ns = self.calendar.start_of(start_ns - 1)
         return start_ns
+
+    def starts(self, first_ns: int, until_ns: int, limit: int) -> list[int]:
+        """The starts of at most `limit` consecutive intervals, from `first_ns` to `until_ns`."""
+        if self.length_ns:
+            return list(range(first_ns, until_ns + 1, self.length_ns)[:limit])
+        found: list[int] = []
+        while first_ns <= until_ns and len(found) < limit:
+            found.append(first_ns)
+            first_ns = self.shift(first_ns, 1)
+        return found
 
 
 def read_interval(name: str, zone: tzinfo) -> KlineInterval:
@@ -98,103 +111,98 @@ async def read_klines(
     limit: int,
     since_ns: int | None = None,
     until_ns: int,
-) -> list[Candle]:
+) -> list[Bar]:
     """The first candles that start within the bounds, or the last ones if there is no `since_ns`.
 
     The candles begin no earlier than the history does. Raises: Refusal.
     """
-    if since_ns is not None and since_ns > until_ns:
-        return []
     if since_ns is None:
         first_ns = interval.shift(until_ns, 1 - limit)
-    else:
+    elif since_ns <= until_ns:
         first_ns = interval.shift(since_ns - 1, 1)
-    before = None
-    if first_ns > 0:
-        before = await history.latest_trade(request, symbol, until_ns=first_ns - 1)
-    if before is None:
-        available_ns = await history.available_since(request, symbol)
-        oldest = await history.trades(request, symbol, limit=1, since_ns=available_ns)
-        if not oldest:
-            return []
-        first_ns = max(first_ns, interval.start_of(oldest[0].time_ns))
-    starts = []
-    while first_ns <= until_ns and len(starts) < limit:
-        starts.append(first_ns)
-        first_ns = interval.shift(first_ns, 1)
-    if not starts:
+    else:
         return []
+    starts = interval.starts(first_ns, until_ns, limit)
     traded = await _traded_candles(request, symbol, interval, starts)
-    candles, close = [], _ZERO if before is None else before.price
+    close = 0
+    if starts and first_ns not in traded:
+        before = await _last_price_before(request, symbol, first_ns)
+        if before is not None:
+            close = before
+        elif traded and since_ns is None:
+            starts = starts[starts.index(min(traded)) :]
+        else:
+            starts = await _first_starts(request, symbol, interval, until_ns, limit)
+            traded = await _traded_candles(request, symbol, interval, starts)
+    candles = []
     for start_ns in starts:
-        candles.append(traded.get(start_ns) or empty_candle(start_ns, close))
-        close = candles[-1].close
+        candle = traded.get(start_ns) or _empty_candle(start_ns, close)
+        candles.append(candle)
+        close = candle.close
     return candles
+
+
+async def _last_price_before(request: DialectRequest, symbol: str, time_ns: int) -> int | None:
+    trade = await history.latest_trade(request, symbol, until_ns=max(0, time_ns - 1))
+    return None if trade is None else int(trade.price.scaleb(_DIGITS))
+
+
+async def _first_starts(
+    request: DialectRequest, symbol: str, interval: KlineInterval, until_ns: int, limit: int
+) -> list[int]:
+    """The starts of the candles from the oldest available trade on."""
+    available_ns = await history.available_since(request, symbol)
+    oldest = await history.trades(request, symbol, limit=1, since_ns=available_ns)
+    return interval.starts(interval.start_of(oldest[0].time_ns), until_ns, limit) if oldest else []
 
 
 async def _traded_candles(
     request: DialectRequest, symbol: str, interval: KlineInterval, starts: list[int]
-) -> dict[int, Candle]:
+) -> dict[int, Bar]:
     """The candles that have trades, by their start. The history may begin within the first one."""
-    since_ns = max(starts[0], await history.available_since(request, symbol))
+    if not starts:
+        return {}
+    source = request.call.venue.history
+    since_ns = max(starts[0], await source.available_since(symbol))
+    period = TradeRange(since_ns, interval.shift(starts[-1], 1) - 1)
+    if period.until_ns < since_ns:
+        return {}
     if interval.calendar is None:
-        found = await trades.trades_between(request, symbol, since_ns, starts[-1] + _SECOND_NS - 1)
-        groups = groupby(found, key=lambda trade: interval.start_of(trade.time_ns))
-        return {start_ns: _candle_of(start_ns, list(group)) for start_ns, group in groups}
-    candles = await history.candles(
-        request,
-        symbol,
-        interval.calendar,
-        limit=len(starts),
-        since_ns=since_ns,
-        until_ns=starts[-1],
-    )
-    by_start = {candle.start_ns: candle for candle in candles}
-    if (start_ns := interval.start_of(since_ns)) < since_ns:
-        end_ns = interval.shift(start_ns, 1) - 1
-        if part := await history.summary(request, symbol, since_ns=since_ns, until_ns=end_ns):
-            by_start[start_ns] = part._replace(start_ns=start_ns)
-    return by_start
+        parts = []
+        while page := await source.trades(symbol, period, _TRADES_PAGE):
+            parts += [bar_of(trade, trade.time_ns) for trade in page]
+            period = period.after(page[-1].trade_id)
+    else:
+        query = BarQuery(period, interval.calendar.step_ns)
+        parts = [bar async for bar in source.bars(symbol, query)]
+    candles: dict[int, Bar] = {}
+    start_ns = end_ns = 0
+    for part in parts:
+        if part.start_ns < end_ns:
+            candles[start_ns] = join(candles[start_ns], part)
+        else:
+            start_ns, end_ns = interval.start_of(part.start_ns), interval.shift(part.start_ns, 1)
+            is_aligned = part.start_ns == start_ns
+            candles[start_ns] = part if is_aligned else part._replace(start_ns=start_ns)
+    return candles
 
 
-def _candle_of(start_ns: int, found: list[PublicTrade]) -> Candle:
-    bought = [trade for trade in found if trade.taker_side == "BUY"]
-    return Candle(
-        start_ns=start_ns,
-        open=found[0].price,
-        high=max(trade.price for trade in found),
-        low=min(trade.price for trade in found),
-        close=found[-1].price,
-        qty=sum((trade.qty for trade in found), _ZERO),
-        value=sum((trade.value for trade in found), _ZERO),
-        trade_count=len(found),
-        first_id=found[0].trade_id,
-        last_id=found[-1].trade_id,
-        taker_buy_qty=sum((trade.qty for trade in bought), _ZERO),
-        taker_buy_value=sum((trade.value for trade in bought), _ZERO),
-    )
+def _empty_candle(start_ns: int, price: int) -> Bar:
+    return Bar(start_ns, price, price, price, price, 0, first_id=NO_TRADE, last_id=NO_TRADE)
 
 
-def empty_candle(start_ns: int, price: Decimal) -> Candle:
-    """The candle of a period without trades."""
-    return Candle(
-        start_ns, price, price, price, price, _ZERO, _ZERO, 0, NO_TRADE, NO_TRADE, _ZERO, _ZERO
-    )
-
-
-def write_row(candle: Candle, interval: KlineInterval) -> list[object]:
+@lru_cache(maxsize=_ROWS_KEPT)
+def write_row(candle: Bar, interval: KlineInterval) -> tuple[object, ...]:
     """A candle as the list that `klines` returns. Binance does not use its last place."""
-    return [
+    prices = (candle.open, candle.high, candle.low, candle.close)
+    return (
         candle.start_ns // NS_PER_MS,
-        plain(candle.open),
-        plain(candle.high),
-        plain(candle.low),
-        plain(candle.close),
-        plain(candle.qty),
+        *(write_decimal(price, _DIGITS) for price in prices),
+        write_decimal(candle.qty, _DIGITS),
         interval.shift(candle.start_ns, 1) // NS_PER_MS - 1,
-        plain(candle.value),
+        write_decimal(candle.value, _DIGITS),
         candle.trade_count,
-        plain(candle.taker_buy_qty),
-        plain(candle.taker_buy_value),
+        write_decimal(candle.taker_buy_qty, _DIGITS),
+        write_decimal(candle.taker_buy_value, _DIGITS),
         "0",
-    ]
+    )

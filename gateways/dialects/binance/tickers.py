@@ -119,7 +119,12 @@ def _is_mini(request: DialectRequest) -> bool:
 async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> history.Candle:
     since_ns = max(since_ns, await history.available_since(request, symbol))
     found = await history.summary(request, symbol, since_ns=since_ns)
-    return found or klines.empty_candle(since_ns, Decimal(_last_price(request, symbol)))
+    if found is not None:
+        return found
+    price, zero, no_id = Decimal(_last_price(request, symbol)), Decimal(0), klines.NO_TRADE
+    return history.Candle(
+        since_ns, price, price, price, price, zero, zero, 0, no_id, no_id, zero, zero
+    )
 
 
 def _average(candle: history.Candle) -> str:

@@ -112,18 +112,3 @@ async def list_aggregates(request: DialectRequest) -> object:
         rows = [row for row in aggregate(trades) if row["a"] >= least_id]
         if len(page) < _PAGE or len(rows) > most:  # Only the last aggregate can be incomplete.
             return rows[:most][::-1] if is_latest else rows[:most]
-
-
-async def trades_between(
-    request: DialectRequest, symbol: str, since_ns: int, until_ns: int
-) -> list[PublicTrade]:
-    """All trades of a short period, the oldest first. Raises: Refusal."""
-    trades: list[PublicTrade] = []
-    while True:
-        from_id = trades[-1].trade_id + 1 if trades else 0
-        page = await history.trades(
-            request, symbol, limit=_PAGE, since_ns=since_ns, until_ns=until_ns, from_id=from_id
-        )
-        trades += page
-        if len(page) < _PAGE:
-            return trades
