@@ -78,6 +78,11 @@ def splits(db: sqlite3.Connection, instrument_id: int) -> list[Split]:
     return [Split(time_ns, Fraction(new, old)) for time_ns, new, old in rows]
 
 
+def last_event_seq(db: sqlite3.Connection) -> int:
+    row = db.execute("SELECT event_seq FROM progress").fetchone()
+    return 0 if row is None else int(row[0])
+
+
 def first_trade_ns(db: sqlite3.Connection) -> int:
     """The time of the first trade in any instrument, or FOREVER."""
     return _time_from_id(db, 0)

@@ -6,9 +6,10 @@ start of a period is not available, the request is rejected; it never silently s
 """
 
 import asyncio
+import math
 import sqlite3
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from fractions import Fraction
 from functools import partial
 from typing import Final, NamedTuple, TypeVar
@@ -27,6 +28,7 @@ from oms.messages.views import InstrumentView
 
 STORED_BARS_MAX: Final = 200_000  # of all instruments together, which stay in memory
 SHORT_PAGES_MAX: Final = 8_192
+_BEHIND: Final = "the reporting database does not have the requested trades yet"
 _T = TypeVar("_T")
 
 
@@ -246,17 +248,20 @@ class TradeHistory:
         known_product, known = self._splits.get(symbol, (None, []))
         if product == known_product:
             return known
-        # Splits that cancel each other out are not worth starting the database's writer for.
-        if product == 1 and known_product is None and not self._past_days.exists:
-            return []
-        if not self._past_days.is_offered:
-            text = f"adjusting for the splits of {symbol} requires the reporting database"
-            raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
-        min_seq = 0 if product == 1 and known_product is None else self._reader.event_seq
+        # The database is waited for only if the splits that it has do not explain the product.
         read = partial(stored_trades.splits, instrument_id=view.instrument_id)
-        known = await self._read(read, min_seq)
-        self._splits[symbol] = product, known
-        return known
+        found = []
+        if self._past_days.exists:
+            with suppress(Refusal):  # The tables are just being created.
+                found = await self._read(read, 0)
+        is_new = known_product is None or len(found) > len(known)
+        if not is_new or math.prod(one.ratio for one in found) != product:
+            if not self._past_days.is_offered:
+                text = f"adjusting for the splits of {symbol} requires the reporting database"
+                raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
+            found = await self._read(read, self._reader.event_seq)
+        self._splits[symbol] = product, found
+        return found
 
     # ---- the two sources
 
@@ -283,17 +288,19 @@ class TradeHistory:
 
         def connect_and_read() -> _T:
             with closing(self._past_days.connect()) as db:
+                db.execute("BEGIN")
+                if stored_trades.last_event_seq(db) < min_seq:  # It is being rebuilt.
+                    raise Refusal("NOT_YET", _BEHIND)
                 return read(db)
 
-        if min_seq > self._stored_seq:
-            try:
-                await self._past_days.catch_up(min_seq, is_fresh=False)
-            except Refusal as refusal:
-                text = "the reporting database does not have the requested trades yet"
-                raise Refusal(refusal.code, text, retry_after_s=1) from None
-            self._stored_seq = max(self._stored_seq, min_seq)
         try:
+            if min_seq > self._stored_seq:
+                await self._past_days.catch_up(min_seq, is_fresh=False)
+                self._stored_seq = max(self._stored_seq, min_seq)
             return await asyncio.to_thread(connect_and_read)
+        except Refusal as refusal:
+            self._stored_seq = 0
+            raise Refusal(refusal.code, _BEHIND, retry_after_s=1) from None
         except sqlite3.Error as error:
             self._stored_seq = 0
             text = f"cannot read the reporting database: {error}"

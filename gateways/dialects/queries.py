@@ -1,10 +1,9 @@
-"""What every dialect asks of the venue: candles, lists without pages, lots for money.
+"""Queries about accounts, orders and executions that both dialects use, and their conversions.
 
-Called by the dialects' own functions.
+The queries about public trades and candles are in `history.py`.
 """
 
 from collections.abc import AsyncIterator
-from datetime import datetime, timedelta
 from decimal import ROUND_DOWN, Decimal
 from typing import Final, TypeVar
 from uuid import uuid4
@@ -15,15 +14,12 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.faults import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import read_time, write_time
+from oms.gateways.api.text import read_time
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import NS_PER_MS
 
-DAYS_MAX: Final = 31  # before today, of which candles are looked for
 DAY_MS: Final = 86_400_000
-MINUTE_MS: Final = 60_000
 CURRENCY: Final = "USD"  # of a venue that names none
-_BARS: Final = "GET /v1/instruments/{symbol}/bars"
 _PAGES: Final = {c.Orders: "GET /v1/orders", c.Executions: "GET /v1/executions"}
 _P = TypeVar("_P", c.Orders, c.Executions)
 
@@ -113,43 +109,3 @@ async def newest_fills(request: DialectRequest, symbol: str) -> AsyncIterator[c.
     async for page in pages(request, c.Executions, **query):
         for one in page.executions:
             yield one
-
-
-async def candles(
-    request: DialectRequest, symbol: str, minutes: int, since_ms: int
-) -> dict[int, c.Bar]:
-    """Candles since then and one before, by the time at which each begins; of past days as far as
-    there are tables of them.
-    """
-
-    async def load(**query: str) -> list[c.Bar]:
-        said = {"minutes": minutes} | query
-        return (await request.perform(c.Bars, _BARS, {"symbol": symbol}, said)).bars
-
-    day = datetime.strptime(f"{request.call.venue.trading_date}+0000", "%Y%m%d%z")
-    near_ms = since_ms - minutes * MINUTE_MS
-    is_today = near_ms > day.timestamp() * 1_000
-    bars = await load(since=write_time(near_ms * NS_PER_MS)) if is_today else []
-    if not bars or ms(bars[0].time) >= since_ms:
-        bars = await load()
-    for _ in range(DAYS_MAX):
-        is_whole = bars and ms(bars[0].time) < since_ms
-        if is_whole or day.timestamp() * 1_000 < since_ms - DAY_MS:  # whatever the time zone is
-            break
-        day -= timedelta(days=1)
-        try:
-            bars = await load(trading_date=f"{day:%Y%m%d}") + bars
-        except Refusal as refusal:
-            if refusal.code != "NOT_YET":  # which weekends are, too
-                break
-    found: dict[int, c.Bar] = {}
-    for bar in bars:
-        known = found.get(begins_ms := ms(bar.time))  # two trading days may have a part of it each
-        found[begins_ms] = _join_bars(known, bar) if known else bar
-    return found
-
-
-def _join_bars(one: c.Bar, more: c.Bar) -> c.Bar:
-    high, low = max(one.high, more.high, key=Decimal), min(one.low, more.low, key=Decimal)
-    qty = plain(Decimal(one.qty) + Decimal(more.qty))
-    return c.Bar(one.time, one.open, high, low, more.close, qty)

@@ -16,7 +16,8 @@ from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id
 from oms.gateways.dialects.table import DialectRequest, Operation
 from oms.messages.enums import Phase, Restriction
-from oms.messages.views import InstrumentView
+from oms.messages.link import GetDirectory
+from oms.messages.views import Directory, InstrumentView
 from oms.timetable.timetable import Plan, Timetable
 
 ASSET_CLASS: Final = "us_equity"
@@ -47,23 +48,31 @@ async def _list_assets(request: DialectRequest) -> object:
     }
     if request.parameters.get("attributes"):  # No asset has any.
         return []
-    assets = (_describe(request, view) for view in request.call.venue.names.symbols.values())
+    assets = (_describe(request, view) for view in await _current_instruments(request))
     return [asset for asset in assets if wanted.items() <= asset.items()]
 
 
 async def _find_asset(request: DialectRequest) -> object:
     names, wanted = request.call.venue.names, request.parameters["asset"]
-    for symbol, view in names.symbols.items():
+    for view in await _current_instruments(request):
+        symbol = names.label(view.instrument_id).symbol
         if wanted in {symbol, asset_id(symbol)}:
             return _describe(request, view)
     raise Refusal("NOT_FOUND", names.no_instrument(wanted))
+
+
+async def _current_instruments(request: DialectRequest) -> list[InstrumentView]:
+    """Ask a node, because the gateway's directory does not follow restrictions and kills."""
+    venue = request.call.venue
+    directory, _ = await venue.questions.ask(GetDirectory(), Directory)
+    return [one for one in directory.instruments if one.instrument_id in venue.names.instruments]
 
 
 def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
     venue = request.call.venue
     symbol = venue.names.label(view.instrument_id).symbol
     lot_size = write_decimal(view.lot_size, view.quantity_scale)
-    tick = tick_at(view, venue.names, venue.last_price(symbol) or view.reference_price)
+    tick = tick_at(view, venue.names, view.last_price or view.reference_price)
     is_shortable = not view.is_killed and not view.restriction & _NO_SHORT_SALES
     return {
         "id": asset_id(symbol),

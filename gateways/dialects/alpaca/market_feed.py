@@ -13,7 +13,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects.alpaca import market_rows
 from oms.gateways.dialects.alpaca.streamed_bars import BAR_CHANNELS, StreamedBars
-from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
+from oms.gateways.dialects.connection import DialectConnection, JsonMessage
 from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages import words
@@ -93,17 +93,17 @@ class MarketFeed:
         if len(needed) > stream.most:
             raise Refusal("CAPACITY", f"a connection can follow at most {stream.most} symbols")
         added = sorted(needed - self._followed)
-        for symbol in added:  # This is the step that can fail.
+        for symbol in added:  # This step can fail, so it comes before any change.
             await self._venue.market(symbol)
         for symbol in sorted(self._followed - needed):
-            await stream.obey(encode({"op": "unsubscribe", "channel": "market", "symbol": symbol}))
+            stream.leave(f"market:{symbol}")
             self._interrupted.discard(symbol)
         for symbol in added:
             view = self._venue.instrument(symbol)
             phase = self._venue.reader.phases.get(view.instrument_id, view.phase)
             if words.PHASES[phase] in _INTERRUPTIONS:
                 self._interrupted.add(symbol)
-            await self._connection.follow("market", symbol=symbol)
+            await self._connection.subscribe("market", symbol=symbol)
         self._followed = needed
 
     def _expand(self, symbols: Iterable[str]) -> set[str]:

@@ -140,12 +140,11 @@ class AlpacaConnection(DialectConnection):
             raise Refusal("UNKNOWN_CREDENTIALS", "not authenticated")
         is_wanted = request.data.streams is None or _TRADE_UPDATES in request.data.streams
         before, account = self._account, queries.own_account(self.owner) if is_wanted else None
-        self._account = account
+        if account is not None and not self.stream.follows(f"orders:{account}"):
+            await self.subscribe("orders", account=account)
         if before not in {None, account}:
-            leave = {"op": "unsubscribe", "channel": "orders", "account": before}
-            await self.stream.obey(encode(leave))
-        if account is not None and account != before:
-            await self.follow("orders", account=account)
+            self.stream.leave(f"orders:{before}")
+        self._account = account
         streams = [_TRADE_UPDATES] if is_wanted else []
         self._reply({"stream": "listening", "data": {"streams": streams}})
 
@@ -182,7 +181,6 @@ class AlpacaConnection(DialectConnection):
                     self._feed.confirm(message[0])
                 yield self._encode(message)
             elif message["type"] == "error":
-                self._account = None
                 yield self._encode(self._rejection(Refusal(message["code"], message["detail"])))
             elif self._path == _ACCOUNT_PATH:
                 if "order" in message and self.owner is not None:

@@ -9,7 +9,7 @@ from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.market_rows import size
 from oms.messages import admin_commands as ac
-from oms.messages.enums import Phase, Restriction, Side
+from oms.messages.enums import KillScope, Phase, Restriction, Side
 from oms.timetable.timetable import Timetable
 from tests.support.documented import check, check_parameters
 from tests.unit.gateways.alpaca_market_table import ENDPOINTS, NOT_OFFERED
@@ -136,13 +136,12 @@ def test_a_period_includes_both_bounds_to_the_nanosecond_and_starts_today_by_def
     play(scenario)
 
 
-def test_a_page_has_1000_rows_by_default() -> None:
+def test_a_page_without_a_limit_has_the_default_size(monkeypatch) -> None:
     async def scenario(served: ServedApi) -> None:
-        market = with_api_key(served)
-        for _ in range(7):
-            market.trade("OAK", "100", *[1] * 143)
-        assert [len(page) for page in await pages_of(served, "trades", symbols="OAK")] == [1_000, 1]
+        with_api_key(served).trade("OAK", "100", 1, 1, 1, 1)
+        assert [len(page) for page in await pages_of(served, "trades", symbols="OAK")] == [3, 1]
 
+    monkeypatch.setattr("oms.gateways.dialects.alpaca.market.PAGE_ROWS", 3)
     play(scenario)
 
 
@@ -191,9 +190,6 @@ def test_an_adjustment_converts_the_bars_before_a_split(tmp_path) -> None:
             assert [(bar["c"], bar["vw"], bar["v"]) for bar in bars] == rows, word
         market.split("OAK", 1, 4)
         market.write_database()
-        await served.log_in()
-        while (await served.call("GET", "/v1/instruments/OAK")).body["last_price"] != "104":
-            pass
         bars = (await ask(served, "GET", f"{path}split")).body["bars"]
         assert [(bar["c"], bar["v"]) for bar in bars] == [(100, 3), (104, 1.25)]
 
@@ -280,12 +276,13 @@ def test_assets_are_filtered_found_by_id_and_show_their_restrictions() -> None:
         assert (asset["shortable"], asset["fractionable"]) == (True, False)
         assert await get(served, f"/assets/{asset['id']}") == asset
         market.administer(ac.SetRestriction, 2, 0, Restriction.NO_SHORT)
-        await served.restart()
         assets = await get(served, "/assets")
-        assert [(one["shortable"], one["easy_to_borrow"]) for one in assets] == [
+        assert [(one["tradable"], one["shortable"]) for one in assets] == [
             (True, True),
-            (False, False),
+            (True, False),
         ]
+        market.administer(ac.SetKill, KillScope.INSTRUMENT, 1, 1)
+        assert not (await get(served, "/assets/OAK"))["tradable"]
 
     play(scenario)
 

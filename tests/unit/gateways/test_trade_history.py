@@ -142,7 +142,8 @@ def test_a_period_that_is_not_available_is_rejected(tmp_path, monkeypatch) -> No
         market = TradedMarket(served)
         served.venue.tables = tmp_path / "tables"
         market.write_database()
-        served.venue.tables.rename(tmp_path / "lagging")
+        lagging = served.venue.tables.read_bytes()
+        served.venue.tables.unlink()
         await served.restart()
         for price in ("100", "101", "102"):
             market.new_day()
@@ -166,9 +167,12 @@ def test_a_period_that_is_not_available_is_rejected(tmp_path, monkeypatch) -> No
                     whole[2],
                     whole[1],
                 ]
-                (tmp_path / "lagging").rename(served.venue.tables)
+                served.venue.tables.write_bytes(lagging)
         market.write_database()
         assert await history.trades(request, "OAK", limit=9) == whole
+        served.venue.tables.write_bytes(lagging)  # as during a rebuild
+        with pytest.raises(Refusal, match="does not have the requested trades yet"):
+            await history.trades(request, "OAK", limit=8)
 
     play(scenario)
 
