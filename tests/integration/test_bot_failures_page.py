@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.page_examples import DOCS, check_examples
+from tests.support.page_examples import DOCS, assert_same_output, run_examples
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(400)]
 
@@ -10,5 +10,6 @@ pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.tim
 def test_the_five_recipes_pass_as_printed(tmp_path):
     page = (DOCS / "bot-failures.md").read_text(encoding="utf-8")
     recipes, heading, bot = page.partition("## The example bot")
-    check_examples(heading + bot + recipes, tmp_path)
+    [(_, shown, printed)] = run_examples(heading + bot + recipes, tmp_path)
+    assert_same_output(shown, printed, r"(?<=passed in ).*")
     assert len(list(tmp_path.glob("test_*.py"))) == 5

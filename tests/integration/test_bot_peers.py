@@ -4,6 +4,8 @@ Each program in tests/bot_peers prints what its client reports, and `expected.tx
 the right values. The programs run in a network namespace from which only the venue is reachable.
 """
 
+from difflib import unified_diff
+
 import pytest
 
 from oms.config import venue_config
@@ -38,7 +40,8 @@ def check_order_life(venue, venue_bot):
         bot.wait_for("waiting for a partial fill")
         counterparty.order("first", user=user).fill("40%")
         exit_code = bot.wait(timeout=120)
-        assert bot.lines == (PEERS / name / "expected.txt").read_text("utf-8").splitlines()
+        expected = (PEERS / name / "expected.txt").read_text("utf-8").splitlines()
+        assert bot.lines == expected, "\n".join(unified_diff(expected, bot.lines, lineterm=""))
         assert exit_code == 0
         return bot.lines
 

@@ -51,6 +51,9 @@ def test_a_crash_triggers_the_stop_loss_on_the_exchange(python, venue, venue_bot
     assert [line for line in bot.lines if " - ERROR - " in line or "Traceback" in line] == []
 
     statement = oms("report", "statement", "--account", "BOT", "--data", venue.folder.path)
-    print("\n".join(bot.lines), statement, profit)
     rows = list(csv.DictReader(statement.splitlines()))
-    assert not Decimal(profit), rows
+    movements = [Decimal(row["amount"]) for row in rows if row["what"] in {"TRADE", "FEE"}]
+    quantities = [Decimal(row["quantity"]) for row in rows if row["what"] == "TRADE"]
+    assert sum(quantities) == 0
+    # Freqtrade applies one rounded fee rate to a whole order, and the venue rounds each fill's fee.
+    assert abs(Decimal(profit) - sum(movements)) < Decimal("0.01")

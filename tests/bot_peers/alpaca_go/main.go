@@ -76,6 +76,7 @@ func readPrices() {
 func subscribe() {
 	prices := stream.NewStocksClient(
 		marketdata.IEX,
+		stream.WithLogger(stream.ErrorOnlyLogger()),
 		stream.WithTrades(func(event stream.Trade) { trades <- event }, symbol),
 		stream.WithQuotes(func(event stream.Quote) { quotes <- event }, symbol),
 	)
