@@ -4,6 +4,7 @@ Used by `tape.py` and `stored_trades.py`, which produce them, and by their reade
 of prices and quantities are those of the producer.
 """
 
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 MINUTE_NS: Final = 60_000_000_000
@@ -89,5 +90,28 @@ def join(bar: Bar | None, more: Bar) -> Bar:
         last.last_id,
         bar.taker_buy_qty + more.taker_buy_qty,
         bar.taker_buy_value + more.taker_buy_value,
+        last.event_seq,
+    )
+
+
+def join_all(bars: Sequence[Bar], start_ns: int) -> Bar:
+    """Add one or more bars that are in order of time. It is faster than joining them in turn."""
+    first, last = bars[0], bars[-1]
+    _, _, highs, lows, _, qtys, values, counts, _, _, buy_qtys, buy_values, _ = zip(
+        *bars, strict=True
+    )
+    return Bar(
+        start_ns,
+        first.open,
+        max(highs),
+        min(lows),
+        last.close,
+        sum(qtys),
+        sum(values),
+        sum(counts),
+        first.first_id,
+        last.last_id,
+        sum(buy_qtys),
+        sum(buy_values),
         last.event_seq,
     )

@@ -11,7 +11,7 @@ import sqlite3
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import closing, suppress
 from fractions import Fraction
-from functools import partial
+from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
 
 from oms.gateways.api import stored_trades
@@ -316,6 +316,7 @@ def _scale_trade(trade: Trade, price_factor: int, qty_factor: int) -> Trade:
     return trade._replace(price=trade.price * price_factor, qty=trade.qty * qty_factor)
 
 
+@lru_cache(maxsize=32_768)  # Bots ask for the same minutes again and again.
 def _scale_bar(bar: Bar, price_factor: int, qty_factor: int) -> Bar:
     return bar._replace(
         open=bar.open * price_factor,

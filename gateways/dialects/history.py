@@ -204,10 +204,8 @@ async def summary(
 ) -> Candle | None:
     """One candle for all minutes that start within the bounds, or None if they have no trade."""
     wanted = TradeRange(max(0, since_ns + -since_ns % MINUTE_NS), until_ns)
-    whole = None
-    async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted)):
-        whole = join(whole, bar)
-    return None if whole is None else _candle(whole)
+    bars = [bar async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted))]
+    return _candle(minutes.join_all(bars, bars[0].start_ns)) if bars else None
 
 
 async def _adjusted_bars(

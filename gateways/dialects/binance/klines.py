@@ -4,11 +4,12 @@ There is a candle for every interval from the first trade on. One without trades
 previous closing price.
 """
 
+from bisect import bisect_left
 from datetime import tzinfo
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join
+from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join_all
 from oms.gateways.api.text import write_decimal
 from oms.gateways.api.trade_history import BarQuery
 from oms.gateways.dialects import history
@@ -175,15 +176,18 @@ async def _traded_candles(
     else:
         query = BarQuery(period, interval.calendar.step_ns)
         parts = [bar async for bar in source.bars(symbol, query)]
-    candles: dict[int, Bar] = {}
-    start_ns = end_ns = 0
-    for part in parts:
-        if part.start_ns < end_ns:
-            candles[start_ns] = join(candles[start_ns], part)
-        else:
-            start_ns, end_ns = interval.start_of(part.start_ns), interval.shift(part.start_ns, 1)
-            is_aligned = part.start_ns == start_ns
-            candles[start_ns] = part if is_aligned else part._replace(start_ns=start_ns)
+    return _join_by_interval(parts, interval)
+
+
+def _join_by_interval(parts: list[Bar], interval: KlineInterval) -> dict[int, Bar]:
+    times = [part.start_ns for part in parts]
+    candles, first = {}, 0
+    while first < len(parts):
+        start_ns = interval.start_of(times[first])
+        end = bisect_left(times, interval.shift(start_ns, 1), first)
+        is_whole = end == first + 1 and times[first] == start_ns
+        candles[start_ns] = parts[first] if is_whole else join_all(parts[first:end], start_ns)
+        first = end
     return candles
 
 
