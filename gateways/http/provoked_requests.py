@@ -81,9 +81,8 @@ class RequestFaults:
             return operation.answer
 
         async def answer(request: DialectRequest) -> object:
-            refusing = request._replace(routes=refusing_routes)
             if not wishes.is_active:  # The routes also look for faults that were filed meanwhile.
-                return await carry_out(refusing)
+                return await carry_out(request._replace(routes=refusing_routes))
             call = request.call
             session_id = call.asker.session_id
             if call.who is ANYBODY:
@@ -91,7 +90,11 @@ class RequestFaults:
             self._admit(wishes, session_id, kind)
             if takes_unknown(wishes, session_id, kind):
                 await hide_outcome(call, carry_out(request))
-            return await carry_out(refusing)
+            routes = {
+                name: _with_lasting_refusals(route) if route.method != "GET" else route
+                for name, route in refusing_routes.items()
+            }
+            return await carry_out(request._replace(routes=routes))
 
         return operation._replace(answer=answer)
 
@@ -104,3 +107,24 @@ class RequestFaults:
             wish = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("refuse", kind))
             if wish is not None:
                 raise Refusal(wish.reason, INJECTED)
+
+
+def _with_lasting_refusals(route: Route) -> Route:
+    """The route for one request of a client, in which a second attempt meets the same fault.
+
+    A dialect answers some rejections with another attempt, which would hide an injected one.
+    """
+    injected: dict[object, Refusal] = {}
+
+    async def handle(call: Call) -> Answer:
+        subject = getattr(call.body, "symbol", None), *call.path.values()
+        if subject in injected:
+            raise injected[subject]
+        try:
+            return await route.handle(call)
+        except Refusal as refusal:
+            if refusal.detail == INJECTED:
+                injected[subject] = refusal
+            raise
+
+    return msgspec.structs.replace(route, handle=handle)

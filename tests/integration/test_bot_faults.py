@@ -152,6 +152,24 @@ def test_a_request_with_an_unknown_outcome_was_carried_out(venue, person, api):
             assert open_quantities() == left
 
 
+@pytest.mark.parametrize("reason", ["INSUFFICIENT_CASH", "CLIENT_ORDER_ID_USED"])
+def test_a_dialect_does_not_hide_a_rejection_by_a_second_attempt(
+    venue, person, venue_client, reason
+):
+    venue_client("MAKE1").enter("ALDER", "SELL", 10, "100.00").outcome(timeout=30)
+    order = {"symbol": "ALDER", "side": "buy", "type": "market", "time_in_force": "day", "qty": "1"}
+    with (
+        contextlib.closing(Alpaca(person)) as alpaca,
+        contextlib.closing(Binance(person)) as binance,
+    ):
+        venue.provoke(person.user, "refuse", reason=reason, at="h1")
+        status, body = alpaca.ask("POST", "/alpaca/v2/orders", client_order_id=next(NAMES), **order)
+        assert status in {403, 422}, body
+        venue.provoke(person.user, "refuse", reason=reason, at="h1")
+        assert binance.enter(newClientOrderId=next(NAMES)).startswith("rejected")
+    assert venue.fault_count(person.user, "refuse") == 2
+
+
 @pytest.mark.parametrize(
     ("api", "code"), [("rest", "TOO_MANY_REQUESTS"), ("binance", -1003), ("alpaca", 42910000)]
 )

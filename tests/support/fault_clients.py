@@ -273,9 +273,9 @@ class Binance(Rest):
         path = f"/binance/api/v3/{path}?{query}&signature={signature.hexdigest()}"
         return self.ask(method, path)
 
-    def enter(self):
+    def enter(self, **more):
         return self._signed(
-            "POST", side="BUY", type="LIMIT", timeInForce="GTC", quantity=10, price=90
+            "POST", side="BUY", type="LIMIT", timeInForce="GTC", quantity=10, price=90, **more
         )
 
     def replace(self):
