@@ -59,6 +59,7 @@ class AccountHistory:
 
     def __init__(self, day_seq: Callable[[], int]) -> None:
         self._day_seq = day_seq
+        self.fill_count: int | None = None  # It is unknown unless the first event has been seen.
         self._counted_since = 0
         self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
         self._recent_fills: deque[Event] = deque(maxlen=_RECENT_FILLS_MAX)
@@ -72,6 +73,10 @@ class AccountHistory:
             before = copy(orders.by_id.get(unpack_event(data, offset).order_id))
         happened = orders.apply(data, offset)
         event, order = happened.event, happened.order
+        if event.topic_seq == 1:
+            self.fill_count = 0
+        if event.kind == EXECUTED and self.fill_count is not None:
+            self.fill_count += 1
         if event.kind in {EXECUTED, BUSTED}:
             self._count(event)
         elif event.kind == REPLACED and order.note != (before.note if before else ""):

@@ -130,7 +130,8 @@ async def _list_activities(request: DialectRequest) -> object:
     oldest = states.fills[0].event if states.fills else None
     if not query.is_ascending and len(found) >= query.page_size:  # Older rows are not needed.
         first_ns = _time_of_token(found[-1].id)
-    has_all_fills = oldest is not None and oldest.timestamp_ns < first_ns
+    is_period_kept = oldest is not None and oldest.timestamp_ns < first_ns
+    has_all_fills = is_period_kept or content.history.fill_count == len(states.fills)
     is_incomplete = query.types & MOVEMENT_TYPES or (query.types & FILL_TYPES and not has_all_fills)
     if is_incomplete and venue.past_days.is_offered:
         before_seq = venue.seq + 1 if oldest is None else oldest.event_seq

@@ -27,7 +27,6 @@ class Holding(NamedTuple):
     instrument: InstrumentView
     position: PositionView
     today: Turnover
-    price: Decimal
 
     def shares(self, units: int) -> Decimal:
         return Decimal(units).scaleb(-self.instrument.quantity_scale)
@@ -50,7 +49,12 @@ class Holding(NamedTuple):
 
     @property
     def value(self) -> Decimal:
-        return self.qty * self.price
+        return money(self.position.cost + self.position.unrealised)
+
+    @property
+    def price(self) -> Decimal:
+        """The price at which the node has valued the position, which must not be zero."""
+        return self.value / self.qty
 
     def intraday_cost(self, previous_close: Decimal) -> Decimal:
         """The cost of the position, if the shares of earlier days cost the previous close."""
@@ -93,19 +97,14 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Hold
         raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
     turnovers = content.history.turnovers(seq)
     positions = {one.instrument_id: one for one in account.positions if one.qty}
-    holdings = []
-    for instrument_id in sorted(positions.keys() | turnovers.keys()):
-        instrument = venue.names.instruments[instrument_id]
-        price = venue.last_price(instrument.symbol) or instrument.reference_price
-        holdings.append(
-            Holding(
-                instrument,
-                positions.get(instrument_id) or PositionView(instrument_id, 0, 0, 0, 0),
-                turnovers.get(instrument_id, Turnover()),
-                Decimal(price).scaleb(-instrument.price_scale),
-            )
+    return account, [
+        Holding(
+            venue.names.instruments[instrument_id],
+            positions.get(instrument_id) or PositionView(instrument_id, 0, 0, 0, 0),
+            turnovers.get(instrument_id, Turnover()),
         )
-    return account, holdings
+        for instrument_id in sorted(positions.keys() | turnovers.keys())
+    ]
 
 
 async def previous_close(request: DialectRequest, instrument: InstrumentView) -> Decimal:

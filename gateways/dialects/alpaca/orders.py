@@ -145,6 +145,11 @@ async def _replace_order(request: DialectRequest) -> object:
     if note.trail_percent and (percent := amounts.read_percent(request, "trail")):
         body["trail"] = await amounts.trail_for(request, order.symbol, percent)
         note = note._replace(trail_percent=queries.plain(percent))
+    if "trail" in body and not order.is_triggered:
+        trail = (
+            Decimal(str(body["trail"])) if note.trail_percent else queries.amount(request, "trail")
+        )
+        body.setdefault("stop_price", _stop_price_for(order, trail))
     if await _is_own(request, order):
         body.setdefault("client_order_id", str(uuid4()))
         body["note"] = _next_note(note, body).text()
@@ -163,6 +168,15 @@ async def _change(request: DialectRequest, order: c.Order, body: JsonObject) -> 
     path = {"order_id": order.order_id}
     changed = await request.perform(c.Order, "PATCH /v1/orders/{order_id}", path, body=body)
     return await reports.report(request, await reports.current_revision(request, changed))
+
+
+def _stop_price_for(order: c.Order, trail: Decimal) -> str:
+    """A new trail keeps the high water mark at Alpaca, but the stop price at the venue."""
+    widening = trail - Decimal(order.trail or 0)
+    stop_price = Decimal(order.stop_price or 0) + (widening if order.side == "BUY" else -widening)
+    if stop_price <= 0:
+        raise wrong_field("trail", "must be less than the high water mark")
+    return queries.plain(stop_price)
 
 
 def _next_note(note: OrderNote, body: JsonObject) -> OrderNote:

@@ -4,14 +4,12 @@ All files of that dialect use this module, which is pure. A test checks that eve
 in force and status of the venue has a word.
 """
 
-from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Final
 from uuid import UUID
 
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
-from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import read_words
 
 WORDS: Final = read_words("alpaca")
@@ -76,13 +74,3 @@ def is_between(time: str, after_ns: int | None, until_ns: int | None) -> bool:
         return True
     time_ns = read_time(in_microseconds(time)) or 0
     return (after_ns is None or time_ns > after_ns) and (until_ns is None or time_ns < until_ns)
-
-
-def time_ms(text: str | None, *, is_end: bool = False) -> int:
-    """Since 1970, of a time, or of a day's beginning or end; 0 without `text`. Raises: Refusal."""
-    try:
-        found = datetime.fromisoformat(text or "1970-01-01")
-    except ValueError:
-        raise Refusal("MALFORMED", f"{text!r} is not a time like 2026-03-02T09:30:00Z") from None
-    rest_ms = queries.DAY_MS - 1 if is_end and text and len(text) == len("2026-03-02") else 0
-    return int((found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp() * 1_000) + rest_ms

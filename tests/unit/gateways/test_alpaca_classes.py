@@ -275,8 +275,12 @@ async def listen(served, stream):
         await stream.recv()
 
 
+async def received(stream, count):
+    return [json.loads(await asyncio.wait_for(stream.recv(), 30))["data"] for _ in range(count)]
+
+
 async def updates(stream, count):
-    rows = [json.loads(await asyncio.wait_for(stream.recv(), 30))["data"] for _ in range(count)]
+    rows = await received(stream, count)
     return [(one["order"]["type"], one["event"], one["order"]["status"]) for one in rows]
 
 

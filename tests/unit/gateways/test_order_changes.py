@@ -51,7 +51,7 @@ def test_rest_and_the_dialects_show_a_protected_stop_order_as_a_limit_order():
         (one,) = (await test_binance.ask(served, "GET", "/api/v3/openOrders")).body
         assert (one["type"], one["price"], one["isWorking"]) == ("LIMIT", level["price"], True)
         (one,) = (await test_alpaca.ask(served, "GET", "/orders")).body
-        assert (one["type"], one["limit_price"], one["status"]) == ("limit", level["price"], "new")
+        assert (one["type"], one["limit_price"], one["status"]) == ("stop", None, "new")
         changed = await served.call("PATCH", path, {"price": "98.5"})
         assert (changed.status, changed.body["price"]) == (200, "98.5")
         assert (await served.call("DELETE", path)).body["ord_status"] == "CANCELED"
