@@ -9,7 +9,8 @@ from oms.backup.kept import READ
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
 from oms.local.folder import is_of_several, venue_of_several
-from oms.local.venue import STATUS_TIMEOUT_S, LocalVenue
+from oms.local.venue import LocalVenue
+from oms.local.venue_state import STATUS_TIMEOUT_S
 from oms.messages.link import GetStatus, Status
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import JournalReader

@@ -21,7 +21,8 @@ from oms.errors import VenueUnavailable
 from oms.local.folder import is_operators, sync_folder
 from oms.local.last_words import Ending, ending
 from oms.local.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE
-from oms.local.venue import POLL_S, START_TIMEOUT_S, LocalVenue
+from oms.local.venue import LocalVenue
+from oms.local.venue_state import POLL_S, START_TIMEOUT_S
 from oms.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,

@@ -21,7 +21,8 @@ from oms.faults.kinds import Wish
 from oms.local import provoke
 from oms.local.counterparty_controls import BODIES, CounterpartyControls
 from oms.local.path_controls import PATH_CONTROLS, control_path
-from oms.local.venue import POLL_S, LocalVenue
+from oms.local.venue import LocalVenue
+from oms.local.venue_state import POLL_S
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 

@@ -14,39 +14,24 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, Unpack
 
-from oms.admin.requests import NodeRequests
 from oms.config import VenueConfig
-from oms.errors import VenueUnavailable
-from oms.local import history_on_demand, listening, provoke, reset_mark
-from oms.local.first_quotes import FirstQuotes
+from oms.local import history_on_demand, provoke, reset_mark
 from oms.local.folder import DataFolder, Options, open_folder
 from oms.local.gateway_kinds import KINDS
 from oms.local.guardian import guarded_folder
-from oms.local.health import leader_of
-from oms.local.processes import COMPANIONS, CONTROL, HISTORY, ROBOTS, Program
+from oms.local.processes import COMPANIONS, CONTROL, ROBOTS, Program
 from oms.local.venue_faults import VenueFaults
-from oms.messages.link import GetStatus, Status
-from oms.system import is_listening
+from oms.local.venue_state import POLL_S, READ_ON_STARTUP, START_TIMEOUT_S, VenueState
+from oms.local.venue_state import VenueError as VenueError  # noqa: PLC0414 - it is public here
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
     from oms.counterparty import Counterparty
     from oms.price_paths import PricePaths
 
-START_TIMEOUT_S: Final = 30.0
 GRACE_S: Final = 10.0
-STATUS_TIMEOUT_S: Final = 0.5
-POLL_S: Final = 0.02
 _NODE_MODULE: Final = "oms.node.main"
 _GATEWAY_MODULES: Final = {protocol: kind.module for protocol, kind in KINDS.items()}
-_READ: Final = "docs/trouble.md, Startup errors"
-
-
-class VenueError(VenueUnavailable):
-    """A process of the venue did not start, is not running correctly, or does not exist.
-
-    If a process has failed, the message includes the last lines of its log.
-    """
 
 
 class StartCanceled(Exception):
@@ -57,7 +42,7 @@ def never() -> bool:
     return False
 
 
-class LocalVenue(VenueFaults):
+class LocalVenue(VenueFaults, VenueState):
     """A venue on this host, whose nodes and gateways are processes that share a data directory.
 
     Use `temporary` for a test venue that removes itself, `format` to create a permanent venue, or
@@ -72,7 +57,6 @@ class LocalVenue(VenueFaults):
         super().__init__(folder)
         self.node_module = ""  # the module that nodes run; "": the product's
         self.enter: dict[str, list[str]] = {}  # by process: a command that runs the process' own
-        self._requests: NodeRequests | None = None
         self._counterparty: Counterparty | None = None
 
     @classmethod
@@ -285,15 +269,6 @@ class LocalVenue(VenueFaults):
         if has_robots:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 
-    def close(self) -> None:
-        """Close this object's connections to the nodes. The venue keeps running.
-
-        A later call that needs the connections opens them again.
-        """
-        if self._requests is not None:
-            self._requests.close()
-            self._requests = None
-
     def _check_names(self, names: Sequence[str]) -> None:
         unknown = [name for name in names if name not in self.names]
         if unknown:
@@ -350,7 +325,7 @@ class LocalVenue(VenueFaults):
                     what=f"{name} did not restart",
                     why=self.last_lines(name).lstrip(),
                     do="check the log lines above, and that a majority of the nodes is running",
-                    read=_READ,
+                    read=READ_ON_STARTUP,
                 )
             time.sleep(POLL_S)
 
@@ -365,68 +340,6 @@ class LocalVenue(VenueFaults):
         """
         return self._processes.start(self._program(name))
 
-    # ---- the nodes' state
-
-    def requests(self) -> NodeRequests:
-        """The connections to the nodes, which are opened at first use.
-
-        :meta private:
-        """
-        if self._requests is None:
-            self._requests = NodeRequests(self.nodes, self.keys)
-        return self._requests
-
-    def statuses(self, timeout_s: float = STATUS_TIMEOUT_S) -> dict[str, Status | None]:
-        """Query the status of every node.
-
-        Args:
-            timeout_s: The maximum time to wait for the responses, in seconds.
-
-        Returns:
-            The `Status` by node name, or None for a node that is not running or did not respond.
-        """
-        answers = self.requests().ask_all(GetStatus(), Status, timeout_s, self.asked())
-        return {node.node_id: answers.get(node.node_id) for node in self.nodes}
-
-    def leader(self) -> str | None:
-        """Find the current leader.
-
-        Returns:
-            The name of the node that accepts commands, or None if there is none, as during an
-            election. If several nodes claim to lead, the one with the highest term is returned.
-        """
-        found = leader_of(self.statuses().values())
-        return None if found is None else found.node_id
-
-    def wait_equal(self, timeout_s: float = START_TIMEOUT_S) -> list[Status]:
-        """Wait until all nodes have applied the same log index, and compare their digests.
-
-        Args:
-            timeout_s: The maximum time to wait, in seconds.
-
-        Returns:
-            The status of each node.
-
-        Raises:
-            VenueError: The timeout expired, a process exited, or the digests differ.
-        """
-        deadline = time.monotonic() + timeout_s
-        while True:
-            statuses = list(self.statuses().values())
-            known = [status for status in statuses if status is not None]
-            if len(known) == len(statuses) and len({s.applied_index for s in known}) == 1:
-                if len({status.digest for status in known}) == 1:
-                    return known
-                why = ", ".join(f"{s.node_id} has {s.digest}" for s in known)
-                raise VenueError(
-                    what=f"the nodes' digests differ at log index {known[0].applied_index}",
-                    why=why,
-                    do="this is a bug in Quorate; keep the data directory, and report the bug",
-                    read=_READ,
-                )
-            self._check_alive(deadline, "the nodes did not reach the same log index in time")
-            time.sleep(POLL_S)
-
     # ---- inside
 
     def _program(self, name: str) -> Program:
@@ -440,86 +353,6 @@ class LocalVenue(VenueFaults):
             module = self.node_module or _NODE_MODULE
             settings = self.folder.node_settings(name)
         return Program(name, module, settings, enter=tuple(self.enter.get(name, ())))
-
-    def _wait_market(self, deadline: float) -> None:
-        """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
-        quotes = FirstQuotes(self.settings_of(ROBOTS))
-        while not quotes.are_complete(self.requests(), self.leader() or self.nodes[0].node_id):
-            self._check_alive(
-                deadline,
-                "the simulated traders did not quote every instrument in time",
-                spared=len(self.nodes),
-            )
-            time.sleep(POLL_S)
-
-    def takes_part(self, name: str, log_index: int = 0) -> bool:
-        """Whether a gateway is listening, or a node has applied the log up to `log_index`.
-
-        :meta private:
-        """
-        pid = self._processes.pid(name)
-        for gateway in self.folder.venue.gateways:
-            if gateway.name == name:
-                return pid is not None and is_listening(pid, listening.split(gateway.listen)[1])
-        status = self.statuses().get(name)
-        return name in COMPANIONS or (status is not None and status.applied_index >= log_index)
-
-    def _check_everybody(self, deadline: float) -> None:
-        """Wait until all nodes answer, while the venue already accepts orders. One that refuses to
-        start may read a long journal before. Raises: VenueError when a node is missing.
-        """
-        names = dict.fromkeys([*(node.node_id for node in self.nodes), *self.folder.kept_out])
-        while True:
-            silent = [name for name, status in self.statuses().items() if status is None]
-            dead = [name for name in names if self._processes.pid(name) is None]
-            if not dead and not silent:
-                return
-            if dead or time.monotonic() >= deadline:
-                break
-            time.sleep(POLL_S)
-        name, state = (dead[0], "is not running") if dead else (silent[0], "is not ready")
-        ending = self._processes.ending(name)
-        do = (
-            "the node may still be replaying a long log, so wait; if it hangs, run "
-            f"`oms down --now {name}` and then `oms up`"
-        )
-        if dead:
-            do = "fix the cause in the log lines above, and run `oms up` again"
-        raise VenueError(
-            what=f"{name} {state}; the venue accepts orders without it",
-            why="".join(map(self.last_lines, dead or silent)),
-            do=ending.do if ending and ending.do else do,
-            read=_READ,
-        )
-
-    def _check_alive(self, deadline: float, complaint: str, *, spared: int = 0) -> None:
-        """Raises: VenueError: time is up, or more ended than `spared` nodes."""
-        nodes = {node.node_id for node in self.nodes}
-        # The history may start later, and gateways with unusable settings are left out.
-        late = {HISTORY, *(self.folder.unusable.keys() - nodes)}
-        pids = {} if self.folder.is_operators else self.pids()  # Remote processes have no pid.
-        dead = [name for name, pid in pids.items() if pid is None and name not in late]
-        if len(dead) > spared or not nodes.issuperset(dead):
-            complaint = f"{dead[0]} exited"
-        elif time.monotonic() < deadline:
-            return
-        raise VenueError(
-            what=f"the venue in {self.folder.path} is not running correctly",
-            why=complaint + "".join(map(self.last_lines, dead or self.names)),
-            do="fix the cause in the log lines above, then run `oms down` and `oms up`",
-            read=_READ,
-        )
-
-    def last_lines(self, name: str) -> str:
-        """The end of a process's log, formatted for an error message.
-
-        :meta private:
-        """
-        if name in self.folder.kept_out:
-            return f"\n{self.folder.kept_out[name]}"
-        ending = self._processes.ending(name)
-        why = "" if ending is None else f"\n--- {name} exited: {ending.why}"
-        return f"\n--- last lines of {self.log_file(name)}\n{self._processes.log_tail(name)}{why}"
 
     def locked(self) -> AbstractContextManager[None]:
         """A lock that allows only one start or stop at a time for a data directory.

@@ -15,7 +15,8 @@ from oms.config import RobotsConfig, SettingsError
 from oms.lab import Market
 from oms.lab.administrator import InMemory
 from oms.local.folder import to_toml
-from oms.local.venue import START_TIMEOUT_S, LocalVenue
+from oms.local.venue import LocalVenue
+from oms.local.venue_state import START_TIMEOUT_S
 from oms.messages.link import GetBook
 from oms.robots.crowd import Crowd
 
