@@ -10,7 +10,7 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 from decimal import Decimal
-from itertools import pairwise
+from itertools import dropwhile, pairwise
 from typing import Final, NamedTuple
 
 import msgspec
@@ -35,6 +35,8 @@ _TIME_NAMES: Final = (
 )  # fmt: skip
 _MISSING: Final = frozenset({"", "null", "nan", "na", "n/a", "#n/a", "-"})
 _TIME_OF_DAY: Final = re.compile(r"\d{1,2}:\d\d(:\d\d)?( ?[AP]M)?", re.IGNORECASE)
+# A title has a single cell, which does not begin with a digit.
+_TITLE: Final = re.compile(r'sep=.|"?[^\d,;\t|"][^,;\t|]*[,;\t|]*')
 _ARCHIVES: Final = (b"PK\x03\x04", b"\x1f\x8b", b"\xd0\xcf\x11\xe0")
 
 
@@ -106,7 +108,7 @@ def _find_table(text: str) -> _Table:
                     if row.cells != cells and row.cells[0] not in {"Ticker", "Date", "Datetime"}
                 ]
                 return _Table(rows, *columns, delimiter, len(cells))
-    return _table_without_header(lines)
+    return _table_without_header(list(dropwhile(lambda line: _TITLE.fullmatch(line[1]), lines)))
 
 
 def _table_without_header(lines: Sequence[tuple[int, str]]) -> _Table:

@@ -31,6 +31,7 @@ _PRICE_FORMS: Final = {
 }
 _PRICE_LENGTH_MAX: Final = 40
 _NUMERIC_TIME: Final = re.compile(r"\d{5,19}(?:[.,]\d{1,12})?")
+_GROUPED_TIME: Final = re.compile(r"\d{1,3}(?:[,. ]\d{3}){3,6}")
 _ROUNDED_TIME: Final = re.compile(r"\d[.,]\d+E\+?\d\d?", re.IGNORECASE)
 _DATE_AND_TIME: Final = re.compile(
     r"(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?"
@@ -63,8 +64,8 @@ def read_prices(cells: Sequence[Cell], *, has_comma_delimiter: bool) -> list[Dec
         separators = [mark for mark in separators if _PRICE_FORMS[mark].fullmatch(text)]
         if not separators or len(text) > _PRICE_LENGTH_MAX:
             raise CellError(
-                f"line {cell.line}: {cell.text!r} is not a price in the format of the other prices",
-                "write the price as a positive number, such as 1234.50",
+                f"line {cell.line}: {cell.text!r} is not a price",
+                "write positive numbers such as 1234.50, all with the same decimal separator",
             )
     if len(separators) > 1:
         # Only a file with another delimiter than the comma uses a point to group digits.
@@ -108,6 +109,8 @@ def read_times(cells: Sequence[Cell]) -> list[list[int]]:
 
 def _time_ns(text: str, *, is_day_first: bool) -> int | None:
     text = " ".join(text.lstrip("'").split())
+    if _GROUPED_TIME.fullmatch(text):
+        text = re.sub(r"\D", "", text)
     with contextlib.suppress(ValueError, OverflowError):
         if _NUMERIC_TIME.fullmatch(text) and not re.fullmatch(r"(19|20)\d{6}", text):
             return _numeric_time_ns(Decimal(text.replace(",", ".")))

@@ -7,14 +7,13 @@ in which they are sent. The methods that wait are generators, which yield until 
 from collections.abc import Generator, Iterable
 from typing import Final
 
-from oms.client.orders import Order, OrderState, cancel_text
+from oms.client.orders import Order, OrderState
 from oms.client.prices import PriceUnits
 from oms.client.reject_codes import RejectCode, reject_names
 from oms.messages.enums import Side
-from oms.messages.reasons import CancelReason
 from oms.messages.views import AccountView
 from oms.price_paths.prices import PriceRules
-from oms.price_paths.results import PathCause, rejected
+from oms.price_paths.results import PathCause, PathRejected, rejected
 from oms.robots.robot import Robot
 
 QUOTE_QTYS: Final = (1_000, 3_000, 9_000)  # There is one for each of `plan.QUOTE_LEVELS`.
@@ -47,6 +46,7 @@ class PathOrders:
         self._quotes: dict[Side, list[tuple[int, Order]]] = {Side.BUY: [], Side.SELL: []}
         self._unsettled: list[Order] = []  # These orders are open, or have not been checked yet.
         self._last_attempt: Order | None = None
+        self._has_traded = False
 
     @property
     def traded_price(self) -> int:
@@ -79,9 +79,11 @@ class PathOrders:
             while taking.is_open:
                 yield RESPONSE
             self.check_responses()
-            self._check_obstacles(resting, taking, price)
+            if resting.is_open and not resting.cum_qty and not taking.cum_qty:
+                raise self._untradable(price)
             self._trader.client.cancel(resting)
             if self.traded_price:
+                self._has_traded = True
                 self.quote(taking_side, price)
                 return
             qty = min(qty * _GROWTH, self._qty_max)
@@ -134,13 +136,16 @@ class PathOrders:
                 )
         self._unsettled = [order for order in self._unsettled if order.is_open]
 
-    def _check_obstacles(self, resting: Order, taking: Order, price: int) -> None:
-        if cancel_text(CancelReason.SELF_TRADE) in {resting.why, taking.why}:
-            why = f"self-trade prevention keeps {self._trader.name} from trading with itself"
-            raise rejected(PathCause.TRADER_LIMIT, why)
-        if resting.is_open and not resting.cum_qty and not taking.cum_qty:
-            why = f"{self._rules.to_decimal(price)} is outside a price band of {self._rules.symbol}"
-            raise rejected(PathCause.PRICE_BAND, why)
+    def _untradable(self, price: int) -> PathRejected:
+        """The venue gives no reason for a killed order. Self-trade prevention shows at once."""
+        at, symbol = self._rules.to_decimal(price), self._rules.symbol
+        if self._has_traded:
+            return rejected(PathCause.PRICE_BAND, f"{at} is outside a price band of {symbol}")
+        return rejected(
+            PathCause.TRADER_LIMIT,
+            f"{self._trader.name} cannot trade with itself at {at}: its account has self-trade"
+            f" prevention, or the last price of {symbol} is outside a price band",
+        )
 
     def _enter(self, side: Side, qty: int, price: int, tif: str) -> Order:
         qty = min(qty + -qty % self._rules.view.lot_size, self._qty_max)

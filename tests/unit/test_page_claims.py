@@ -91,6 +91,7 @@ CLAIMS = {
     ],
     "docs/order-lifecycle.md": [DOCTESTS],
     "docs/position-errors.md": whole_page("unit/lab/test_page.py"),
+    "docs/price-paths.md": [DOCTESTS, Claim("integration/test_price_paths.py", "console")],
     "docs/prices.md": [DOCTESTS],
     "docs/proof.md": single("integration/test_check.py", "console", "Checking client histories"),
     "docs/protocols/fix.md": [

@@ -16,6 +16,7 @@ PAGES = [
     "administration.md",
     "counterparty.md",
     "order-lifecycle.md",
+    "price-paths.md",
     "prices.md",
     "trading.md",
 ]
