@@ -152,14 +152,14 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     running = item.config.stash.get(_RUNNING, None)
     if running is None:
         return
-    from oms.local import path_state, provoke
+    from oms.local import path_host, provoke
     from pytest_quorate import unused_faults
 
     are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
     unused_faults.note(item, provoke.cancel_all(running.folder))
     if not all(are_alive):
         running.start()
-    if path_state.running_symbols(running.folder.path):
+    if path_host.running_symbols(running.folder):
         running.paths.cancel_all()
 
 

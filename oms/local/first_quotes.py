@@ -9,7 +9,8 @@ from typing import Final
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import RobotsConfig, load
-from oms.local import path_state
+from oms.local import path_host
+from oms.local.folder import DataFolder
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
@@ -20,15 +21,15 @@ _READ_WITHIN_S: Final = 0.5
 
 
 class FirstQuotes:
-    """`settings` is the traders' settings file, which is in the venue's directory."""
+    """`settings` is the traders' settings file."""
 
-    def __init__(self, settings: Path) -> None:
-        self._data = settings.parent
+    def __init__(self, folder: DataFolder, settings: Path) -> None:
+        self._folder = folder
         self._unquoted = {one.symbol for one in load(settings, RobotsConfig).instruments}
 
     def are_complete(self, asks: NodeRequests, leader: str) -> bool:
         """Whether each open instrument has had both sides. A price path may keep a book empty."""
-        wanted = self._unquoted - path_state.running_symbols(self._data)
+        wanted = self._unquoted - path_host.running_symbols(self._folder)
         try:
             for view in asks.ask(leader, GetDirectory(), Directory, _READ_WITHIN_S).instruments:
                 symbol = view.symbol.strip("\0 ")

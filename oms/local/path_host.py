@@ -16,6 +16,7 @@ import msgspec
 from oms.errors import OutcomeUnknown
 from oms.local import control_on_demand, path_state
 from oms.local.folder import DataFolder
+from oms.local.processes import ROBOTS, Processes
 from oms.price_paths import messages
 from oms.price_paths.interface import PricePaths, find_status
 from oms.price_paths.messages import Cancel, Reply, Report, Request, Start, Suspend
@@ -64,10 +65,17 @@ class PathHost:
             time.sleep(_POLL_S)
 
     def _statuses_after(self, request: Report | Cancel) -> list[PathStatus]:
-        with _connect(self._folder) as connection, contextlib.suppress(_TradersGone):
+        with _connect(self._folder, patience_s=0) as connection, contextlib.suppress(_TradersGone):
             if connection is not None:
                 return _exchange(connection, request).statuses
         return [interrupted(status) for status in path_state.load(self._folder.path).statuses]
+
+
+def running_symbols(folder: DataFolder) -> set[str]:
+    """Return the instruments in which a path runs. The traders are asked only if one may run."""
+    if all(status.state != "running" for status in path_state.load(folder.path).statuses):
+        return set()
+    return {status.symbol for status in PathHost(folder).statuses() if status.state == "running"}
 
 
 @contextlib.contextmanager
@@ -92,15 +100,28 @@ class _TradersGone(OutcomeUnknown):
 
 
 @contextlib.contextmanager
-def _connect(folder: DataFolder) -> Iterator[BufferedRWPair | None]:
-    """Yield a connection that has been greeted, or None if the traders are not running."""
-    with socket.socket(socket.AF_UNIX) as line:
-        connection = line.makefile("rwb")
-        try:
-            yield connection if _is_greeted(line, connection, folder) else None
-        finally:
-            with contextlib.suppress(OSError):  # A request may still wait to be sent.
-                connection.close()
+def _connect(
+    folder: DataFolder, patience_s: float = GREETING_WITHIN_S
+) -> Iterator[BufferedRWPair | None]:
+    """Yield a connection that has been greeted, or None if the traders are not running.
+
+    A process that is still starting gets `patience_s` to open its socket.
+    """
+    processes, deadline_s = Processes(folder.run, folder.logs), time.monotonic() + patience_s
+    while True:
+        with socket.socket(socket.AF_UNIX) as line:
+            connection = line.makefile("rwb")
+            try:
+                if _is_greeted(line, connection, folder):
+                    yield connection
+                    return
+            finally:
+                with contextlib.suppress(OSError):  # A request may still wait to be sent.
+                    connection.close()
+        if time.monotonic() >= deadline_s or processes.pid(ROBOTS) is None:
+            yield None
+            return
+        time.sleep(_POLL_S)
 
 
 def _is_greeted(line: socket.socket, connection: BufferedRWPair, folder: DataFolder) -> bool:

@@ -23,8 +23,3 @@ def save(data: Path, state: SavedState) -> None:
     unfinished = data / f"{STATE_FILE}.new"
     unfinished.write_bytes(msgspec.json.encode(state))
     unfinished.replace(data / STATE_FILE)
-
-
-def running_symbols(data: Path) -> set[str]:
-    """Return the instruments in which a path was running when the file was written."""
-    return {status.symbol for status in load(data).statuses if status.state == "running"}

@@ -10,7 +10,6 @@ from typing import Final
 from oms.admin.requests import NodeRequests
 from oms.errors import VenueUnavailable
 from oms.local import listening
-from oms.local.first_quotes import FirstQuotes
 from oms.local.folder import DataFolder
 from oms.local.health import leader_of
 from oms.local.processes import COMPANIONS, HISTORY, ROBOTS
@@ -109,7 +108,9 @@ class VenueState(VenueLayout):
 
     def _wait_market(self, deadline: float) -> None:
         """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
-        quotes = FirstQuotes(self.settings_of(ROBOTS))
+        from oms.local.first_quotes import FirstQuotes  # noqa: PLC0415 - few venues need it
+
+        quotes = FirstQuotes(self.folder, self.settings_of(ROBOTS))
         while not quotes.are_complete(self.requests(), self.leader() or self.nodes[0].node_id):
             self._check_alive(
                 deadline,

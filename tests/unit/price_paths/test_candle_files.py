@@ -41,13 +41,17 @@ FILES = {
         DAY,
     ),
     "yfinance": (
-        "Price,Close,High,Low,Open\nTicker,A,A,A,A\nDate,,,,\n"
-        "2024-01-02,1250,1300,1100,1200.5\n2024-01-03,1010,1260,1000.25,1250\n",
+        (
+            "Price,Close,High,Low,Open\nTicker,A,A,A,A\nDate,,,,\n"
+            "2024-01-02,1250,1300,1100,1200.5\n2024-01-03,1010,1260,1000.25,1250\n"
+        ),
         DAY,
     ),
     "Nasdaq, newest first": (
-        'Date,Close/Last,Volume,Open,High,Low\n01/13/2024,$1010,5,"$1,250.00",$1260,$1000.25\n'
-        "01/12/2024,$1250,5,$1200.50,$1300,$1100\n",
+        (
+            'Date,Close/Last,Volume,Open,High,Low\n01/13/2024,$1010,5,"$1,250.00",$1260,$1000.25\n'
+            "01/12/2024,$1250,5,$1200.50,$1300,$1100\n"
+        ),
         DAY,
     ),
     "MetaTrader": (two_rows("", "2024.01.02,09:30", "2024.01.02,09:31", ",5"), MINUTE),
@@ -59,8 +63,10 @@ FILES = {
     "noon": (two_rows(HEADER, "1/2/2024 11:59 AM", "1/2/2024 12:00 PM"), MINUTE),
     "serial dates": (two_rows(HEADER, "45292.395833", "45292.396528"), MINUTE),
     "a German spreadsheet": (
-        "sep=;\r\nPrices\r\n;;;;\r\nDatum;Open;High;Low;Close\r\n"
-        "31.01.2024;1.200,50;1.300;1.100;1.250\r\n01.02.2024;1.250;1.260;1.000,25;1.010\r\n",
+        (
+            "sep=;\r\nPrices\r\n;;;;\r\nDatum;Open;High;Low;Close\r\n"
+            "31.01.2024;1.200,50;1.300;1.100;1.250\r\n01.02.2024;1.250;1.260;1.000,25;1.010\r\n"
+        ),
         DAY,
     ),
     "tabs": (two_rows(HEADER, "2024-01-02 09:30", "2024-01-02 09:31").replace(",", "\t"), MINUTE),
@@ -103,7 +109,7 @@ def test_a_weekend_does_not_change_the_interval():
     ],
 )
 def test_a_doubtful_file_is_rejected_with_its_cause(text, why):
-    with pytest.raises(InvalidArgument, match="cannot read the candles in f.csv") as error:
+    with pytest.raises(InvalidArgument, match=r"cannot read the candles in f\.csv") as error:
         read_candles(text.encode(), "f.csv")
     assert why in error.value.why
 
