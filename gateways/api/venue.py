@@ -18,6 +18,7 @@ from oms.gateways.api import describe, ticks, translate
 from oms.gateways.api.books import INSTRUMENT_ID_MAX, Books
 from oms.gateways.api.channel_table import ChannelTable
 from oms.gateways.api.channels import Channel, MarketContent
+from oms.gateways.api.fee_rates import FeeRates
 from oms.gateways.api.gateway_logins import GatewayLogins
 from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.api.names import Asker, Names
@@ -78,6 +79,7 @@ class Venue:
         self.gateway = gateway
         self._link = link
         self.questions = Questions(link, self.reader)
+        self.fee_rates = FeeRates(self.questions, self.requests.log_ns)
         self._live_orders = LiveOrders(self.questions, self.reader, self.past_days)
         self._channels = ChannelTable(
             self.reader, self.requests, self.questions, self._live_orders, lambda: self.names, log

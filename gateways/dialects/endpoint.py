@@ -142,7 +142,8 @@ class DialectEndpoint:
         if asker is None:
             if is_public and ip_address(http_request.peer).is_loopback:
                 return ANYBODY, b""
-            raise Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}")
+            reason = None if key_id.isalnum() else "BAD_KEY_FORMAT"
+            raise Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}", reason=reason)
         if is_public:
             return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)

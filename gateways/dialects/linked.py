@@ -5,6 +5,7 @@ or else the order that caused it.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from oms.gateways.api import contract as c
@@ -41,12 +42,18 @@ def _in_clients_words(refusal: Refusal, parts: Mapping[str, Part]) -> Refusal:
     """`parts` has the orders by their JSON pointers in the request to the REST API."""
     for fault in refusal.errors:
         if fault.pointer in parts:
-            return Refusal(refusal.code, f"{parts[fault.pointer].label}: {fault.detail}")
+            detail = f"{parts[fault.pointer].label}: {fault.detail}"
+            return replace(refusal, detail=detail, errors=())
         pointer, _, field = fault.pointer.rpartition("/")
         if pointer in parts:
-            name = parts[pointer].parameters.get(field, field)
-            return wrong_field(name, fault.detail, code=refusal.code)
+            return blaming(refusal, parts[pointer].parameters.get(field, field), fault.detail)
     return refusal
+
+
+def blaming(refusal: Refusal, parameter: str, detail: str) -> Refusal:
+    """The same refusal as an error in another parameter."""
+    renamed = wrong_field(parameter, detail)
+    return replace(refusal, detail=renamed.detail, errors=renamed.errors)
 
 
 async def find(request: DialectRequest, link_id: str) -> c.Link:

@@ -4,7 +4,7 @@ The queries about public trades and candles are in `history.py`.
 """
 
 from collections.abc import AsyncIterator
-from decimal import ROUND_DOWN, Decimal
+from decimal import Decimal
 from typing import Final, TypeVar
 from uuid import uuid4
 
@@ -60,20 +60,6 @@ def amount(request: DialectRequest, name: str) -> Decimal:
         raise wrong_field(name, wrong(str(error)).errors[0].detail) from None
 
 
-async def lots_for(request: DialectRequest, name: str, *, is_buy: bool) -> str:
-    """How many shares, in whole lots, the money in a parameter buys now. Raises: Refusal."""
-    money = amount(request, name)
-    one = await request.perform(
-        c.Instrument, "GET /v1/instruments/{symbol}", {"symbol": request.parameters["symbol"]}
-    )
-    best = one.ask_price if is_buy else one.bid_price
-    price = Decimal(best or one.last_price or one.reference_price or 0)
-    if not price:
-        raise Refusal("NO_REFERENCE_PRICE", "no price is available to convert the amount to lots")
-    lot = Decimal(one.lot_size)
-    return plain((money / price / lot).to_integral_value(ROUND_DOWN) * lot)
-
-
 async def pages(request: DialectRequest, kind: type[_P], **query: object) -> AsyncIterator[_P]:
     """All pages of a list, of the request's symbol if it has one."""
     if "symbol" in request.parameters:
@@ -101,11 +87,3 @@ async def catch_up(request: DialectRequest) -> None:
     except Refusal as refusal:
         if refusal.code != "NOT_FOUND":
             raise
-
-
-async def newest_fills(request: DialectRequest, symbol: str) -> AsyncIterator[c.Execution]:
-    """The newest first."""
-    query = {"symbol": symbol, "newest_first": True, "limit": c.PAGE_ROWS}
-    async for page in pages(request, c.Executions, **query):
-        for one in page.executions:
-            yield one

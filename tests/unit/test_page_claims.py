@@ -70,6 +70,7 @@ CLAIMS = {
         *single(OUTPUTS, "console", "API keys"),
     ],
     "docs/protocols/alpaca.md": [Claim("integration/test_sdks.py", OUTPUT_OF_PYTHON)],
+    "docs/protocols/binance.md": [Claim("integration/test_sdks.py", OUTPUT_OF_PYTHON)],
     "docs/client.md": [
         Claim("integration/test_client_docs.py", OUTPUT_OF_PYTHON),
         *single(OUTPUTS, "console", "Subscribe to a feed"),

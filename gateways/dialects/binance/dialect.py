@@ -1,59 +1,83 @@
-"""Binance's dialect for spot trading, and who may ask.
+"""Binance's spot API: its operations, and the checks of a signed request.
 
-Served by the HTTP gateway. `binance/market.py`, `binance/orders.py` and `binance/lists.py` have its
-paths.
+The HTTP gateway serves `BINANCE`.
 """
 
 import hmac
+import re
 from collections.abc import Mapping
+from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.binance import errors, paging
+from oms.gateways.dialects.binance.account import ACCOUNT
 from oms.gateways.dialects.binance.lists import LISTS
 from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.binance.orders import ORDERS
 from oms.gateways.dialects.binance.public import MARKET
-from oms.gateways.dialects.table import Dialect, number
+from oms.gateways.dialects.binance.replace import REPLACE
+from oms.gateways.dialects.table import Dialect
 
-AHEAD_MS: Final = 1_000  # that a request's clock may be
-WINDOW_MS: Final = 5_000  # how old a request may be that does not say it
+AHEAD_MS: Final = 1_000  # A request's timestamp must be less far in the future.
+WINDOW_MS: Final = 5_000  # The default of `recvWindow`.
 WINDOW_MS_MAX: Final = 60_000
+_WINDOW: Final = re.compile(r"[0-9]{1,18}(\.[0-9]{1,3})?")
 _SIGNATURE: Final = b"signature="
 
 
-def check(http_request: HttpRequest, said: Mapping[str, str], secret: str, now_ms: int) -> bytes:
-    """The text that was signed: the query without its signature, then the body. Raises: Refusal."""
+def read_parameters(http_request: HttpRequest) -> dict[str, str]:
+    """The parameters in a request's query and body. Raises: Refusal."""
+    if http_request.headers.get(b"x-mbx-time-unit", b"MILLISECOND").upper() != b"MILLISECOND":
+        raise Refusal("NOT_OFFERED", "X-MBX-TIME-UNIT must be MILLISECOND at this venue")
+    return read_query(b"&".join(filter(None, (http_request.query, http_request.body))))
+
+
+def check(
+    http_request: HttpRequest, parameters: Mapping[str, str], secret: str, now_ms: int
+) -> bytes:
+    """Verify a request's signature and time, and return the signed text. Raises: Refusal."""
+    if not parameters.get("signature"):
+        raise wrong_field("signature", "is required", code="MISSING")
     signed = b"".join(
         b"&".join(one for one in part.split(b"&") if not one.startswith(_SIGNATURE))
         for part in (http_request.query, http_request.body)
     )
-    made = hmac.new(secret.encode(), signed, "sha256").hexdigest()
-    if not hmac.compare_digest(made.encode(), said.get("signature", "").lower().encode()):
-        raise Refusal(
-            "BAD_SIGNATURE", "signature must be the hex HMAC-SHA256 of the query and body"
-        )
-    if "timestamp" not in said:
-        raise wrong_field("timestamp", "is required", code="MISSING")
-    sent_ms = number(said, "timestamp")
-    window_ms = min(number(said, "recvWindow", WINDOW_MS), WINDOW_MS_MAX)
-    if not now_ms - window_ms <= sent_ms <= now_ms + AHEAD_MS:
-        raise Refusal(
-            "CLOCK_SKEW", f"timestamp is outside recvWindow; the venue's time is {now_ms}"
-        )
+    expected = hmac.new(secret.encode(), signed, "sha256").hexdigest()
+    if not hmac.compare_digest(expected.encode(), parameters["signature"].lower().encode()):
+        text = "signature must be the hex HMAC-SHA256 of the query and body"
+        raise Refusal("BAD_SIGNATURE", text)
+    _check_time(parameters, now_ms)
     return signed
+
+
+def _check_time(parameters: Mapping[str, str], now_ms: int) -> None:
+    if "timestamp" not in parameters:
+        raise wrong_field("timestamp", "is required", code="MISSING")
+    window = parameters.get("recvWindow", str(WINDOW_MS))
+    if not _WINDOW.fullmatch(window):
+        raise wrong_field("recvWindow", "must be a number with at most three decimals")
+    if Decimal(window) > WINDOW_MS_MAX:
+        raise errors.wrong_parameter("recvWindow", f"must be at most {WINDOW_MS_MAX}", "TOO_WIDE")
+    age_ms = now_ms - Decimal(paging.microseconds(parameters, "timestamp")) / 1_000
+    if age_ms <= -AHEAD_MS:
+        text = f"timestamp is in the future; the venue's time is {now_ms}"
+        raise Refusal("CLOCK_SKEW", text, reason="CLOCK_AHEAD")
+    if age_ms > Decimal(window):
+        text = f"timestamp is outside recvWindow; the venue's time is {now_ms}"
+        raise Refusal("CLOCK_SKEW", text)
 
 
 BINANCE: Final = Dialect(
     prefix="/binance",
     public=MARKET,
-    private=ORDERS | LISTS,
-    read=lambda http_request: read_query(
-        b"&".join(filter(None, (http_request.query, http_request.body)))
-    ),
+    private=ORDERS | REPLACE | LISTS | ACCOUNT,
+    read=read_parameters,
     takes="timestamp recvWindow signature",
     key_header=b"x-mbx-apikey",
     check=check,
     words=WORDS,
+    translate_error=errors.translate_error,
 )

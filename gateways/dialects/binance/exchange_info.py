@@ -11,7 +11,7 @@ from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.gateways.api.limits import WINDOW_S, Limits
 from oms.gateways.api.text import write_decimal
 from oms.gateways.api.venue import Venue
-from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.binance import market, self_trade
 from oms.gateways.dialects.queries import now_ms, plain
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.records import RULES_OF_LINKS
@@ -105,8 +105,8 @@ def _describe(venue: Venue, symbol: str) -> dict[str, object]:
         "isMarginTradingAllowed": False,
         "filters": _filters(venue, symbol, view),
         "permissions": [_PERMISSION],
-        "defaultSelfTradePreventionMode": "EXPIRE_TAKER",
-        "allowedSelfTradePreventionModes": ["EXPIRE_TAKER"],
+        "defaultSelfTradePreventionMode": self_trade.DEFAULT_MODE,
+        "allowedSelfTradePreventionModes": self_trade.ALLOWED_MODES,
     }
 
 

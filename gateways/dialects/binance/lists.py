@@ -8,20 +8,20 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import names as binance_names
-from oms.gateways.dialects.binance import reports
-from oms.gateways.dialects.binance.market import WORDS, rows_asked_for
-from oms.gateways.dialects.binance.orders import check_rested, read_order
-from oms.gateways.dialects.table import DialectRequest, Operation, number
+from oms.gateways.dialects.binance import client_ids, names, paging, reports, self_trade
+from oms.gateways.dialects.binance.market import WORDS, refuse_combination
+from oms.gateways.dialects.binance.order_terms import read_order
+from oms.gateways.dialects.binance.orders import check_rested
+from oms.gateways.dialects.table import Answers, DialectRequest, Operation, number
 
 _LIST_NAME: Final = "listClientOrderId"
 _MAKER: Final = ("LIMIT_MAKER",)
 _LIMITS: Final = ("LIMIT", *_MAKER)
 _STOPS: Final = ("STOP_LOSS", "STOP_LOSS_LIMIT")
-_ACKNOWLEDGED: Final = ("symbol", "orderId", "orderListId", "clientOrderId", "transactTime")
+_TAKE_PROFITS: Final = ("TAKE_PROFIT", "TAKE_PROFIT_LIMIT")
+_TERMS: Final = "type side quantity price stopPrice trailingDelta timeInForce icebergQty"
 
 
 class _Slot(NamedTuple):
@@ -33,9 +33,9 @@ class _Slot(NamedTuple):
 
 def _slot(prefix: str, **shared: str) -> _Slot:
     """An order whose parameters begin with `prefix`, except for those that are `shared`."""
-    names = ("type", "side", "quantity", "price", "stopPrice", "timeInForce", "icebergQty")
-    own = {name: prefix + name[0].upper() + name[1:] for name in names}
-    own |= {"symbol": "symbol", "newClientOrderId": f"{prefix}ClientOrderId"}
+    own = {name: prefix + name[0].upper() + name[1:] for name in _TERMS.split()}
+    own |= {name: name for name in ("symbol", self_trade.PARAMETER)}
+    own["newClientOrderId"] = f"{prefix}ClientOrderId"
     return _Slot(f"the {prefix} order", own | shared)
 
 
@@ -49,9 +49,13 @@ _PENDING_PAIR: Final = tuple(
 # These are the orders of `order/oco`, whose types follow from the other parameters.
 _OLD_LIMIT: Final = _slot("limit", side="side", quantity="quantity", price="price")
 _OLD_STOP: Final = _slot(
-    "stop", side="side", quantity="quantity", price="stopLimitPrice", stopPrice="stopPrice",
+    "stop",
+    side="side",
+    quantity="quantity",
+    price="stopLimitPrice",
+    stopPrice="stopPrice",
     timeInForce="stopLimitTimeInForce",
-)  # fmt: skip
+)
 
 
 # ---- entry
@@ -74,20 +78,29 @@ async def _enter_old_oco(request: DialectRequest) -> object:
 
 
 async def _enter_oto(request: DialectRequest) -> object:
-    entry = await _read(request, _WORKING, _LIMITS)
-    return await _enter(request, entry, [await _read_leg(request, _PENDING, _LIMITS + _STOPS)])
+    entry = await _read_entry(request)
+    pending = await _read_leg(request, _PENDING, _LIMITS + _STOPS + _TAKE_PROFITS)
+    return await _enter(request, entry, [pending])
 
 
 async def _enter_otoco(request: DialectRequest) -> object:
-    entry = await _read(request, _WORKING, _LIMITS)
+    entry = await _read_entry(request)
     return await _enter(request, entry, await _read_pair(request, *_PENDING_PAIR))
+
+
+async def _read_entry(request: DialectRequest) -> linked.Part:
+    queries.amount(request, _WORKING.parameters["price"])  # A trailing order is measured from it.
+    return await _read(request, _WORKING, _LIMITS)
 
 
 async def _read_pair(request: DialectRequest, above: _Slot, below: _Slot) -> list[linked.Part]:
     """Read two legs. The stop order comes first, as in Binance's answers. Raises: Refusal."""
     sides = {"BUY": (above, below), "SELL": (below, above)}
-    stop, limit = request.word(above.parameters["side"], sides)
-    return [await _read_leg(request, stop, _STOPS), await _read_leg(request, limit, _MAKER)]
+    stop, profit = request.word(above.parameters["side"], sides)
+    return [
+        await _read_leg(request, stop, _STOPS),
+        await _read_leg(request, profit, _MAKER + _TAKE_PROFITS),
+    ]
 
 
 async def _read_leg(request: DialectRequest, slot: _Slot, types: Sequence[str]) -> linked.Part:
@@ -102,22 +115,22 @@ async def _read(request: DialectRequest, slot: _Slot, types: Sequence[str]) -> l
     """Read one order, which must have one of these types. Raises: Refusal."""
     parameters = slot.parameters
     kind = request.word(parameters["type"], {one: one for one in types})
-    said = {
+    terms = {
         name: request.parameters[sent]
         for name, sent in parameters.items()
         if sent in request.parameters
     }
-    for name in ("price", "stopPrice"):
-        if name in said and name not in WORDS.types[kind][2].split():
-            raise wrong_field(parameters[name], f"is not allowed for a {kind} order")
-    if "newClientOrderId" in said:
-        binance_names.check(parameters["newClientOrderId"], said["newClientOrderId"])
+    if terms.get("timeInForce") == "GTC" and not kind.endswith("LIMIT"):
+        del terms["timeInForce"]  # Such an order is GTC in any case.
     try:
-        body = await read_order(request._replace(parameters=said))
+        start_price = request.parameters.get(_WORKING.parameters["price"])
+        body = await read_order(request._replace(parameters=terms), start_price)
     except Refusal as refusal:
+        if not refusal.errors:
+            raise
         (fault,) = refusal.errors
         name = parameters[fault.pointer.removeprefix("/")]
-        raise wrong_field(name, fault.detail, refusal.code) from None
+        raise linked.blaming(refusal, name, fault.detail) from None
     by_field = {field: parameters[name] for field, name in WORDS.fields.items()}
     return linked.Part(slot.label, body, by_field)
 
@@ -125,42 +138,36 @@ async def _read(request: DialectRequest, slot: _Slot, types: Sequence[str]) -> l
 async def _enter(
     request: DialectRequest, entry: linked.Part | None, legs: list[linked.Part]
 ) -> object:
-    form = "FULL"
-    if "newOrderRespType" in request.parameters:
-        form = request.word("newOrderRespType", {one: one for one in ("ACK", "RESULT", "FULL")})
-    if _LIST_NAME in request.parameters:
-        await _name_list(request, legs if entry is None else [entry, *legs])
-    link = await linked.enter(request, entry, legs, reduces=False)
-    for one in link.legs if link.entry is None else [link.entry]:
-        check_rested(one)
-    rows = [await _report(request, one, link, form) for one in linked.orders_of(link)]
+    form = reports.response_form(request, "RESULT")
+    parts = legs if entry is None else [entry, *legs]
+    own_names = [str(part.body.get("client_order_id", "")) for part in parts]
+    list_name = request.parameters.get(_LIST_NAME)
+    if list_name is not None:
+        await _check_list_name(request, list_name)
+        own_names[0] = own_names[0] or list_name
+    if any(name and own_names.count(name) > 1 for name in own_names):
+        raise Refusal("CLIENT_ORDER_ID_USED", "the orders of a list must have different IDs")
+
+    async def send(unused_names: list[str]) -> c.Link:
+        stored_names = names.stored_names(list_name or "", unused_names)
+        for part, name in zip(parts, stored_names, strict=True):
+            part.body["client_order_id"] = name or None
+        return await linked.enter(request, entry, legs, reduces=False)
+
+    link = await client_ids.submit(request, own_names, send)
+    for order in link.legs if link.entry is None else [link.entry]:
+        check_rested(order)
+    rows = [await reports.entered_json(request, one, form, link) for one in linked.orders_of(link)]
     return reports.list_json(link) | {"orderReports": rows}
 
 
-async def _name_list(request: DialectRequest, parts: Sequence[linked.Part]) -> None:
-    """Store the list's ID in its orders, unless another open list has it. Raises: Refusal."""
-    list_name = request.parameters[_LIST_NAME]
-    binance_names.check(_LIST_NAME, list_name)
-    own_names = [str(part.body.get("client_order_id", "")) for part in parts]
-    if any(name and own_names.count(name) > 1 for name in own_names):
-        raise Refusal("CLIENT_ORDER_ID_USED", "the orders of a list must have different IDs")
-    names = binance_names.stored_names(list_name, own_names)
-    for part, name in zip(parts, names, strict=True):
-        if name:
-            part.body["client_order_id"] = name
+async def _check_list_name(request: DialectRequest, list_name: str) -> None:
+    """Reject an invalid ID, or one that another open list has. Raises: Refusal."""
+    names.check(_LIST_NAME, list_name)
     async for link in _lists(request, open=True):
-        orders = linked.orders_of(link)
-        is_repeat = orders[0].client_order_id == names[0]  # The venue compares the other terms.
-        if binance_names.list_name(orders) == list_name and not is_repeat:
+        if names.list_name(linked.orders_of(link)) == list_name:
             text = f"the open order list {link.link_id} has the same {_LIST_NAME}"
             raise Refusal("CLIENT_ORDER_ID_USED", text)
-
-
-async def _report(request: DialectRequest, one: c.Order, link: c.Link, form: str) -> JsonObject:
-    row = reports.report_json(one, link)
-    if form == "ACK":
-        return {name: row[name] for name in _ACKNOWLEDGED}
-    return row | {"fills": await reports.fills_json(request, one)} if form == "FULL" else row
 
 
 # ---- existing lists
@@ -183,7 +190,7 @@ async def _list_asked_for(request: DialectRequest, parameter: str) -> c.Link:
     name = request.parameters.get(parameter)
     if "orderListId" in request.parameters:
         link = await linked.find(request, str(number(request.parameters, "orderListId")))
-        if name not in {None, binance_names.list_name(linked.orders_of(link))}:
+        if name not in {None, names.list_name(linked.orders_of(link))}:
             raise Refusal("NOT_FOUND", f"order list {link.link_id} has another {parameter}")
         return link
     if name is None:
@@ -196,7 +203,7 @@ async def _named_list(request: DialectRequest, name: str) -> c.Link:
     await queries.catch_up(request)
     for is_open in (True, False):
         async for link in _lists(request, open=is_open):
-            if binance_names.list_name(linked.orders_of(link)) == name:
+            if names.list_name(linked.orders_of(link)) == name:
                 return link
     raise Refusal("NOT_FOUND", f"no accepted order list has the ID {name}")
 
@@ -206,6 +213,7 @@ async def _show_list(request: DialectRequest) -> object:
 
 
 async def _cancel_list(request: DialectRequest) -> object:
+    request = client_ids.with_cancel_id(request, "newClientOrderId")
     try:
         link = await _list_asked_for(request, _LIST_NAME)
     except Refusal as refusal:
@@ -218,7 +226,7 @@ async def _cancel_list(request: DialectRequest) -> object:
     if not link.is_open:
         raise Refusal("ORDER_NOT_CANCELABLE", f"order list {link.link_id} has already ended")
     link = await request.perform(c.Link, "DELETE /v1/links/{link_id}", {"link_id": link.link_id})
-    return reports.canceled_list_json(link)
+    return reports.canceled_list_json(link, request.parameters.get("newClientOrderId"))
 
 
 async def _open_lists(request: DialectRequest) -> object:
@@ -226,49 +234,52 @@ async def _open_lists(request: DialectRequest) -> object:
 
 
 async def _all_lists(request: DialectRequest) -> object:
-    if "fromId" in request.parameters and {"startTime", "endTime"} & request.parameters.keys():
-        raise wrong_field("fromId", "cannot be combined with startTime or endTime")
+    refuse_combination(request, "fromId", *paging.PERIOD)
     rows = [
-        (
-            queries.ms(linked.orders_of(link)[0].created_at),
-            int(link.link_id),
-            reports.list_json(link),
-        )
+        (queries.ms(linked.orders_of(link)[0].created_at), int(link.link_id), link)
         async for link in _lists(request)
     ]
-    return rows_asked_for(request, sorted(rows, key=lambda row: row[1]))
+    rows.sort(key=lambda row: row[1])
+    return [reports.list_json(link) for link in paging.select(request, rows, "fromId")]
 
 
-def _optional(needs: str, *slots: _Slot) -> tuple[str, str]:
-    """The required and the optional parameters of a request with these orders."""
-    names = dict.fromkeys(name for slot in slots for name in slot.parameters.values())
-    takes = [name for name in names if name not in needs.split()]
-    return needs, " ".join((*takes, _LIST_NAME, "newOrderRespType"))
+def _entry(answer: Answers, needs: str, *slots: _Slot, without: str = "") -> Operation:
+    """An operation that enters these orders. It takes all their parameters, except `without`."""
+    of_orders = dict.fromkeys(name for slot in slots for name in slot.parameters.values())
+    takes = [name for name in of_orders if name not in f"{needs} {without}".split()]
+    return Operation(answer, needs, " ".join((*takes, _LIST_NAME, "newOrderRespType")))
 
 
-_OF_WORKING: Final = "symbol workingType workingSide workingPrice workingQuantity"
-_OF_PENDING: Final = "pendingSide pendingQuantity"
+_OF_ENTRY: Final = (
+    "symbol workingType workingSide workingPrice workingQuantity pendingSide pendingQuantity"
+)
+_NOT_OF_ENTRY: Final = "workingStopPrice workingTrailingDelta"
 LISTS: Final = {
-    "POST /api/v3/order/oco": Operation(
-        _enter_old_oco, "symbol side quantity price stopPrice",
-        "stopLimitPrice stopLimitTimeInForce limitIcebergQty stopIcebergQty limitClientOrderId"
-        f" stopClientOrderId {_LIST_NAME} newOrderRespType",
+    "POST /api/v3/order/oco": _entry(
+        _enter_old_oco,
+        "symbol side quantity price stopPrice",
+        _OLD_STOP,
+        _OLD_LIMIT,
+        without="stopType limitType limitStopPrice limitTrailingDelta limitTimeInForce"
+        " stopTrailingDelta",
     ),
-    "POST /api/v3/orderList/oco": Operation(
-        _enter_oco, *_optional("symbol side quantity aboveType belowType", *_PAIR)
+    "POST /api/v3/orderList/oco": _entry(
+        _enter_oco, "symbol side quantity aboveType belowType", *_PAIR
     ),
-    "POST /api/v3/orderList/oto": Operation(
-        _enter_oto, *_optional(f"{_OF_WORKING} {_OF_PENDING} pendingType", _WORKING, _PENDING)
+    "POST /api/v3/orderList/oto": _entry(
+        _enter_oto, f"{_OF_ENTRY} pendingType", _WORKING, _PENDING, without=_NOT_OF_ENTRY
     ),
-    "POST /api/v3/orderList/otoco": Operation(
+    "POST /api/v3/orderList/otoco": _entry(
         _enter_otoco,
-        *_optional(
-            f"{_OF_WORKING} {_OF_PENDING} pendingAboveType pendingBelowType",
-            _WORKING, *_PENDING_PAIR,
-        ),
+        f"{_OF_ENTRY} pendingAboveType pendingBelowType",
+        _WORKING,
+        *_PENDING_PAIR,
+        without=_NOT_OF_ENTRY,
     ),
     "GET /api/v3/orderList": Operation(_show_list, takes="orderListId origClientOrderId"),
-    "DELETE /api/v3/orderList": Operation(_cancel_list, "symbol", f"orderListId {_LIST_NAME}"),
+    "DELETE /api/v3/orderList": Operation(
+        _cancel_list, "symbol", f"orderListId {_LIST_NAME} newClientOrderId"
+    ),
     "GET /api/v3/openOrderList": Operation(_open_lists),
     "GET /api/v3/allOrderList": Operation(_all_lists, takes="fromId startTime endTime limit"),
-}  # fmt: skip
+}

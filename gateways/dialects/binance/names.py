@@ -1,55 +1,71 @@
-"""Stores a `listClientOrderId` in the client order IDs of the list's orders.
+"""Converts between Binance's client order IDs and those that the venue stores.
 
-Binance's dialect calls this module, which is pure. The venue has no client ID for a link, and a
-gateway has no state of its own. A list is therefore called like its first order, unless both have
-an ID. The list's ID is then appended to the IDs of the last orders, as much as fits into each.
+Binance's dialect calls this module, which is pure. Binance does not allow a tilde in an ID, so two
+kinds of suffix can follow one:
+
+* The venue accepts an ID only once a day, but Binance frees it when its order ends. An ID that is
+  used again gets a tag, as in `grid-1~r=03fa9`.
+* The venue has no client ID for a link. A list is called like its first order, unless both have an
+  ID. The list's ID is then appended to the IDs of the last orders, as much as fits into each.
 """
 
+import re
 from collections.abc import Sequence
 from typing import Final
+from zlib import crc32
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.calls import convert
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.order_routes import made_up_name
+from oms.gateways.api.problems import wrong_field
 
-MARK: Final = "~list~"  # Binance does not allow a tilde in IDs.
+_LIST_MARK: Final = "~list~"
+_TAG: Final = re.compile(r"~r=[0-9a-f]{5}$")
+_TAGS: Final = 16**5
+_VALID: Final = re.compile(r"[A-Za-z0-9._:/-]{1,36}")
 _LENGTH_MAX: Final = 64  # This is the limit of `fields.ClientOrderId`.
 
 
 def check(parameter: str, name: str) -> None:
-    """Check the ID of a list or of one of its orders. Raises: Refusal."""
-    try:
-        convert({"client_order_id": name}, c.OrderChange)
-    except Refusal as refusal:
-        raise wrong_field(parameter, refusal.errors[0].detail) from None
-    if "~" in name:
-        raise wrong_field(parameter, "must not contain a tilde")
+    """Check a new ID of an order, a list or a cancel request. Raises: Refusal."""
+    if not _VALID.fullmatch(name):
+        raise wrong_field(parameter, "must be 1 to 36 letters, digits or characters of ._:/-")
+
+
+def tagged(name: str, seed: bytes) -> str:
+    """Another ID at the venue for the same ID at Binance. Equal seeds give equal results."""
+    return f"{name}~r={crc32(seed) % _TAGS:05x}"
+
+
+def untagged(name: str) -> str:
+    """The reverse of `tagged`."""
+    return _TAG.sub("", name)
 
 
 def stored_names(list_name: str, own_names: Sequence[str]) -> list[str]:
-    """The orders' IDs at the venue. An empty text stands for no ID. Raises: Refusal."""
-    first = own_names[0] or list_name
-    if list_name in {"", first}:
-        return [first, *own_names[1:]]
-    names, rest = list(own_names), list_name
+    """Append a list's ID to those of its orders. An empty text is no ID. Raises: Refusal."""
+    names = list(own_names)
+    rest = "" if list_name == untagged(names[0]) else list_name
     for place in reversed(range(len(names))):
-        own = names[place] or f"{first}~{place + 1}"
-        room = _LENGTH_MAX - len(own) - len(MARK)
+        own = names[place] or made_up_name(f"{place} {own_names[0]}".encode())
+        room = _LENGTH_MAX - len(own) - len(_LIST_MARK)
         if rest and room > 0:
-            names[place], rest = own + MARK + rest[-room:], rest[:-room]
+            names[place], rest = own + _LIST_MARK + rest[-room:], rest[:-room]
     if rest:
-        detail = "is too long for the IDs of these orders; use IDs of at most 36 characters"
-        raise wrong_field("listClientOrderId", detail)
+        raise wrong_field("listClientOrderId", "is too long for the IDs of these orders")
     return names
 
 
+def shown(stored_name: str | None) -> str:
+    """An ID as the client sent it."""
+    return untagged((stored_name or "").partition(_LIST_MARK)[0])
+
+
 def own_name(order: c.Order) -> str:
-    """The client order ID as the client sent it."""
-    name = order.client_order_id or ""
-    return name.partition(MARK)[0] if order.link_role else name
+    """An order's client order ID as the client sent it."""
+    return shown(order.client_order_id)
 
 
 def list_name(orders: Sequence[c.Order]) -> str:
     """The ID of the list with these orders."""
-    pieces = ((one.client_order_id or "").partition(MARK)[2] for one in orders)
+    pieces = ((one.client_order_id or "").partition(_LIST_MARK)[2] for one in orders)
     return "".join(pieces) or own_name(orders[0])

@@ -1,7 +1,7 @@
 """Describes orders, order lists and fills in Binance's form.
 
-The paths and streams of Binance's dialect call this module. An order of a list is reported as
-canceled only if its owner has canceled it or the list, and as expired if anything else ended it.
+The operations and the user data stream call this module. Binance reports an order as canceled only
+if its owner has canceled it or its list. If anything else has ended the order, it has expired.
 """
 
 from collections.abc import Sequence
@@ -9,35 +9,41 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import names as binance_names
+from oms.gateways.dialects import linked
+from oms.gateways.dialects.binance import names, notes, self_trade
 from oms.gateways.dialects.binance.market import WORDS, assets
 from oms.gateways.dialects.queries import ms, plain
 from oms.gateways.dialects.table import DialectRequest
 
-_STOPS: Final = ("STOP_LOSS", "STOP_LOSS_LIMIT")
-_NONE: Final = -1  # Binance has this in place of a list's ID or of a time.
+NONE: Final = -1  # Binance has this in place of an ID or a time.
+_BASIS_POINTS: Final = 10_000
+_FORMS: Final = {one: one for one in ("ACK", "RESULT", "FULL")}
+_ACKNOWLEDGED: Final = ("symbol", "orderId", "orderListId", "clientOrderId")
+_UNFILLED: Final = {"IOC": "UNFILLED_IOC_QUANTITY_EXPIRED", "FOK": "UNFILLED_FOK_ORDER_EXPIRED"}
+_EXPIRY_REASONS: Final = {
+    "COLLAR": "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
+    "HALTED": "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
+    "POST_ONLY": "REJECTED",
+}
 
 
-def order_json(one: c.Order, link: c.Link | None = None) -> JsonObject:
-    """An order. `link` is its link, if it has one."""
-    kind, name = WORDS.types_shown[linked.shown_type(one)], binance_names.own_name(one)
-    created_ms = ms(one.created_at)
-    is_working = not one.is_dormant and (kind not in _STOPS or one.is_triggered)
-    return {
-        "symbol": one.symbol, "orderId": int(one.order_id),
-        "orderListId": int(one.link_id or _NONE),
-        "clientOrderId": name, "origClientOrderId": name, "price": one.price or "0",
-        "origQty": one.order_qty, "executedQty": one.cum_qty, "origQuoteOrderQty": "0",
-        "cummulativeQuoteQty": plain(Decimal(one.avg_price or 0) * Decimal(one.cum_qty)),
-        "status": _status(one, link), "timeInForce": WORDS.times_shown[one.time_in_force],
-        "type": "LIMIT_MAKER" if kind == "LIMIT" and one.post_only else kind,
-        "side": "BUY" if one.side == "BUY" else "SELL", "stopPrice": one.stop_price or "0",
-        "icebergQty": one.display_qty or "0", "time": created_ms, "updateTime": ms(one.updated_at),
-        "isWorking": is_working,
-        "workingTime": _NONE if one.link_id and not is_working else created_ms,
-    }  # fmt: skip
+# ---- orders
+
+
+def order_json(order: c.Order, link: c.Link | None = None) -> JsonObject:
+    """An order in the response to a query. `link` is its link, if it has one."""
+    return (
+        {"stopPrice": "0", "icebergQty": "0"}
+        | _common_fields(order, link)
+        | {
+            "time": ms(order.created_at),
+            "updateTime": ms(order.updated_at),
+            "isWorking": _is_working(order),
+            "workingTime": _working_time(order),
+        }
+    )
 
 
 async def orders_json(request: DialectRequest, orders: Sequence[c.Order]) -> list[JsonObject]:
@@ -46,12 +52,123 @@ async def orders_json(request: DialectRequest, orders: Sequence[c.Order]) -> lis
     return [order_json(one, links.get(one.link_id)) for one in orders]
 
 
-def _status(one: c.Order, link: c.Link | None) -> str:
-    if one.link_id and one.is_dormant and one.link_role == "LEG":
+def response_form(request: DialectRequest, default: str) -> str:
+    """The request's `newOrderRespType`. Raises: Refusal."""
+    is_given = "newOrderRespType" in request.parameters
+    return request.word("newOrderRespType", _FORMS) if is_given else default
+
+
+async def entered_json(
+    request: DialectRequest, order: c.Order, form: str, link: c.Link | None = None
+) -> JsonObject:
+    """A new order in one of the forms `ACK`, `RESULT` and `FULL`. Raises: Refusal."""
+    fields = _common_fields(order, link)
+    if form == "ACK":
+        fields = {name: fields[name] for name in _ACKNOWLEDGED}
+    else:
+        fields["workingTime"] = _working_time(order)
+    if form == "FULL":
+        fields["fills"] = await _fills_json(request, order)
+    return fields | {"transactTime": ms(order.created_at)}
+
+
+def canceled_json(order: c.Order, cancel_id: str | None, link: c.Link | None = None) -> JsonObject:
+    """An order in the response to a cancel. `cancel_id` is the client's ID for that request."""
+    return _common_fields(order, link) | {
+        "origClientOrderId": names.own_name(order),
+        "clientOrderId": cancel_id or default_cancel_id(order),
+        "transactTime": ms(order.updated_at),
+    }
+
+
+def default_cancel_id(order: c.Order) -> str:
+    """The ID of a cancel request for which the client has sent none."""
+    return f"cancel-{order.link_id or order.order_id}"
+
+
+def amended_json(order: c.Order, previous_name: str) -> JsonObject:
+    """An amended order. Binance spells three fields differently here."""
+    fields = _common_fields(order, None)
+    for name, other_name in (
+        ("origQty", "qty"),
+        ("origQuoteOrderQty", "quoteOrderQty"),
+        ("cummulativeQuoteQty", "cumulativeQuoteQty"),
+    ):
+        fields[other_name] = fields.pop(name)
+    fields |= {"origClientOrderId": previous_name, "preventedQty": "0"}
+    return fields | {"workingTime": _working_time(order)} if _is_working(order) else fields
+
+
+def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
+    noted = notes.read(order)
+    kind, status = _type(order, noted), _status(order, link)
+    has_price = kind not in {"STOP_LOSS", "TAKE_PROFIT"}  # The protection price is not shown.
+    fields: JsonObject = {
+        "symbol": order.symbol,
+        "orderId": int(order.order_id),
+        "orderListId": int(order.link_id or NONE),
+        "clientOrderId": names.own_name(order),
+        "price": order.price if order.price and has_price else "0",
+        "origQty": order.order_qty,
+        "executedQty": order.cum_qty,
+        "origQuoteOrderQty": noted.quote_order_qty,
+        "cummulativeQuoteQty": order.cum_value or str(NONE),
+        "status": status,
+        "timeInForce": "GTC" if kind == "MARKET" else WORDS.times_shown[order.time_in_force],
+        "type": kind,
+        "side": "BUY" if order.side == "BUY" else "SELL",
+        "selfTradePreventionMode": self_trade.mode_of(order),
+    }
+    if order.display_qty:
+        fields["icebergQty"] = order.display_qty
+    if order.stop_price and not noted.trailing_delta:
+        fields["stopPrice"] = order.stop_price
+    if order.trail:
+        fields["trailingDelta"] = noted.trailing_delta or _trailing_delta(order)
+        started_at = order.released_at or order.created_at
+        fields["trailingTime"] = NONE if order.is_dormant else ms(started_at)
+    if status == "EXPIRED":
+        fields["expiryReason"] = _expiry_reason(order, kind, link)
+    elif status == "EXPIRED_IN_MATCH":
+        fields["preventedMatchId"] = int(order.seq)
+        fields["preventedQuantity"] = plain(Decimal(order.order_qty) - Decimal(order.cum_qty))
+    return fields
+
+
+def _type(order: c.Order, noted: notes.Noted) -> str:
+    kind = WORDS.types_shown[linked.shown_type(order)]
+    if order.trigger == "IF_TOUCHED" or noted.is_take_profit:
+        return kind.replace("STOP_LOSS", "TAKE_PROFIT")
+    return "LIMIT_MAKER" if kind == "LIMIT" and order.post_only else kind
+
+
+def _trailing_delta(order: c.Order) -> int:
+    """The trail of an order from another protocol, in basis points of the price that it follows."""
+    trail, stop_price = Decimal(order.trail or 0), Decimal(order.stop_price or 0)
+    followed = stop_price - trail if order.side == "BUY" else stop_price + trail
+    return round(trail * _BASIS_POINTS / max(followed, trail))
+
+
+def _is_working(order: c.Order) -> bool:
+    return not order.is_dormant and (order.stop_type is None or order.is_triggered)
+
+
+def _working_time(order: c.Order) -> int:
+    if not _is_working(order):
+        return NONE
+    return ms(order.triggered_at or order.released_at or order.created_at)
+
+
+def _status(order: c.Order, link: c.Link | None) -> str:
+    if order.link_id and order.is_dormant and order.link_role == "LEG":
         return "PENDING_NEW"
-    if not one.link_id or one.ord_status != "CANCELED" or one.reason == "USER":
-        return one.ord_status
-    is_by_owner = one.reason == "LINKED" and link is not None and _is_canceled_by_owner(link)
+    if order.ord_status != "CANCELED" or order.reason == "USER":
+        return order.ord_status
+    if order.reason == "SELF_TRADE":
+        return "EXPIRED_IN_MATCH"
+    if order.reason == "POST_ONLY" and not order.link_id:
+        return "REJECTED"
+    is_by_owner = order.reason == "LINKED" and link is not None and _is_canceled_by_owner(link)
     return "CANCELED" if is_by_owner else "EXPIRED"
 
 
@@ -64,6 +181,19 @@ def _is_canceled_by_owner(link: c.Link) -> bool:
     )
 
 
+def _expiry_reason(order: c.Order, kind: str, link: c.Link | None) -> str:
+    if order.reason == "LINKED":
+        has_failed = link is not None and link.entry and link.entry.ord_status != "FILLED"
+        return "OTO_PHASE_ONE_EXPIRED" if has_failed else "OCO_TRIGGER"
+    if order.reason == "IOC_REMAINDER":
+        has_limit = "LIMIT" in kind and order.time_in_force in _UNFILLED
+        return _UNFILLED[order.time_in_force] if has_limit else "INSUFFICIENT_LIQUIDITY"
+    return _EXPIRY_REASONS.get(order.reason or "", "EXCHANGE_CANCELED")
+
+
+# ---- lists
+
+
 def list_json(link: c.Link) -> JsonObject:
     """An order list, with the IDs of its orders."""
     orders = linked.orders_of(link)
@@ -72,55 +202,71 @@ def list_json(link: c.Link) -> JsonObject:
         "contingencyType": "OCO" if link.entry is None else "OTO",
         "listStatusType": "EXEC_STARTED" if link.is_open else "ALL_DONE",
         "listOrderStatus": "EXECUTING" if link.is_open else "ALL_DONE",
-        "listClientOrderId": binance_names.list_name(orders),
+        "listClientOrderId": names.list_name(orders),
         "transactionTime": max(ms(one.updated_at) for one in orders),
         "symbol": orders[0].symbol,
         "orders": [
             {
                 "symbol": one.symbol,
                 "orderId": int(one.order_id),
-                "clientOrderId": binance_names.own_name(one),
+                "clientOrderId": names.own_name(one),
             }
             for one in orders
         ],
     }
 
 
-def report_json(one: c.Order, link: c.Link | None = None) -> JsonObject:
-    """An order in the answer to a request that has changed it."""
-    return order_json(one, link) | {"transactTime": ms(one.updated_at)}
-
-
-def canceled_list_json(link: c.Link) -> JsonObject:
-    """The answer to a request that has canceled a list."""
-    reports = [report_json(one, link) for one in linked.orders_of(link)]
+def canceled_list_json(link: c.Link, cancel_id: str | None) -> JsonObject:
+    """The response to a request that has canceled a list."""
+    reports = [canceled_json(one, cancel_id, link) for one in linked.orders_of(link)]
     return list_json(link) | {"orderReports": reports}
 
 
-def fill_json(request: DialectRequest, one: c.Execution, link_id: str | None = None) -> JsonObject:
-    """A fill. `link_id` is that of its order."""
+# ---- fills
+
+
+def commission_asset(request: DialectRequest, symbol: str) -> str:
+    """The venue charges every fee in the quote asset."""
+    return assets(request.call.venue.names, symbol)[1]
+
+
+def trade_json(request: DialectRequest, fill: c.Execution, link_id: str | None) -> JsonObject:
+    """A row of `myTrades`. `link_id` is that of the fill's order."""
     return {
-        "symbol": one.symbol, "id": int(one.match_id), "tradeId": int(one.match_id),
-        "orderId": int(one.order_id), "orderListId": int(link_id or _NONE),
-        "price": one.last_price,
-        "qty": one.last_qty, "quoteQty": plain(Decimal(one.last_price) * Decimal(one.last_qty)),
-        "commission": one.fee, "commissionAsset": assets(request.call.venue.names, one.symbol)[1],
-        "time": ms(one.time), "isBuyer": one.side == "BUY", "isMaker": one.liquidity == "ADDED",
+        "symbol": fill.symbol,
+        "id": int(fill.match_id),
+        "orderId": int(fill.order_id),
+        "orderListId": int(link_id or NONE),
+        "price": fill.last_price,
+        "qty": fill.last_qty,
+        "quoteQty": plain(Decimal(fill.last_price) * Decimal(fill.last_qty)),
+        "commission": fill.fee,
+        "commissionAsset": commission_asset(request, fill.symbol),
+        "time": ms(fill.time),
+        "isBuyer": fill.side == "BUY",
+        "isMaker": fill.liquidity == "ADDED",
         "isBestMatch": True,
-    }  # fmt: skip
+    }
 
 
-async def fills_json(request: DialectRequest, one: c.Order) -> list[JsonObject]:
-    """The fills of an order that has just been entered. Raises: Refusal."""
-    left = Decimal(one.cum_qty)
-    rows: list[JsonObject] = []
-    if left:
-        async for row in queries.newest_fills(
-            request, one.symbol
-        ):  # Its own are usually the first.
-            if row.order_id == one.order_id:
-                rows.insert(0, fill_json(request, row, one.link_id))
-                left -= Decimal(row.last_qty)
-                if not left:
-                    break
-    return rows
+async def _fills_json(request: DialectRequest, order: c.Order) -> list[JsonObject]:
+    """The fills that a new order had when it was described. Raises: Refusal."""
+    if not Decimal(order.cum_qty):
+        return []
+    venue, asset = request.call.venue, commission_asset(request, order.symbol)
+    states = await venue.orders_of(request.call.asker, venue.names.account_id(order.account))
+    fills = (
+        describe.execution(fill, states.account_id, venue.names)
+        for fill in states.fills_of(states.by_id[int(order.order_id)])
+        if fill.event.event_seq <= int(order.seq)
+    )
+    return [
+        {
+            "price": fill.last_price,
+            "qty": fill.last_qty,
+            "commission": fill.fee,
+            "commissionAsset": asset,
+            "tradeId": int(fill.match_id),
+        }
+        for fill in fills
+    ]

@@ -1,68 +1,139 @@
 """Translates an account's messages into the events of Binance's user data stream.
 
-A connection in `stream.py` passes every message of the channels `orders` and `account` to its
-`UserEvents`, and sends the events that it returns.
+A connection passes every message of the channels `orders` and `account` to its `UserEvents`, and
+sends the events that it returns. The work for one event does not depend on the number of others.
 """
 
-from collections.abc import Mapping
+from decimal import Decimal
+from typing import Final
 
 import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import market, orders, reports
+from oms.gateways.dialects.binance import account, names, reports
+from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.connection import JsonMessage, link_of, wait_for_answer
+from oms.gateways.dialects.queries import plain
 from oms.gateways.dialects.table import DialectRequest
+
+_RESTATEMENTS: Final = {"ELECTED": "NEW", "RELEASED": "NEW", "SPLIT": "REPLACED"}
+_REJECT_REASONS: Final = {  # Binance's stream has no word for any other rejection.
+    "INSUFFICIENT_CASH": "INSUFFICIENT_BALANCES",
+    "INSUFFICIENT_SHARES": "INSUFFICIENT_BALANCES",
+    "STOP_REACHED": "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY",
+    "POST_ONLY": "WOULD_MATCH_IMMEDIATELY",
+}
+_NO_FILL: Final = {"t": reports.NONE, "l": "0", "L": "0", "Y": "0", "n": "0", "N": None, "m": False}
 
 
 class UserEvents:
-    """The user data stream of one connection."""
+    """The user data stream of one subscription."""
 
-    async def translate(self, request: DialectRequest, told: JsonMessage) -> list[JsonMessage]:
-        """What has happened to the account, or to one of its orders and that order's list."""
-        at_ms = queries.now_ms(request)
-        if told["type"] == "account":
-            held = msgspec.convert(told["account"], c.Account)
-            rows = [
-                dict(zip("afl", one.values(), strict=True))
-                for one in orders.balances(request, held)
-            ]
-            return [{"e": "outboundAccountPosition", "E": at_ms, "u": at_ms, "B": rows}]
-        if not market.WORDS.events[told["event"]]:
+    def __init__(self) -> None:
+        self._balances: dict[str, account.Balance] = {}  # As they were last sent.
+        # The ID of the last cancel request. The other orders of its list follow directly.
+        self._cancel_ids: dict[str, str] = {}
+
+    async def translate(self, request: DialectRequest, message: JsonMessage) -> list[JsonMessage]:
+        """The events for a change of the account, or of one of its orders. Raises: Refusal."""
+        if message["type"] == "account":
+            return self._balance_events(request, msgspec.convert(message["account"], c.Account))
+        event = msgspec.convert(message, c.OrderEvent)
+        if not WORDS.events[event.event] or await _is_about_to_be_rejected(request, event):
             return []
-        await wait_for_answer(request, queries.ms(told["time"]))
-        order = msgspec.convert(told["order"], c.Order)
-        link = await link_of(request, order)
-        report = await _execution_report(request, told, reports.order_json(order, link))
-        if link is None:
-            return [report]
-        if told["event"] == "ACCEPTED" and order.order_id == link.link_id:
-            return [_list_status(link, told, is_open=True), report]
-        if _ends_list(order, link):
-            return [report, _list_status(link, told, is_open=False)]
+        order = event.order
+        link = await link_of(request, order) if order.link_id else None
+        shown = reports.order_json(order, link)
+        kind = _execution_type(event, str(shown["status"]))
+        if not kind:
+            return []
+        await wait_for_answer(request, queries.ms(event.time))
+        report = _execution_report(request, event, shown, kind)
+        if kind == "CANCELED":
+            report |= {"C": report["c"], "c": self._cancel_id(event)}
+        if link is not None and event.event == "ACCEPTED" and order.order_id == link.link_id:
+            return [_list_status(link, event, is_open=True), report]
+        if link is not None and _ends_list(order, link):
+            return [report, _list_status(link, event, is_open=False)]
         return [report]
 
+    def _cancel_id(self, event: c.OrderEvent) -> str:
+        default = reports.default_cancel_id(event.order)
+        if event.cancel_id:
+            self._cancel_ids = {default: names.shown(event.cancel_id)}
+        return self._cancel_ids.get(default, default)
 
-async def _execution_report(
-    request: DialectRequest, told: JsonMessage, shown: JsonMessage
+    def _balance_events(self, request: DialectRequest, state: c.Account) -> list[JsonMessage]:
+        balances = account.balances(request.call.venue.names, state)
+        rows = [
+            {"a": asset, "f": plain(balance.free), "l": plain(balance.locked)}
+            for asset, balance in balances.items()
+            if balance != self._balances.get(asset)
+        ]
+        self._balances, now_ms = balances, queries.now_ms(request)
+        return (
+            [{"e": "outboundAccountPosition", "E": now_ms, "u": now_ms, "B": rows}] if rows else []
+        )
+
+
+async def _is_about_to_be_rejected(request: DialectRequest, event: c.OrderEvent) -> bool:
+    """Whether this accepts a post-only order that the next event cancels because it would trade."""
+    order, venue = event.order, request.call.venue
+    if event.event != "ACCEPTED" or not order.post_only or order.link_id:
+        return False
+    states = await venue.orders_of(request.call.asker, venue.names.account_id(order.account))
+    state = states.by_id.get(int(order.order_id))
+    return state is not None and state.reason == "POST_ONLY"
+
+
+def _execution_type(event: c.OrderEvent, status: str) -> str:
+    """Binance's word for an event, or an empty text if Binance has no such event."""
+    if event.event == "RESTATED":
+        return _RESTATEMENTS.get(event.cause or "", "")
+    if event.event == "REJECTED":
+        return "REJECTED" if event.cause in _REJECT_REASONS else ""
+    if event.event != "CANCELED":
+        return WORDS.events[event.event]
+    if event.cause == "SELF_TRADE":
+        return "TRADE_PREVENTION"
+    return "REPLACED" if Decimal(event.order.leaves_qty) else status
+
+
+def _execution_report(
+    request: DialectRequest, event: c.OrderEvent, shown: JsonMessage, kind: str
 ) -> JsonMessage:
-    """An order's event. `shown` is the order after the event, in Binance's form."""
-    kind = market.WORDS.events[told["event"]]
-    if told["cause"] == "RELEASED" or (told["cause"] == "ELECTED" and told["order"]["link_id"]):
-        kind = "NEW"
-    elif kind == "CANCELED" and told["order"]["leaves_qty"] != "0":
-        kind = "REPLACED"
-    elif kind == "CANCELED" and told["order"]["link_id"]:
-        kind = shown["status"]
-    said = {"e": "executionReport", "E": queries.ms(told["time"])} | _by_letters("report", shown)
-    said |= {"x": kind, "r": told["reason"] or "NONE", "N": None, "I": int(told["seq"])}
-    said |= market.WORDS.same["report"]
-    if kind == "TRADE":
-        async for one in queries.newest_fills(request, told["order"]["symbol"]):
-            if one.exec_id == told["exec_id"]:
-                said |= _by_letters("fill", reports.fill_json(request, one))
-                break
-    return said
+    """`shown` is the order after the event, in the form of a query's response."""
+    report = {"e": "executionReport", "E": queries.ms(event.time)} | _by_letters("report", shown)
+    report |= {
+        "C": names.shown(event.orig_client_order_id),
+        "x": kind,
+        "r": _REJECT_REASONS[event.cause or ""] if kind == "REJECTED" else "NONE",
+        "I": int(event.order.seq),
+        "M": kind == "TRADE",
+    }
+    if kind == "REJECTED":
+        report |= {"i": reports.NONE, "w": False}
+    elif kind == "REPLACED":
+        report["C"] = report["C"] or report["c"]
+    elif "A" in report:
+        report["B"] = report["A"]
+    if not report["w"]:
+        del report["W"]
+    report["w"] = report["w"] and (kind == "NEW" or bool(Decimal(event.order.leaves_qty)))
+    return report | (_fill_fields(request, event) if kind == "TRADE" else _NO_FILL)
+
+
+def _fill_fields(request: DialectRequest, event: c.OrderEvent) -> JsonMessage:
+    return {
+        "t": int(event.exec_id.partition("-")[0]),
+        "l": event.last_qty,
+        "L": event.last_price,
+        "Y": plain(Decimal(event.last_qty or 0) * Decimal(event.last_price or 0)),
+        "n": event.last_fee,
+        "N": reports.commission_asset(request, event.order.symbol),
+        "m": event.liquidity == "ADDED",
+    }
 
 
 def _ends_list(order: c.Order, link: c.Link) -> bool:
@@ -72,15 +143,16 @@ def _ends_list(order: c.Order, link: c.Link) -> bool:
     return has_ended and all(int(one.seq) < int(order.seq) for one in others)
 
 
-def _list_status(link: c.Link, told: JsonMessage, *, is_open: bool) -> JsonMessage:
+def _list_status(link: c.Link, event: c.OrderEvent, *, is_open: bool) -> JsonMessage:
     """The event for the start or the end of a list."""
     shown: JsonMessage = reports.list_json(msgspec.structs.replace(link, is_open=is_open))
-    at_ms = queries.ms(told["time"])
+    time_ms = queries.ms(event.time)
     members = [_by_letters("member", one) for one in shown["orders"]]
-    head = {"e": "listStatus", "E": at_ms, "T": at_ms, "r": "NONE", "O": members}
+    head = {"e": "listStatus", "E": time_ms, "T": time_ms, "r": "NONE", "O": members}
     return head | _by_letters("list", shown)
 
 
-def _by_letters(kind: str, said: Mapping[str, object]) -> JsonMessage:
+def _by_letters(kind: str, fields: JsonMessage) -> JsonMessage:
     """The fields under the letters that Binance's streams have for them."""
-    return {letter: said[name] for letter, name in market.WORDS.letters[kind].items()}
+    letters = WORDS.letters[kind].items()
+    return {letter: fields[name] for letter, name in letters if name in fields}

@@ -98,12 +98,12 @@ def test_an_order_with_a_term_that_is_not_offered_is_refused_whole() -> None:
         give_key(served)
         limit = {"symbol": "OAK", "side": "BUY", "type": "LIMIT", "quantity": "1", "price": "99"}
         for wrong, code, name in (
-            ({"timeInForce": "GTC", "trailingDelta": 100}, -1104, "trailingDelta"),
+            ({"timeInForce": "GTC", "trailingDelta": 100}, -1106, "trailingDelta"),
             ({}, -1102, "timeInForce"),
-            ({"timeInForce": "DAY"}, -1100, "timeInForce"),
+            ({"timeInForce": "DAY"}, -1115, "timeInForce"),
             ({"timeInForce": "GTC", "quantity": "1e-3"}, -1100, "quantity"),
-            ({"timeInForce": "GTC", "type": "TAKE_PROFIT"}, -1100, "type"),
-            ({"timeInForce": "GTC", "quoteOrderQty": "5"}, -1100, "quoteOrderQty"),
+            ({"timeInForce": "GTC", "type": "TAKE_LOSS"}, -1116, "type"),
+            ({"timeInForce": "GTC", "quoteOrderQty": "5"}, -1106, "quoteOrderQty"),
             ({"timeInForce": "GTC", "symbol": "ACK"}, -1121, "OAK"),
         ):
             said = await ask(served, "POST", "/api/v3/order", **(limit | wrong))
@@ -116,7 +116,7 @@ def test_an_order_with_a_term_that_is_not_offered_is_refused_whole() -> None:
 
 def test_who_does_not_sign_or_comes_late_is_refused() -> None:
     async def scenario(served: ServedApi) -> None:
-        assert (await ask(served, "GET", "/api/v3/account")).body["code"] == -2014
+        assert (await ask(served, "GET", "/api/v3/account")).body["code"] == -2015
         give_key(served)
         assert (await ask(served, "GET", "/api/v3/account")).status == 200
         said = await ask(served, "GET", "/api/v3/account", secret="another")

@@ -1,8 +1,5 @@
 """Binance's order lists: entry, statuses, IDs, cancels and stream events."""
 
-import hmac
-import json
-
 import msgspec
 import pytest
 
@@ -10,9 +7,16 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects.binance import names as binance_names
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, Phase
-from tests.unit.gateways.served_api import order, play, secret_of
-from tests.unit.gateways.test_binance import KEY_ID, USER_ID, ask, give_key
-from tests.unit.gateways.test_binance_stream import connect, until
+from tests.unit.gateways.binance_client import (
+    call,
+    column,
+    error,
+    other_enters,
+    trade_at,
+    user_stream,
+)
+from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_binance import ask, give_key
 from tests.unit.gateways.test_order_changes import OAK, administer
 
 OCO = {
@@ -36,34 +40,14 @@ REQUESTS = {
 }  # fmt: skip
 
 
-async def other_enters(served, side, price, qty):
-    """Enter an order of another account."""
-    await served.log_in()
-    name = f"other-{served.venue.log_index}"
-    body = order(name, side=side, price=str(price), order_qty=str(qty))
-    said = await served.call("POST", "/v1/orders", body)
-    served.token = ""
-    assert said.status == 201, said
-
-
 def use_rule_version(served, version):
     names = served.server._service.venue.names
     names.directory = msgspec.structs.replace(names.directory, rule_version=version)
 
 
-async def call(served, method, path, **said):
-    served.venue.run()
-    give_key(served)  # A change of the directory drops the key.
-    answer = await ask(served, method, f"/api/v3/{path}", **said)
-    assert answer.status == 200, answer
-    return answer.body
-
-
 async def refusal(served, method, path, **said):
-    give_key(served)
-    answer = await ask(served, method, f"/api/v3/{path}", **said)
-    assert answer.status == 400, answer
-    return answer.body["code"], answer.body["quorate"]["detail"]
+    body = await error(served, method, path, **said)
+    return body["code"], body["quorate"]["detail"]
 
 
 async def enter(served, path, **changes):
@@ -77,10 +61,6 @@ async def statuses(served):
 async def locked_shares(served):
     balances = (await call(served, "GET", "account"))["balances"]
     return next(one["locked"] for one in balances if one["asset"] == "OAK")
-
-
-def column(rows, name):
-    return [one[name] for one in rows]
 
 
 @pytest.mark.parametrize("path", ["orderList/oco", "order/oco"])
@@ -113,7 +93,7 @@ def test_a_triggered_stop_order_expires_the_limit_order_and_keeps_its_type():
         await call(served, "POST", "order", symbol="OAK", side="SELL", type="MARKET", quantity=1)
         stop, limit, _ = await call(served, "GET", "allOrders", symbol="OAK")
         assert (stop["type"], stop["status"]) == ("STOP_LOSS_LIMIT", "FILLED")
-        assert limit["status"] == "EXPIRED"
+        assert (limit["status"], limit["expiryReason"]) == ("EXPIRED", "OCO_TRIGGER")
         found = await call(served, "GET", "orderList", orderListId=entered["orderListId"])
         assert (found["listStatusType"], found["listOrderStatus"]) == ("ALL_DONE", "ALL_DONE")
 
@@ -153,8 +133,11 @@ def test_pending_orders_start_when_the_working_order_is_completely_filled(path):
 def test_a_working_order_that_ends_partly_filled_expires_the_pending_orders():
     async def scenario(served):
         await other_enters(served, "SELL", 99, 4)
-        entered = await enter(served, "orderList/otoco", workingTimeInForce="IOC")
+        entered = await enter(
+            served, "orderList/otoco", workingTimeInForce="IOC", newOrderRespType="FULL"
+        )
         assert column(entered["orderReports"], "status") == ["EXPIRED"] * 3
+        assert column(entered["orderReports"][1:], "expiryReason") == ["OTO_PHASE_ONE_EXPIRED"] * 2
         assert column(entered["orderReports"][0]["fills"], "qty") == ["4"]
         assert entered["listOrderStatus"] == "ALL_DONE"
 
@@ -194,7 +177,7 @@ def test_every_way_to_cancel_ends_the_whole_list(way):
         },
     ],
 )
-def test_the_ids_of_a_list_survive_a_restart_and_a_new_day_and_a_repeat_enters_nothing(names):
+def test_the_ids_of_a_list_survive_a_restart_and_a_new_day_and_are_taken_while_it_is_open(names):
     async def scenario(served):
         entered = await enter(served, "orderList/oco", **names)
         below, above = column(entered["orders"], "clientOrderId")
@@ -207,7 +190,7 @@ def test_the_ids_of_a_list_survive_a_restart_and_a_new_day_and_a_repeat_enters_n
         for is_next_day in (False, True):
             if is_next_day:
                 served.new_day()
-            assert (await enter(served, "orderList/oco", **names))["orders"] == entered["orders"]
+            assert (await refusal(served, "POST", "orderList/oco", **OCO | names))[0] == -2010
             name = names["listClientOrderId"]
             found = await call(served, "GET", "orderList", origClientOrderId=name)
             assert found["orders"] == entered["orders"]
@@ -243,7 +226,7 @@ def test_lists_are_queried_by_id_and_in_pages():
             rows = await call(served, "GET", "allOrderList", **query)
             assert column(rows, "orderListId") == expected
         for method, path, query, code in (
-            ("GET", "allOrderList", {"fromId": 1, "endTime": 1}, -1100),
+            ("GET", "allOrderList", {"fromId": 1, "endTime": 1}, -1128),
             ("GET", "orderList", {}, -1102),
             ("GET", "orderList", {"orderListId": 999}, -2013),
             ("GET", "orderList", {"origClientOrderId": "nothing"}, -2013),
@@ -273,19 +256,19 @@ def test_an_invalid_list_is_rejected_as_a_whole_with_the_parameter_or_the_order(
     async def scenario(served):
         oco, oto, otoco, old = REQUESTS
         for path, wrong, code, text in (
-            (oco, {"aboveType": "TAKE_PROFIT"}, -1100, "aboveType must be one of LIMIT_MAKER"),
+            (oco, {"aboveType": "LIMIT"}, -1100, "aboveType must be one of LIMIT_MAKER"),
             (oco, {"side": "BUY"}, -1100, "aboveType must be one of STOP_LOSS"),
             (oco, {"belowType": "STOP_LOSS_LIMIT"}, -1102, "belowTimeInForce is required"),
-            (oco, {"belowPrice": "95"}, -1100, "belowPrice is not allowed"),
-            (oco, {"aboveStopPrice": "95"}, -1100, "aboveStopPrice is not allowed"),
+            (oco, {"belowPrice": "95"}, -1106, "belowPrice is not allowed"),
+            (oco, {"aboveStopPrice": "95"}, -1106, "aboveStopPrice is not allowed"),
             (oco, {"abovePrice": "1e3"}, -1100, "abovePrice must be a decimal"),
             (oco, {"abovePrice": "104.001"}, -1013, "abovePrice"),
             (oco, {"abovePrice": "95"}, -2010, "the above order: the limit leg's price must be"),
-            (oco, {"belowTrailingDelta": "50"}, -1104, "belowTrailingDelta is not supported"),
+            (oco, {"belowTrailingDelta": "50"}, -1104, "belowTrailingDelta cannot be combined"),
             (oco, {"aboveStrategyId": "1"}, -1104, "aboveStrategyId is not supported"),
-            (oco, {"selfTradePreventionMode": "NONE"}, -1104, "selfTradePreventionMode is not"),
+            (oco, {"selfTradePreventionMode": "TRANSFER"}, -1013, "selfTradePreventionMode must"),
             (oco, {"listClientOrderId": "a b"}, -1100, "listClientOrderId must be"),
-            (oco, {"aboveClientOrderId": "a~list~b"}, -1100, "aboveClientOrderId must not"),
+            (oco, {"aboveClientOrderId": "a~list~b"}, -1100, "aboveClientOrderId must be"),
             (oco, {"newOrderRespType": "ALL"}, -1100, "newOrderRespType must be"),
             (oto, {"pendingType": "MARKET"}, -1100, "pendingType must be one of"),
             (oto, {"workingType": "STOP_LOSS"}, -1100, "workingType must be one of"),
@@ -314,13 +297,57 @@ def test_a_list_whose_maker_order_would_trade_leaves_nothing_open():
     play(scenario)
 
 
-def test_the_repeat_of_a_maker_order_that_its_owner_has_canceled_returns_that_order():
+def test_the_ids_of_a_list_are_free_when_it_has_ended():
     async def scenario(served):
-        maker = {"symbol": "OAK", "side": "BUY", "type": "LIMIT_MAKER", "quantity": 1, "price": 99}
-        await call(served, "POST", "order", **maker, newClientOrderId="mine")
-        await call(served, "DELETE", "order", symbol="OAK", origClientOrderId="mine")
-        again = await call(served, "POST", "order", **maker, newClientOrderId="mine")
-        assert again["status"] == "CANCELED"
+        for names in (
+            {"listClientOrderId": "one"},
+            {"listClientOrderId": "two", "aboveClientOrderId": "up", "belowClientOrderId": "down"},
+        ):
+            name, list_ids = names["listClientOrderId"], set()
+            for _ in range(3):
+                entered = await enter(served, "orderList/oco", **names)
+                assert (entered["listClientOrderId"], entered["listOrderStatus"]) == (
+                    name,
+                    "EXECUTING",
+                )
+                assert not any("~" in one for one in column(entered["orders"], "clientOrderId"))
+                list_ids.add(entered["orderListId"])
+                await call(served, "DELETE", "orderList", symbol="OAK", listClientOrderId=name)
+            assert len(list_ids) == 3
+
+    play(scenario)
+
+
+def test_a_pair_can_have_a_take_profit_and_a_trailing_stop():
+    async def scenario(served):
+        await trade_at(served, 100)
+        terms = {"symbol": "OAK", "side": "SELL", "quantity": 1, "aboveType": "TAKE_PROFIT"}
+        terms |= {"aboveStopPrice": 104, "belowType": "STOP_LOSS", "belowTrailingDelta": 300}
+        await call(served, "POST", "orderList/oco", **terms, selfTradePreventionMode="EXPIRE_BOTH")
+        await other_enters(served, "BUY", 103, 1)
+        await trade_at(served, 104)
+        stop, profit = await call(served, "GET", "allOrders", symbol="OAK")
+        assert (stop["status"], stop["trailingDelta"]) == ("EXPIRED", 300)
+        assert (profit["status"], profit["type"]) == ("FILLED", "TAKE_PROFIT")
+        assert column([stop, profit], "selfTradePreventionMode") == ["EXPIRE_BOTH"] * 2
+
+    play(scenario)
+
+
+def test_every_order_of_a_canceled_list_has_the_id_of_the_cancel():
+    async def scenario(served):
+        async with user_stream(served) as stream:
+            entered = await enter(served, "orderList/oco")
+            target = {"symbol": "OAK", "orderId": entered["orders"][0]["orderId"]}
+            amended = await error(served, "PUT", "order/amend/keepPriority", **target, newQty=1)
+            assert amended["code"] == -1104
+            target = {"symbol": "OAK", "orderListId": entered["orderListId"]}
+            ended = await call(served, "DELETE", "orderList", **target, newClientOrderId="undo")
+            reports = (await stream.reports(4))[2:]
+        assert (
+            column(reports, "c") == column(ended["orderReports"], "clientOrderId") == ["undo"] * 2
+        )
+        assert set(column(reports, "C")) == set(column(entered["orders"], "clientOrderId"))
 
     play(scenario)
 
@@ -369,17 +396,7 @@ def test_an_account_that_has_reached_a_daily_limit_can_only_sell():
 
 def test_the_stream_reports_the_start_and_the_end_of_a_list_once():
     async def scenario(served):
-        give_key(served)
-        now = served.server._service.venue.requests.log_ns() // 1_000_000
-        params = {"apiKey": KEY_ID, "timestamp": now}
-        text = f"apiKey={KEY_ID}&timestamp={now}".encode()
-        params["signature"] = hmac.new(
-            secret_of(USER_ID, KEY_ID).encode(), text, "sha256"
-        ).hexdigest()
-        async with connect(served, "ws-api/v3") as stream:
-            method = "userDataStream.subscribe.signature"
-            await stream.send(json.dumps({"id": "a", "method": method, "params": params}))
-            await until(stream, id="a")
+        async with user_stream(served) as stream:
             names = {"listClientOrderId": "mine", "workingClientOrderId": "in"}
             names |= {"pendingAboveClientOrderId": "up", "pendingBelowClientOrderId": "down"}
             list_id = (await enter(served, "orderList/otoco", **names))["orderListId"]
@@ -387,8 +404,7 @@ def test_the_stream_reports_the_start_and_the_end_of_a_list_once():
             await other_enters(served, "BUY", 104, 10)
             events = []
             while not events or events[-1].get("l") != "ALL_DONE":
-                event = (await until(stream, subscriptionId=0))["event"]
-                events += [event] if "g" in event else []
+                events.append(await stream.next("executionReport", "listStatus"))
         first, *reports, last = events
         assert set(column(events, "g")) == {list_id}
         assert [(one["e"], one["C"], one["c"], one["L"]) for one in (first, last)] == [

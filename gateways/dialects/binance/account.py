@@ -1,0 +1,183 @@
+"""Binance's endpoints for an account's balances, commission rates and trades.
+
+The table in `dialect.py` includes `ACCOUNT`.
+"""
+
+from decimal import Decimal
+from typing import Final, NamedTuple
+
+from oms.gateways.api import contract as c
+from oms.gateways.api import describe
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.names import Names
+from oms.gateways.dialects import queries
+from oms.gateways.dialects.binance import paging, reports
+from oms.gateways.dialects.binance.market import assets, refuse_combination
+from oms.gateways.dialects.queries import ms, plain
+from oms.gateways.dialects.table import DialectRequest, Operation, number
+from oms.messages.enums import Entitlement
+from oms.messages.link import GetAccount
+from oms.messages.views import AccountView
+
+_RATE_DIGITS: Final = 7  # The venue's fee rates have so many decimals.
+_BASIS_POINTS: Final = 10_000
+_NO_RATES: Final = {"maker": "0", "taker": "0"}
+_NO_SIDE_RATES: Final = {"buyer": "0", "seller": "0"}  # The venue's fees do not depend on the side.
+_NO_DISCOUNT: Final = {
+    "enabledForAccount": False,
+    "enabledForSymbol": False,
+    "discountAsset": "BNB",
+    "discount": "0",
+}
+
+
+class Balance(NamedTuple):
+    """An account's holding of one asset."""
+
+    free: Decimal = Decimal()
+    locked: Decimal = Decimal()
+
+
+def flag(request: DialectRequest, name: str) -> bool:
+    """A boolean parameter, which is false by default. Raises: Refusal."""
+    lowered = request._replace(parameters={name: request.parameters.get(name, "false").lower()})
+    return lowered.word(name, {"true": True, "false": False})
+
+
+# ---- balances
+
+
+def balances(names: Names, account: c.Account) -> dict[str, Balance]:
+    """The balances by asset, including those that are zero.
+
+    Cash is listed once. It is called USDT if any pair is quoted in that, and otherwise USD. An
+    asset that is traded in several pairs has the sum of their positions.
+    """
+    pairs = {symbol: assets(names, symbol) for symbol in names.symbols}
+    quotes = {quote for _, quote in pairs.values()}
+    found: dict[str, Balance] = {}
+
+    def add(asset: str, total: Decimal, locked: Decimal) -> None:
+        before = found.get(asset, Balance())
+        found[asset] = Balance(before.free + total - locked, before.locked + locked)
+
+    for cash in account.balances:
+        code = cash.currency or queries.CURRENCY
+        add(f"{code}T" if f"{code}T" in quotes else code, Decimal(cash.cash), Decimal(cash.hold))
+    for position in account.positions:
+        add(pairs[position.symbol][0], Decimal(position.qty), Decimal(position.open_sell_qty))
+    for base, _ in pairs.values():
+        found.setdefault(base, Balance())
+    return found
+
+
+async def _account(request: DialectRequest) -> object:
+    omits_zero, asker = flag(request, "omitZeroBalances"), request.call.asker
+    view, account = await _read_account(request)
+    rates = await _rates(request, view, account.seq)
+    return {
+        "makerCommission": round(Decimal(rates["maker"]) * _BASIS_POINTS),
+        "takerCommission": round(Decimal(rates["taker"]) * _BASIS_POINTS),
+        "buyerCommission": 0,
+        "sellerCommission": 0,
+        "commissionRates": rates | _NO_SIDE_RATES,
+        "canTrade": not account.is_killed and asker.may(view.account_id, Entitlement.ENTER),
+        "canWithdraw": False,
+        "canDeposit": False,
+        "brokered": False,
+        "requireSelfTradePrevention": False,
+        "preventSor": False,
+        "updateTime": queries.now_ms(request),
+        "accountType": "SPOT",
+        "balances": [
+            {"asset": asset, "free": plain(balance.free), "locked": plain(balance.locked)}
+            for asset, balance in balances(request.call.venue.names, account).items()
+            if any(balance) or not omits_zero
+        ],
+        "permissions": ["SPOT"],
+        "uid": asker.user.user_id,
+    }
+
+
+async def _read_account(request: DialectRequest) -> tuple[AccountView, c.Account]:
+    """The node's own answer is needed for the fee schedule. Raises: Refusal."""
+    venue = request.call.venue
+    account_id = venue.account_id(request.call.asker, queries.own_account(request))
+    view, seq = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
+    return view, describe.account(view, venue.names, seq)
+
+
+# ---- commission rates
+
+
+async def _rates(request: DialectRequest, view: AccountView, seq: str) -> dict[str, str]:
+    """The account's rates for makers and takers, as fractions of a fill's value."""
+    if not view.fee_schedule:
+        return _NO_RATES
+    schedule = await request.call.venue.fee_rates.schedule(view.fee_schedule, int(seq))
+    rates = {"maker": schedule.maker_rate, "taker": schedule.taker_rate}
+    return {role: plain(Decimal(rate).scaleb(-_RATE_DIGITS)) for role, rate in rates.items()}
+
+
+async def _own_rates(request: DialectRequest) -> dict[str, str]:
+    view, account = await _read_account(request)
+    return await _rates(request, view, account.seq)
+
+
+async def order_commission(request: DialectRequest) -> JsonObject:
+    """The response to a test order with `computeCommissionRates`. Raises: Refusal."""
+    return {
+        "standardCommissionForOrder": await _own_rates(request),
+        "specialCommissionForOrder": _NO_RATES,
+        "taxCommissionForOrder": _NO_RATES,
+        "discount": _NO_DISCOUNT,
+    }
+
+
+async def _commission(request: DialectRequest) -> object:
+    return {
+        "symbol": request.parameters["symbol"],
+        "standardCommission": await _own_rates(request) | _NO_SIDE_RATES,
+        "specialCommission": _NO_RATES | _NO_SIDE_RATES,
+        "taxCommission": _NO_RATES | _NO_SIDE_RATES,
+        "discount": _NO_DISCOUNT,
+    }
+
+
+async def _trade_fees(request: DialectRequest) -> object:
+    rates, wanted = await _own_rates(request), request.parameters.get("symbol")
+    return [
+        {"symbol": symbol, "makerCommission": rates["maker"], "takerCommission": rates["taker"]}
+        for symbol in ([wanted] if wanted else request.call.venue.names.symbols)
+    ]
+
+
+# ---- trades
+
+
+async def _trades(request: DialectRequest) -> object:
+    parameters = request.parameters
+    for name in ("orderId", "fromId"):
+        refuse_combination(request, name, *paging.PERIOD)
+    order_id = str(number(parameters, "orderId")) if "orderId" in parameters else None
+    rows = [
+        (ms(fill.time), int(fill.match_id), fill)
+        async for page in queries.pages(request, c.Executions)
+        for fill in page.executions
+        if order_id in {None, fill.order_id} and not fill.is_busted
+    ]
+    states = await request.call.venue.states(request.call.asker, queries.own_account(request))
+    trades = []
+    for fill in paging.select(request, rows, "fromId"):
+        order = states.by_id.get(int(fill.order_id))  # A replace over OUCH changes the ID.
+        link_id = str(order.link_id) if order is not None and order.link_id else None
+        trades.append(reports.trade_json(request, fill, link_id))
+    return trades
+
+
+ACCOUNT: Final = {
+    "GET /api/v3/account": Operation(_account, takes="omitZeroBalances"),
+    "GET /api/v3/account/commission": Operation(_commission, "symbol"),
+    "GET /sapi/v1/asset/tradeFee": Operation(_trade_fees, takes="symbol"),
+    "GET /api/v3/myTrades": Operation(_trades, "symbol", "orderId startTime endTime fromId limit"),
+}

@@ -1,0 +1,64 @@
+"""Chooses Binance's error for a refusal by its cause.
+
+The dialect calls `translate_error` for every refused request. `words.toml` lists the errors by the
+venue's codes and by more exact causes, which take precedence.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.dialects.binance.market import WORDS
+from oms.messages.reasons import LinkFault, RejectReason
+from oms.messages.refusals import Figures, refusal_of
+
+_ERRORS: Final = {code: error for error in WORDS.errors for code in error.codes}
+_CODES_OF_PARAMETERS: Final = {
+    "timeInForce": "INVALID_TIME_IN_FORCE",
+    "type": "INVALID_TYPE",
+    "side": "INVALID_SIDE",
+    "cancelRestrictions": "INVALID_CANCEL_RESTRICTIONS",
+}
+_LEGS_SWAPPED: Final = refusal_of(
+    RejectReason.BAD_LINK, Figures(LinkFault.SWAPPED, 0, 0), (0, 0)
+).text
+AMEND: Final = "PUT /api/v3/order/amend/keepPriority"
+_NEW_ORDER_REJECTED: Final = -2010
+_AMEND_REJECTED: Final = -2038
+
+
+def wrong_parameter(name: str, detail: str, cause: str) -> Refusal:
+    """An invalid parameter for which Binance has an error of its own."""
+    refusal = wrong_field(name, detail)
+    refusal.reason = cause
+    return refusal
+
+
+def translate_error(
+    refusal: Refusal, operation: str, parameters: Mapping[str, str]
+) -> tuple[int, JsonObject]:
+    """The status and the body of an error. The field `quorate` has the venue's own error."""
+    name, detail = "", refusal.detail
+    if refusal.errors:
+        field = refusal.errors[0].pointer.removeprefix("/")
+        name = WORDS.fields.get(field, field)
+        detail = f"{name} {refusal.errors[0].detail}"
+    error = _ERRORS.get(_cause(refusal, name, parameters)) or _ERRORS[refusal.code]
+    number = error.number
+    if operation == AMEND and number == _NEW_ORDER_REJECTED:
+        number = _AMEND_REJECTED
+    own = {"code": refusal.code, "detail": detail}
+    return error.status, {"code": number, "msg": error.text.format(name) or detail, "quorate": own}
+
+
+def _cause(refusal: Refusal, name: str, parameters: Mapping[str, str]) -> str:
+    """The most exact word for a refusal. `name` is the parameter that it blames, if any."""
+    reason = refusal.figures().get("reason", "")
+    if refusal.code == "POSITION_LIMIT" and parameters.get("side") == "SELL":
+        return "INSUFFICIENT_SHARES"  # Rule versions before 9 check the short limit first.
+    if refusal.measured is not None and refusal.measured.text == _LEGS_SWAPPED:
+        return "LEGS_SWAPPED"
+    if refusal.code == "MALFORMED" and not reason:
+        return _CODES_OF_PARAMETERS.get(name, "")
+    return reason

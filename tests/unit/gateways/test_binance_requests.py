@@ -1,0 +1,177 @@
+"""Binance's private endpoints against their documentation: parameters, errors, paging and fees."""
+
+from types import SimpleNamespace
+
+from oms.gateways.api import contract as c
+from oms.gateways.dialects.binance.account import balances
+from oms.gateways.dialects.binance.dialect import BINANCE
+from oms.messages import admin_commands as ac
+from oms.messages.enums import Phase
+from tests.support.documented import check_parameters
+from tests.unit.gateways.binance_client import call, column, error, other_enters, send, trade_at
+from tests.unit.gateways.binance_trading_table import ENDPOINTS
+from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_binance_orders import LIMIT, MARKET, SALE, limit
+from tests.unit.gateways.test_order_changes import OAK, administer
+
+STOP = SALE | {"type": "STOP_LOSS", "stopPrice": 98}
+STOP_LIMIT = STOP | {"type": "STOP_LOSS_LIMIT", "price": 97, "timeInForce": "GTC"}
+INSUFFICIENT = "Account has insufficient balance for requested action."
+
+
+def now_ms(served):
+    return served.server._service.venue.requests.log_ns() // 1_000_000
+
+
+def test_the_table_has_every_endpoint_and_parameter():
+    check_parameters(BINANCE.private, ENDPOINTS)
+
+
+def test_a_parameter_that_is_not_honored_is_rejected_by_name():
+    async def scenario(served):
+        for name, endpoint in ENDPOINTS.items():
+            required = dict.fromkeys(BINANCE.private[name].needs.split(), "OAK")
+            for parameter in endpoint.rejected.split():
+                body = await error(served, *name.split(), **required, **{parameter: 1})
+                assert body["code"] == -1104
+                assert body["msg"].startswith(f"{parameter} is not supported")
+
+    play(scenario)
+
+
+def test_an_invalid_order_gets_the_error_of_its_cause():
+    async def scenario(served):
+        await trade_at(served, 100)
+        await other_enters(served, "SELL", 101, 1)
+        await limit(served, side="SELL", quantity=900_000, price=110)
+        for terms, code, text in (
+            (LIMIT | {"side": "SELL", "quantity": 200_000, "price": 101}, -2010, INSUFFICIENT),
+            (STOP | {"stopPrice": "98.001"}, -1013, "Filter failure: PRICE_FILTER"),
+            (STOP | {"stopPrice": 101}, -2010, "Order would trigger immediately."),
+            (STOP | {"type": "TAKE_PROFIT"}, -2010, "Order would trigger immediately."),
+            (STOP_LIMIT | {"price": 99}, -2010, "the limit price is on the wrong side"),
+            (STOP_LIMIT | {"timeInForce": "IOC"}, -1104, "timeInForce must be GTC"),
+            (STOP_LIMIT | {"icebergQty": 1}, -1104, "icebergQty is not supported"),
+            (STOP_LIMIT | {"trailingDelta": 9}, -1104, "trailingDelta is not supported"),
+            (STOP | {"trailingDelta": 9}, -1104, "trailingDelta cannot be combined"),
+            (SALE | {"type": "STOP_LOSS", "trailingDelta": 0}, -1013, "Filter failure: TRAILING"),
+            (SALE | {"type": "STOP_LOSS"}, -1102, "Mandatory parameter 'stopPrice'"),
+            (SALE | {"type": "LIMIT_MAKER", "side": "BUY", "price": 101}, -2010, "Order would imm"),
+            (MARKET, -1102, "Mandatory parameter 'quantity'"),
+            (MARKET | {"quantity": 1, "timeInForce": "GTC"}, -1106, "Parameter 'timeInForce' sent"),
+            (MARKET | {"quantity": 1, "quoteOrderQty": 500}, -1106, "Parameter 'quoteOrderQty'"),
+            (MARKET | {"quoteOrderQty": "500.000000001"}, -1111, "Parameter 'quoteOrderQty' has"),
+            (LIMIT | {"stopPrice": 98}, -1106, "Parameter 'stopPrice' sent when not required."),
+            (LIMIT | {"side": "LONG"}, -1117, "Invalid side."),
+            (LIMIT | {"type": "PEG"}, -1116, "Invalid orderType."),
+            (LIMIT | {"timeInForce": "DAY"}, -1115, "Invalid timeInForce."),
+            (LIMIT | {"newClientOrderId": "x" * 37}, -1100, "newClientOrderId must be 1 to 36"),
+            (LIMIT | {"newOrderRespType": "ALL"}, -1100, "newOrderRespType must be one of"),
+            (LIMIT | {"selfTradePreventionMode": "DECREMENT"}, -1013, "This symbol does not allow"),
+        ):
+            body = await error(served, "POST", "order", **terms)
+            assert (body["code"], body["msg"][: len(text)]) == (code, text), body
+        assert len(await call(served, "GET", "allOrders", symbol="OAK")) == 1
+        administer(served.venue, ac.SetPhase, OAK, Phase.PRE_OPEN)
+        closed = await error(served, "POST", "order", **MARKET, quantity=1)
+        assert closed["msg"] == "Market is closed."
+
+    play(scenario)
+
+
+def test_the_time_of_a_request_is_judged_in_milliseconds_or_microseconds():
+    async def scenario(served):
+        for age_ms, unit, window, code in (
+            (0, 1_000, 60_000, None),
+            (20_000, 1, "59999.999", None),
+            (20_000, 1_000, "5000.0", -1021),
+            (-60_000, 1, 5_000, -1021),
+            (0, 1, "60000.001", -1131),
+            (0, 1, "5000.0001", -1100),
+        ):
+            timestamp = (now_ms(served) - age_ms) * unit
+            answer = await send(served, "GET", "account", timestamp=timestamp, recvWindow=window)
+            assert answer.body.get("code") == code, answer
+        headers = {"x-mbx-time-unit": "MICROSECOND"}
+        assert (await served.call("GET", "/binance/api/v3/time", None, headers)).body[
+            "code"
+        ] == -1104
+
+    play(scenario)
+
+
+def test_orders_and_trades_are_paged_by_id_and_by_time():
+    async def scenario(served):
+        await other_enters(served, "SELL", 99, 30)
+        orders = []
+        for _ in range(3):
+            served.pass_time(1_000_000_000)
+            orders.append(await limit(served))
+        order_ids, times = column(orders, "orderId"), column(orders, "transactTime")
+        trade_ids = [one["fills"][0]["tradeId"] for one in orders]
+        for path, first, ids in (
+            ("allOrders", "orderId", order_ids),
+            ("myTrades", "fromId", trade_ids),
+        ):
+            for page, expected in (
+                ({"limit": 1}, order_ids[2:]),
+                ({first: 0, "limit": 1}, order_ids[:1]),
+                ({first: ids[1]}, order_ids[1:]),
+                ({"startTime": times[1] * 1_000, "limit": 1}, order_ids[1:2]),
+                ({"endTime": times[1], "limit": 1}, order_ids[1:2]),
+                ({"startTime": times[0], "endTime": times[1]}, order_ids[:2]),
+            ):
+                rows = await call(served, "GET", path, symbol="OAK", **page)
+                assert column(rows, "orderId") == expected
+            too_long = await error(served, "GET", path, symbol="OAK", startTime=0, endTime=times[0])
+            assert too_long["code"] == -1127
+        (trade,) = await call(served, "GET", "myTrades", symbol="OAK", orderId=order_ids[1])
+        assert trade["id"] == trade_ids[1]
+        mixed = await error(served, "GET", "myTrades", symbol="OAK", fromId=1, startTime=1)
+        assert mixed["code"] == -1128
+
+    play(scenario)
+
+
+def test_every_endpoint_for_commissions_has_the_rates_that_a_fill_pays():
+    async def scenario(served):
+        administer(served.venue, ac.SetFees, 1, 0, 5_000, 10_000, 1)
+        administer(served.venue, ac.SetFees, 1, 2)
+        rates = {"maker": "0.0005", "taker": "0.001"}
+        account = await call(served, "GET", "account")
+        assert (account["makerCommission"], account["takerCommission"]) == (5, 10)
+        commission = await call(served, "GET", "account/commission", symbol="OAK")
+        assert commission["standardCommission"] == account["commissionRates"]
+        assert rates.items() <= account["commissionRates"].items()
+        assert await call(served, "POST", "order/test", **LIMIT) == {}
+        tested = await call(served, "POST", "order/test", **LIMIT, computeCommissionRates="true")
+        assert tested["standardCommissionForOrder"] == rates
+        path = "/sapi/v1/asset/tradeFee"
+        assert column(await call(served, "GET", path), "symbol") == ["OAK", "ELM"]
+        assert column(await call(served, "GET", path, symbol="ELM"), "takerCommission") == ["0.001"]
+        await other_enters(served, "SELL", 99, 10)
+        assert column((await limit(served))["fills"], "commission") == ["0.99"]
+        administer(served.venue, ac.SetFees, 1, 0, 5_000, 20_000, 1)
+        served.pass_time(2_000_000_000)
+        assert (await call(served, "GET", "account"))["takerCommission"] == 20
+
+    play(scenario)
+
+
+def test_cash_is_listed_once_and_an_asset_that_was_never_held_is_zero():
+    pair = SimpleNamespace(currency_id=1)
+    names = SimpleNamespace(symbols={"ETHUSDT": pair, "OAK": pair}, currencies={1: "USD"})
+    account = SimpleNamespace(balances=[c.Balance("USD", "100", "30")], positions=[])
+    assert balances(names, account) == {"USDT": (70, 30), "ETH": (0, 0), "OAK": (0, 0)}
+
+
+def test_zero_balances_are_omitted_on_request():
+    async def scenario(served):
+        rows = (await call(served, "GET", "account"))["balances"]
+        held = int(next(one["free"] for one in rows if one["asset"] == "OAK"))
+        administer(served.venue, ac.Transfer, 2, 1, OAK, held)
+        for omits, assets in (("false", {"USD", "OAK", "ELM"}), ("true", {"USD", "ELM"})):
+            account = await call(served, "GET", "account", omitZeroBalances=omits)
+            assert set(column(account["balances"], "asset")) == assets
+
+    play(scenario)
