@@ -180,9 +180,8 @@ def test_an_order_of_an_api_is_controlled(venue, new_user, venue_counterparty, p
         order = venue_counterparty.next_order(person.user)
         order.reject_cancel()
         assert client.cancel().startswith("rejected")
-        if client.replace is not None:
-            order.reject_replace()
-            assert client.replace().startswith("rejected")
+        order.reject_replace()
+        assert client.replace().startswith("rejected")
         for act, expected in (
             (lambda: order.fill(2), (2, "PARTIALLY_FILLED")),
             (lambda: order.fill(3), (5, "PARTIALLY_FILLED")),

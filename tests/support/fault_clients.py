@@ -281,10 +281,10 @@ class Binance(Rest):
     def replace(self):
         result = self._signed(
             "POST", "order/cancelReplace", side="BUY", type="LIMIT", timeInForce="GTC", quantity=20,
-            price=89, cancelOrderId=self._order_id, cancelReplaceMode="STOP_ON_FAILURE",
+            price=89, cancelOrderId=self.order, cancelReplaceMode="STOP_ON_FAILURE",
         )  # fmt: skip
         if result == "ok":
-            self._order_id = self.body["newOrderResponse"]["orderId"]
+            self.order = self.body["newOrderResponse"]["orderId"]
         return result
 
     def cancel(self):
