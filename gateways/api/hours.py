@@ -1,11 +1,12 @@
 """Answers when the venue trades: now by its instruments' phases, later by its timetable.
 
-Called by the routes.
+Called by the routes and the dialects.
 """
 
 import asyncio
-from itertools import tee
-from typing import Annotated
+from datetime import UTC, date, tzinfo
+from itertools import pairwise, tee
+from typing import Annotated, Final, NamedTuple
 
 from msgspec import Meta
 
@@ -17,7 +18,19 @@ from oms.gateways.api.fields import TradingDate
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
 from oms.messages.enums import Phase
-from oms.timetable.timetable import DAYS_SEEN, Timetable
+from oms.timetable.timetable import DAYS_SEEN, Plan, Timetable
+
+_ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (24 * 60 * 60, None))
+
+
+class LocalHours(NamedTuple):
+    """A trading day and its continuous trading, in seconds of the local day."""
+
+    day: date
+    start_s: int
+    open_s: int
+    close_s: int
+    end_s: int
 
 
 class CalendarWanted(NoParameters, frozen=True, kw_only=True):
@@ -33,7 +46,7 @@ async def clock(call: Call) -> Answer:
     Returns the venue's time, whether any instrument is trading continuously, and the next open
     and close. The last two require a trading schedule in the gateway's data directory.
     """
-    venue, timetable = call.venue, await read_timetable(call)
+    venue, timetable = call.venue, await _timetable(call)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
     hours = [] if timetable is None else timetable.hours(timetable.date_at(now_ns))
@@ -54,7 +67,7 @@ async def calendar(call: Call) -> Answer:
 
     Returns the trading days and their hours. The list is empty without a trading schedule.
     """
-    wanted, timetable = call.expect(CalendarWanted), await read_timetable(call)
+    wanted, timetable = call.expect(CalendarWanted), await _timetable(call)
     if timetable is None:
         return Answer(c.Calendar([], None))
     first = timetable.date_at(call.venue.requests.log_ns())
@@ -70,7 +83,30 @@ async def calendar(call: Call) -> Answer:
     return Answer(c.Calendar(days, timetable.time_zone))
 
 
-async def read_timetable(call: Call) -> Timetable | None:
+async def time_zone(call: Call) -> tzinfo:
+    """The time zone of the trading schedule, or UTC without one. Raises: Refusal."""
+    timetable = await _timetable(call)
+    return UTC if timetable is None else timetable.zone
+
+
+async def local_hours(call: Call, *, first: date, last: date) -> list[LocalHours]:
+    """The trading days of a period. Without a schedule, every day is one. Raises: Refusal."""
+    return await asyncio.to_thread(_local_hours, await _timetable(call), first, last)
+
+
+def _local_hours(timetable: Timetable | None, first: date, last: date) -> list[LocalHours]:
+    found = []
+    for day in map(date.fromordinal, range(first.toordinal(), last.toordinal() + 1)):
+        plan = _ALL_DAY if timetable is None else timetable.plan_of(day)
+        trading = [
+            (at, end) for (at, phase), (end, _) in pairwise(plan) if phase is Phase.CONTINUOUS
+        ]
+        if trading:
+            found.append(LocalHours(day, plan[0][0], trading[0][0], trading[-1][1], plan[-1][0]))
+    return found
+
+
+async def _timetable(call: Call) -> Timetable | None:
     try:
         return await asyncio.to_thread(call.venue.timetable)
     except SettingsError as error:

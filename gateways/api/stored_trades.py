@@ -188,5 +188,5 @@ class _Fills:
         for match_id, time_ns, price, qty, value, taker_side, busted_seq in self._db.execute(
             _NEWEST_FIRST if newest_first else _OLDEST_FIRST, values
         ):
-            amounts = (0, 0) if busted_seq else (qty, value)
-            yield Trade(match_id, time_ns, price, *amounts, taker_side)
+            match = Trade(match_id, time_ns, price, qty, value, taker_side)
+            yield match._replace(qty=0, value=0) if busted_seq else match

@@ -23,9 +23,9 @@ from oms.gateways.api.reader import EventReader
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
-from oms.history.standings import factors_of
 from oms.messages.views import InstrumentView
 
+DIGITS: Final = 4  # of every amount
 STORED_BARS_MAX: Final = 200_000  # of all instruments together, which stay in memory
 SHORT_PAGES_MAX: Final = 8_192
 _BEHIND: Final = "the reporting database does not have the requested trades yet"
@@ -308,7 +308,7 @@ class TradeHistory:
 
     def _factors(self, symbol: str) -> tuple[int, int]:
         view = self._instrument(symbol)
-        return factors_of((view.price_scale, view.quantity_scale))
+        return 10 ** (DIGITS - view.price_scale), 10 ** (DIGITS - view.quantity_scale)
 
 
 def _scale_trade(trade: Trade, price_factor: int, qty_factor: int) -> Trade:

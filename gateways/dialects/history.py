@@ -16,12 +16,11 @@ from oms.gateways.api import minutes
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, Trade, TradeRange, bar_of, join
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stored_trades import Split
-from oms.gateways.api.trade_history import BarQuery, TradeHistory
+from oms.gateways.api.trade_history import DIGITS, BarQuery, TradeHistory
 from oms.gateways.dialects.table import DialectRequest
 
 FOREVER: Final = minutes.FOREVER
 WEEK_MINUTES: Final = 7 * DAY_MINUTES
-_DIGITS: Final = 4  # of every amount in the history
 _SECOND_NS: Final = 1_000_000_000
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC).replace(tzinfo=None)
 _FIRST_MONDAY: Final = _EPOCH + timedelta(days=4)
@@ -271,4 +270,4 @@ def _candle(bar: Bar) -> Candle:
 
 
 def _amount(units: int) -> Decimal:
-    return Decimal(units).scaleb(-_DIGITS)
+    return Decimal(units).scaleb(-DIGITS)

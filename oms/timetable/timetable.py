@@ -9,7 +9,7 @@ what an administrator has done by hand after it was due stays.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta
+from datetime import date, datetime, timedelta, tzinfo
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -50,6 +50,10 @@ class Timetable:
     half_day: Plan
     holidays: Mapping[date, str]
     half_days: Mapping[date, str]
+
+    @property
+    def zone(self) -> tzinfo:
+        return zone(self.time_zone)
 
     def plan_of(self, day: date) -> Plan:
         """A date's plan; empty on a day without trading."""

@@ -2,12 +2,11 @@
 
 import asyncio
 from datetime import UTC, date, datetime, timedelta
-from itertools import pairwise
 from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.hours import read_timetable
+from oms.gateways.api.hours import LocalHours, local_hours
 from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import NS, write_decimal, write_time
@@ -15,10 +14,9 @@ from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id
 from oms.gateways.dialects.table import DialectRequest, Operation
-from oms.messages.enums import Phase, Restriction
+from oms.messages.enums import Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
-from oms.timetable.timetable import Plan, Timetable
 
 ASSET_CLASS: Final = "us_equity"
 EXCHANGE: Final = "NASDAQ"
@@ -27,7 +25,6 @@ _FIRST_DATE: Final = date(1970, 1, 1)  # Alpaca's calendar covers these dates.
 _LAST_DATE: Final = date(2029, 12, 31)
 _YEAR: Final = timedelta(days=366)
 _LAST_MINUTE: Final = 24 * 60 - 1
-_ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (_LAST_MINUTE * 60, None))
 _NO_SHORT_SALES: Final = Restriction.NO_SELL | Restriction.NO_SHORT | Restriction.CLOSE_ONLY
 # For each filter of the list, the field that it compares and the values that Alpaca knows.
 _FILTERS: Final = {
@@ -115,28 +112,18 @@ async def _calendar(request: DialectRequest) -> object:
     last = read_date("end", end) if end else max(_LAST_DATE, today + _YEAR, first)
     if (last - first).days >= CALENDAR_DAYS_MAX:
         raise wrong_field("end", f"must be less than {CALENDAR_DAYS_MAX} days after start")
-    return await asyncio.to_thread(_trading_days, await read_timetable(request.call), first, last)
+    days = await local_hours(request.call, first=first, last=last)
+    return await asyncio.to_thread(lambda: [_calendar_day(hours) for hours in days])
 
 
-def _trading_days(timetable: Timetable | None, first: date, last: date) -> list[JsonObject]:
-    """The hours are those of the schedule's time zone. Without a schedule, every day has all."""
-    days: list[JsonObject] = []
-    for day in map(date.fromordinal, range(first.toordinal(), last.toordinal() + 1)):
-        plan = _ALL_DAY if timetable is None else timetable.plan_of(day)
-        trading = [
-            (at, until) for (at, phase), (until, _) in pairwise(plan) if phase is Phase.CONTINUOUS
-        ]
-        if trading:
-            days.append(
-                {
-                    "date": day.isoformat(),
-                    "open": _clock_time(trading[0][0], ":"),
-                    "close": _clock_time(trading[-1][1], ":"),
-                    "session_open": _clock_time(plan[0][0]),
-                    "session_close": _clock_time(plan[-1][0]),
-                }
-            )
-    return days
+def _calendar_day(hours: LocalHours) -> JsonObject:
+    return {
+        "date": hours.day.isoformat(),
+        "open": _clock_time(hours.open_s, ":"),
+        "close": _clock_time(hours.close_s, ":"),
+        "session_open": _clock_time(hours.start_s),
+        "session_close": _clock_time(hours.end_s),
+    }
 
 
 def _clock_time(second_of_day: int, separator: str = "") -> str:

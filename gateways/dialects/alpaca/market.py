@@ -14,18 +14,14 @@ import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.hours import time_zone
 from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import history, queries
 from oms.gateways.dialects.alpaca.assets import ASSETS_AND_HOURS
 from oms.gateways.dialects.alpaca.market_rows import NO_LEVEL, bar_row, quote_row, trade_row
-from oms.gateways.dialects.alpaca.market_times import (
-    read_date,
-    read_time_ns,
-    read_timeframe,
-    venue_zone,
-)
+from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns, read_timeframe
 from oms.gateways.dialects.history import Interval
 from oms.gateways.dialects.table import DialectRequest, Operation, number
 
@@ -74,7 +70,7 @@ _ReadLatest = Callable[[DialectRequest, str], Awaitable[JsonObject | None]]
 
 async def _history(kind: str, read: _ReadRows, request: DialectRequest) -> object:
     """One page of a result that is sorted by symbol and then by time."""
-    symbols, zone = _read_symbols(request), await venue_zone(request)
+    symbols, zone = _read_symbols(request), await time_zone(request.call)
     room = number(request.parameters, "limit", PAGE_ROWS)
     if not 1 <= room <= PAGE_ROWS_MAX:
         raise wrong_field("limit", f"must be from 1 to {PAGE_ROWS_MAX}, not {room}")
@@ -212,7 +208,7 @@ async def _latest_quote(request: DialectRequest, symbol: str) -> JsonObject:
 
 
 async def _snapshots(request: DialectRequest) -> object:
-    symbols, day = _read_symbols(request), Interval(DAY_MINUTES, zone=await venue_zone(request))
+    symbols, day = _read_symbols(request), Interval(DAY_MINUTES, zone=await time_zone(request.call))
     found = {symbol: await _snapshot(request, symbol, day) for symbol in symbols}
     if "symbol" in request.parameters:
         return {"symbol": symbols[0]} | found[symbols[0]]

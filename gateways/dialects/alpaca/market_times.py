@@ -4,13 +4,10 @@ import re
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from typing import Final
 
-from oms.admin.trading_day import zone
-from oms.gateways.api.hours import read_timetable
 from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import wrong_field
 from oms.gateways.api.text import NS
 from oms.gateways.dialects.history import WEEK_MINUTES, Interval
-from oms.gateways.dialects.table import DialectRequest
 
 _TIMEFRAME: Final = re.compile(r"([0-9]{1,2})([A-Za-z]+)")
 _FRACTION: Final = re.compile(r"[.,]([0-9]+)")
@@ -25,12 +22,6 @@ _INTERVALS: Final = {
     (1, "Week"): Interval(WEEK_MINUTES),
     **{(count, "Month"): Interval(months=count) for count in range(1, 13)},
 }
-
-
-async def venue_zone(request: DialectRequest) -> tzinfo:
-    """The time zone of the trading schedule, which takes the place of New York's."""
-    timetable = await read_timetable(request.call)
-    return UTC if timetable is None else zone(timetable.time_zone)
 
 
 def read_timeframe(text: str, day_zone: tzinfo) -> Interval:

@@ -7,10 +7,10 @@ REST endpoints, so that the two agree.
 from collections.abc import Mapping
 from typing import Final
 
+from oms.gateways.api.hours import time_zone
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS
 from oms.gateways.dialects import history
 from oms.gateways.dialects.alpaca.market_rows import bar_row
-from oms.gateways.dialects.alpaca.market_times import venue_zone
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import Candle, Interval
 from oms.gateways.dialects.table import DialectRequest
@@ -87,7 +87,7 @@ class StreamedBars:
         )
 
     async def _day(self, symbol: str, time_ns: int) -> list[Candle]:
-        day = Interval(DAY_MINUTES, zone=await venue_zone(self._request))
+        day = Interval(DAY_MINUTES, zone=await time_zone(self._request.call))
         return await history.candles(
             self._request, symbol, day, limit=1, until_ns=time_ns, newest_first=True
         )
