@@ -28,6 +28,7 @@ from oms.system import short_socket_path
 
 OBSERVE_EVERY_S: Final = 0.25
 READ_WITHIN_S: Final = 10.0
+LOGIN_WITHIN_S: Final = 10.0
 QUIET_WITHIN_S: Final = 10.0
 _POLL_S: Final = 0.005
 _NS: Final = 1_000_000_000
@@ -38,6 +39,7 @@ class PathServer:
     """After `serve` has begun, only its thread may use the connections of `venue`."""
 
     def __init__(self, crowd: Crowd, venue: LocalVenue) -> None:
+        self._crowd = crowd
         self._folder = venue.folder
         self._director = Director(crowd, path_state.load(venue.folder.path))
         self._session = AdminSession(venue.requests(), timeout_s=READ_WITHIN_S)
@@ -122,11 +124,17 @@ class PathServer:
     async def _start(self, request: Start) -> int:
         director = self._director
         directory = await self._read(link.GetDirectory(linearizable=True), Directory)
+        if directory.is_day_open:
+            with contextlib.suppress(TimeoutError):  # The path then fails with the cause.
+                await asyncio.wait_for(self._until(self._are_trading), LOGIN_WITHIN_S)
         account = await self._read(link.GetAccount(director.account_id(directory)), AccountView)
         path_id = director.start(request, directory, account, time.time_ns())
         self._save()
         await self._until(lambda: director.has_begun(path_id))
         return path_id
+
+    def _are_trading(self) -> bool:
+        return all(robot.is_trading for robot in self._crowd.robots)
 
     async def _suspend(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._director.suspend()

@@ -22,6 +22,7 @@ from oms.client.errors import LoginRejected, SessionClosed
 from oms.client.orders import Order
 from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
+from oms.client.session import SessionState
 from oms.messages.enums import EventKind, Side
 from oms.robots.audit import Fact, FactLog
 from oms.robots.market import Market
@@ -156,6 +157,11 @@ class Robot(ABC):
         """The connection, after `connect` or `join`."""
         assert self._client is not None, "the robot is not connected yet"
         return self._client
+
+    @property
+    def is_trading(self) -> bool:
+        """Whether the robot can send orders. After a day's end, it has to log in again."""
+        return self._is_trading and self.client.session.state is not SessionState.CLOSED
 
     @property
     def in_flight(self) -> int:
