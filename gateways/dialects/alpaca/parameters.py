@@ -32,9 +32,10 @@ def read_parameters(http_request: HttpRequest) -> dict[str, str]:
     query = read_query(http_request.query)
     if "symbol" in query and http_request.path["rest"] == f"v2/positions/{query['symbol']}":
         del query["symbol"]  # The Go SDK repeats the last part of the path.
+    given: dict[str, object] = {**query, **body}
     return {
         name: value if isinstance(value, str) else json.dumps(value)
-        for name, value in (query | body).items()
+        for name, value in given.items()
         if value not in (None, "")
     }
 

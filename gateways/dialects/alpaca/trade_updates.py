@@ -48,8 +48,8 @@ class TradeUpdates:
             }
 
         if event.event == "EXECUTED":
-            name = "fill" if event.order.ord_status == "FILLED" else "partial_fill"
-            return [update(name) | await self._fill_fields(request, event)]
+            kind = "fill" if event.order.ord_status == "FILLED" else "partial_fill"
+            return [update(kind) | await self._fill_fields(request, event)]
         if event.event == "REPLACED":
             replaced = await ask_until_answered(partial(_replaced_revision, request, event))
             if replaced is not None:
