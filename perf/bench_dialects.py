@@ -126,8 +126,8 @@ def time_sweeps(
         connect(f"ws://{host}:{port}{path}", proxy=None) as socket,
     ):
         subscribe(socket, *key)
-        ticker = ("GET", f"/binance/api/v3/ticker/price?symbol={SWEPT}", "", {})
-        price = json.loads(ask(connection, ticker))["price"]
+        last_price: Request = ("GET", f"/binance/api/v3/ticker/price?symbol={SWEPT}", "", {})
+        price = json.loads(ask(connection, last_price))["price"]
         for number, size in enumerate(list(sizes) * SWEEPS):
             for _ in range(size):
                 seller.enter(SWEPT, "SELL", 1, price)

@@ -5,26 +5,66 @@ events; after a fault only the books are missing. The first request reads all ev
 """
 
 import asyncio
+from datetime import date
+from itertools import islice
 from struct import iter_unpack
-from typing import Final
+from typing import Final, Protocol
 
 from oms.gateways.api.problems import SEE_LOG, Refusal
 from oms.gateways.api.questions import Questions
-from oms.gateways.itch.days import Days
+from oms.gateways.itch.days import PLACES, Days
 from oms.link.event_order import EventOrder
 from oms.link.events import VenueEvents
 from oms.messages.event_records import pick
 from oms.messages.link import Records, ReplayEvents
 from oms.messages.views import BookView, LevelView
 from oms.process_log import Log, trace_of
-from oms.wire.itch_book import ItchBook
 
 INSTRUMENT_ID_MAX: Final = 0xFFFF  # market data has no books of instruments above that
 _SEQ: Final = pick("event_seq")
 
 
+class PublicBook(Protocol):
+    """An instrument's book on one trading day."""
+
+    @property
+    def number(self) -> int:
+        """The number of the last market data message about the instrument."""
+
+    def levels_since(self, is_ask: bool, number: int = 0) -> bytes:  # noqa: FBT001 - It is compiled.
+        """The records of a side's levels."""
+
+
+class _NoBook:
+    number = 0
+
+    def levels_since(self, is_ask: bool, number: int = 0) -> bytes:  # noqa: FBT001
+        del is_ask, number
+        return b""
+
+
+NO_BOOK: Final[PublicBook] = _NoBook()
+
+
+def levels_of(
+    book: PublicBook, *, is_ask: bool, since: int = 0, most: int | None = None
+) -> list[LevelView]:
+    """A side's levels, the best first.
+
+    With `since`, they are the levels that changed from that message on, including emptied ones.
+    """
+    records = iter_unpack("<qqq", book.levels_since(is_ask, since))
+    return [LevelView(*record) for record in islice(records, most)]
+
+
+def short_number(message_number: int) -> int:
+    """Shorten the number of a market data message to less than 2^53, keeping the order."""
+    session, place = divmod(message_number, PLACES)
+    return date.fromisoformat(str(session // 100)).toordinal() * PLACES + place if session else 0
+
+
 class Books:
-    """See the module's header."""
+    """The gateway's copy of all public books."""
 
     def __init__(self, events: VenueEvents, questions: Questions, log: Log) -> None:
         self._events = events
@@ -55,15 +95,11 @@ class Books:
     async def best_levels(self, instrument_id: int, levels: int) -> tuple[BookView, int]:
         """So many levels of a book, and the last event in them. Raises: Refusal."""
         book = await self.present(instrument_id)
-        bids, asks = (
-            [] if book is None else
-            [LevelView(*level) for level in iter_unpack("<qqq", book.levels_since(is_ask))][:levels]
-            for is_ask in (False, True)
-        )  # fmt: skip
+        bids, asks = (levels_of(book, is_ask=is_ask, most=levels) for is_ask in (False, True))
         return BookView(instrument_id, bids, asks), self._market.heard_seq
 
-    async def present(self, instrument_id: int) -> ItchBook | None:
-        """Today's book, which later events change, or None if there is none. Raises: Refusal."""
+    async def present(self, instrument_id: int) -> PublicBook:
+        """Today's book, which later events change. Raises: Refusal."""
         async with self._turn:
             if self._order is None:
                 self._order = EventOrder(self._events.events_base + 1)
@@ -79,4 +115,5 @@ class Books:
             raise Refusal("INTERNAL", SEE_LOG)
         symbol = self._symbol_of(instrument_id).decode().rstrip()
         day = self._market.days.get(self._market.newest)
-        return None if day is None else day.books.books.get(symbol)
+        book: PublicBook | None = None if day is None else day.books.books.get(symbol)
+        return NO_BOOK if book is None else book

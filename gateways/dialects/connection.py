@@ -1,7 +1,7 @@
-"""One WebSocket in a dialect, whichever it is.
+"""What the WebSockets of all dialects have in common.
 
-Made by the HTTP gateway for each connection; `binance/stream.py` and `alpaca/stream.py` read and
-write its messages.
+The HTTP gateway makes a `DialectConnection` for each socket. Its subclasses in `binance/stream.py`
+and `alpaca/stream.py` read and write the messages.
 """
 
 import abc
@@ -22,8 +22,8 @@ from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
 
-STREAMS_MAX: Final = 1_024  # of one connection; bots open no second one before that
-BEHIND_MS: Final = 20  # the answer to a request, which its program is to read first
+STREAMS_MAX: Final = 1_024  # Bots open a second connection only above Binance's limit.
+BEHIND_MS: Final = 20  # An event is delayed so long, so that the response arrives first.
 _AGAIN_S: Final = 0.2
 _T = TypeVar("_T")
 encode = msgspec.json.Encoder().encode
@@ -40,8 +40,8 @@ class DialectConnection(abc.ABC):
     ) -> None:
         self.endpoint, self.stream, self.http_request = endpoint, stream, http_request
         stream.most = STREAMS_MAX
-        self.owner: DialectRequest | None = None  # its login, once that is proved
-        self._secrets: dict[str, tuple[Login, str]] = {}  # that the client has proved, by key ID
+        self.owner: DialectRequest | None = None  # It is set when the client has logged in.
+        self._secrets: dict[str, tuple[Login, str]] = {}  # The keys that were proved, by their IDs.
 
     @abc.abstractmethod
     async def begin(self) -> None:
@@ -53,7 +53,7 @@ class DialectConnection(abc.ABC):
 
     @abc.abstractmethod
     def messages(self) -> AsyncIterator[bytes]:
-        """What goes to the client, until the stream ends."""
+        """The messages for the client, until the stream ends."""
 
     def close(self) -> None:  # noqa: B027 - A connection without tasks has nothing to do.
         """Stop the connection's tasks. The gateway calls this once the connection has ended."""
@@ -72,9 +72,9 @@ class DialectConnection(abc.ABC):
         self.stream.who = who._replace(asker=asker or who.asker)
         return self.endpoint.request(self.stream.who, {}, self.http_request.peer)
 
-    async def log_in(self, http_request: HttpRequest, said: Mapping[str, str]) -> None:
+    async def log_in(self, http_request: HttpRequest, parameters: Mapping[str, str]) -> None:
         """Log the connection in with a request's key. Raises: Refusal."""
-        who, _ = self.endpoint.log_in(http_request, said, is_public=False)
+        who, _ = self.endpoint.log_in(http_request, parameters, is_public=False)
         self._secrets.setdefault(who.api_key_id, (who, self.endpoint.secret_of(who)))
         self.stream.who = who
         self.stream.depend_on(who)
@@ -100,11 +100,11 @@ async def wait_for_answer(request: DialectRequest, happened_ms: int) -> None:
     await asyncio.sleep(max(0, happened_ms + BEHIND_MS - queries.now_ms(request)) / 1_000)
 
 
-async def ask_until_answered(look: Callable[[], Awaitable[_T]]) -> _T:
+async def ask_until_answered(question: Callable[[], Awaitable[_T]]) -> _T:
     """Ask again until a node answers: later messages build on this answer."""
     while True:
         try:
-            return await look()
+            return await question()
         except Refusal as refusal:
             if refusal.code != "UNAVAILABLE":
                 raise

@@ -1,7 +1,7 @@
-"""One request in a dialect: login, operation, and the answer or error in the dialect's form.
+"""Carries out one HTTP request to a dialect: its login, its rate limit and its operation.
 
-Called by the HTTP gateway for each path below a dialect's prefix. Promises: a request with
-anything that is not offered does nothing at all; every answer has the dialect's form.
+A request with a parameter that is not supported has no effect. Every response, including every
+error, has the dialect's form.
 """
 
 import re
@@ -25,14 +25,15 @@ from oms.gateways.dialects.table import (
 )
 from oms.messages.views import UserView
 
-# Requests without a key: no login has this number, and they share one limit.
+# The login of all requests without a key. No user has its ID, and they share one rate limit.
 ANYBODY: Final = Login(Asker(UserView(0, 0, "", b"", b"", {}), 0, {}), b"")
 # The rate limit that a request counts against, by its method.
 _LIMITS: Final = {"POST": "orders", "PATCH": "orders", "DELETE": "cancels"}
 _MS: Final = 1_000_000
-_NAMED: Final = re.compile(r"\{\w+}")  # part of a path
+_PATH_PARAMETER: Final = re.compile(r"\{\w+}")
 
-SecretOf = Callable[[bytes, int, str], str]  # by its file's number, user_id and key id
+# It returns an API key's secret, given the number of the master secret, the user ID and the key ID.
+SecretOf = Callable[[bytes, int, str], str]
 
 
 class OpenedResponse(NamedTuple):
@@ -58,8 +59,8 @@ class DialectEndpoint:
         self._routes = {f"{route.method} {route.path}": route for route in routes}
         self._secret_of = secret_of
         self._rate_headers = rate_headers
-        self._shapes = {
-            _NAMED.sub("{}", name): name for name in (*dialect.public, *dialect.private)
+        self._templates = {
+            _PATH_PARAMETER.sub("{}", name): name for name in (*dialect.public, *dialect.private)
         }
 
     async def answer(self, http_request: HttpRequest) -> Response:
@@ -68,7 +69,9 @@ class DialectEndpoint:
         parameters: dict[str, str] = {}
         headers: list[limits.Header] = []
         try:
-            name, in_path = self._find_row(f"{http_request.method} /{http_request.path['rest']}")
+            name, in_path = self._find_operation(
+                f"{http_request.method} /{http_request.path['rest']}"
+            )
             parameters = dialect.read(http_request) | in_path
             response = await self._carry_out(http_request, name, parameters, headers)
         except Refusal as refusal:
@@ -109,31 +112,31 @@ class DialectEndpoint:
         reads = left if kind == "reads" else shared.limits.peek(user_id, "reads", now_ns)
         return is_allowed, Usage(left, reads, shared.venue.requests.log_ns() // _MS)
 
-    def _find_row(self, target: str) -> tuple[str, dict[str, str]]:
-        """The dialect's row for a request, and the parameter in its path. Raises: Refusal."""
+    def _find_operation(self, target: str) -> tuple[str, dict[str, str]]:
+        """The name of a request's operation, and the parameter in its path. Raises: Refusal."""
         if target in self.dialect.public or target in self.dialect.private:
             return target, {}
         parts = target.split("/")
         for place in range(1, len(parts)):
-            shape = "/".join((*parts[:place], "{}", *parts[place + 1 :]))
-            if shape in self._shapes:
-                name = self._shapes[shape]
+            template = "/".join((*parts[:place], "{}", *parts[place + 1 :]))
+            if template in self._templates:
+                name = self._templates[template]
                 return name, {name.split("/")[place].strip("{}"): parts[place]}
         raise Refusal("NOT_OFFERED", f"{target} is not supported by this venue")
 
     def request(
-        self, who: Login, said: Mapping[str, str], peer: str, signed: bytes = b""
+        self, who: Login, parameters: Mapping[str, str], peer: str, signed: bytes = b""
     ) -> DialectRequest:
         """A request as the dialect's functions get it. Raises: Refusal for an unknown symbol."""
         shared = self.shared
-        names, symbol = shared.venue.names, said.get("symbol")
+        names, symbol = shared.venue.names, parameters.get("symbol")
         if symbol and symbol not in names.symbols:
             raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
-        return DialectRequest(call, said, self._routes, shared.limits)
+        return DialectRequest(call, parameters, self._routes, shared.limits)
 
     def log_in(
-        self, http_request: HttpRequest, said: Mapping[str, str], *, is_public: bool
+        self, http_request: HttpRequest, parameters: Mapping[str, str], *, is_public: bool
     ) -> tuple[Login, bytes]:
         """The login, and the text that was signed. Raises: Refusal."""
         key_id = http_request.headers.get(self.dialect.key_header, b"").decode("latin-1")
@@ -147,7 +150,9 @@ class DialectEndpoint:
         if is_public:
             return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)
-        signed = self.dialect.check(http_request, said, secret, venue.requests.log_ns() // _MS)
+        signed = self.dialect.check(
+            http_request, parameters, secret, venue.requests.log_ns() // _MS
+        )
         return Login(asker, b"", api_key_id=key_id), signed
 
     def secret_of(self, who: Login) -> str:
@@ -167,13 +172,13 @@ class DialectEndpoint:
             stream.end(End.GONE)
 
 
-def check_parameters(operation: Operation, takes: str, said: Mapping[str, str]) -> None:
+def check_parameters(operation: Operation, takes: str, parameters: Mapping[str, str]) -> None:
     """Refuse a request that lacks a parameter or has an unknown one. Raises: Refusal."""
     for name in operation.needs.split():
-        if not said.get(name):
+        if not parameters.get(name):
             raise wrong_field(name, "is required", code="MISSING")
     names = f"{operation.needs} {operation.takes}".split()
-    for name in said:
+    for name in parameters:
         if name not in names and name not in takes.split():
             hint = f"the parameters are {', '.join(names) or 'none'}"
             raise Refusal("NOT_OFFERED", f"{name} is not supported by this venue; {hint}")

@@ -1,8 +1,8 @@
-"""What a dialect is: another venue's words for the operations of the API.
+"""The types that define a dialect, which is another service's API on top of the venue's own.
 
-A dialect is tables, and functions for what no table can say. Used by `endpoint.py`, which carries
-requests out. Promises: a dialect reaches the venue by the API's routes alone, so that rights,
-limits, repeats and unknown outcomes are theirs, too.
+A dialect consists of tables and functions, and `endpoint.py` carries out its requests. It changes
+the venue only through the routes of the venue's API, so that permissions, repeated requests and
+unknown outcomes work in the same way.
 """
 
 import tomllib
@@ -21,7 +21,7 @@ from oms.gateways.api.stream import Stream
 
 _DIGITS_MAX: Final = 18
 _NOTHING: Final[Mapping[str, object]] = {}
-_Said = Mapping[str, object]
+_Fields = Mapping[str, object]
 _T = TypeVar("_T", bound=msgspec.Struct)
 _W = TypeVar("_W")
 
@@ -44,17 +44,21 @@ class DialectRequest(NamedTuple):
     limits: Limits
 
     async def perform(
-        self, kind: type[_T], route: str, path: _Said = _NOTHING, query: _Said = _NOTHING,
-        body: _Said = _NOTHING,
-    ) -> _T:  # fmt: skip
-        """One of the API's own operations, which answers that kind. Raises: Refusal."""
+        self,
+        kind: type[_T],
+        route: str,
+        path: _Fields = _NOTHING,
+        query: _Fields = _NOTHING,
+        body: _Fields = _NOTHING,
+    ) -> _T:
+        """Call a route of the venue's API whose response has the type `kind`. Raises: Refusal."""
         parts = RequestParts(self.routes[route], *map(dict, (path, query, body)))
         answer = await carry_out(self.call, parts)
         assert isinstance(answer.said, kind)
         return answer.said
 
     def word(self, name: str, words: Mapping[str, _W]) -> _W:
-        """The meaning of a parameter's word. Raises: Refusal, which lists all words."""
+        """Look up a parameter's value in `words`. Raises: Refusal, which lists the valid ones."""
         if self.parameters[name] not in words:
             raise wrong_field(
                 name, f"must be one of {', '.join(words)}, not {self.parameters[name]!r}"
@@ -89,7 +93,7 @@ ErrorTranslator = Callable[[Refusal, str, Mapping[str, str]], tuple[int, object]
 
 
 class _Error(msgspec.Struct, frozen=True):
-    codes: list[str]  # ours
+    codes: list[str]  # The venue's error codes that are translated to this error.
     status: int
     number: int
     text: str = ""
@@ -105,12 +109,12 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     times: dict[str, str]
     times_shown: dict[str, str]
     errors: list[_Error]
-    same: dict[str, dict[str, object]]  # what answers of a kind always have
+    same: dict[str, dict[str, object]]  # The constant fields of each kind of response.
     events: dict[str, str] = {}
     letters: dict[str, dict[str, str]] = {}
 
     def refuse(self, refusal: Refusal) -> tuple[int, object]:
-        """HTTP's status and the body; the venue's own reason comes along."""
+        """The status and the body of an error. The body includes the venue's own code."""
         error = next(one for one in self.errors if refusal.code in one.codes)
         text, detail = error.text, refusal.detail
         if refusal.errors:
@@ -126,14 +130,16 @@ class Words(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return {"code": number, self.says: text, "quorate": own}
 
     def read_order(self, request: "DialectRequest") -> dict[str, object]:
-        """An order entry in the common API's words. Raises: Refusal."""
-        said = request.parameters
+        """Translate a request to an order entry of the venue's API. Raises: Refusal."""
+        parameters = request.parameters
         ord_type, time_in_force, needs = request.word("type", self.types)
         for name in needs.split():
-            if not said.get(name):
+            if not parameters.get(name):
                 raise wrong_field(name, "is required", code="MISSING")
-        body: dict[str, object] = {k: said[v] for k, v in self.fields.items() if v in said}
-        for name in {"timeInForce", "time_in_force"} & said.keys():
+        body: dict[str, object] = {
+            k: parameters[v] for k, v in self.fields.items() if v in parameters
+        }
+        for name in {"timeInForce", "time_in_force"} & parameters.keys():
             time_in_force = request.word(name, self.times)
         return body | {"ord_type": ord_type, "time_in_force": time_in_force}
 
@@ -184,9 +190,9 @@ class Dialect(NamedTuple):
         return Response(status, body, [(b"retry-after", b"%d" % wait_s)] if wait_s else [])
 
 
-def number(said: Mapping[str, str], name: str, default: int = 0) -> int:
-    """A parameter that counts something. Raises: Refusal."""
-    text = said.get(name)
+def number(parameters: Mapping[str, str], name: str, default: int = 0) -> int:
+    """Read a parameter that is a non-negative integer. Raises: Refusal."""
+    text = parameters.get(name)
     if text is None:
         return default
     if not text.isascii() or not text.isdigit() or len(text) > _DIGITS_MAX:

@@ -1,7 +1,7 @@
 """The HTTP server of a gateway: connections, routes, and the hosts that requests may name.
 
-Called by `main.py`. Promises: other hosts' pages cannot use a venue through a browser; the console
-loads nothing from other hosts; when it stops, waiting requests are answered for STOP_WITHIN_S.
+Pages of other hosts cannot use a venue through a browser, and the console loads nothing from other
+hosts. When the server stops, it still answers waiting requests for STOP_WITHIN_S.
 """
 
 import asyncio
@@ -65,7 +65,7 @@ _CONTROL_PATHS: Final = frozenset(route.path for route in ControlRoutes(None).ro
 
 
 class HttpServer:
-    """See the module's header. Only a test venue has `controls`."""
+    """Serves the REST API, the dialects and the console. Only a test venue has `controls`."""
 
     def __init__(
         self,

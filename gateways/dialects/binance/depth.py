@@ -6,34 +6,19 @@ another client. An update lists every level that was touched, also if its quanti
 again, so that it continues a snapshot from any moment that it covers.
 """
 
-from datetime import date
-from itertools import islice
-from struct import iter_unpack
 from typing import Final
 
-from oms.gateways.api.books import INSTRUMENT_ID_MAX
+from oms.gateways.api.books import INSTRUMENT_ID_MAX, NO_BOOK, PublicBook, levels_of, short_number
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.table import DialectRequest
-from oms.gateways.itch.days import PLACES
-from oms.wire.itch_book import ItchBook
 
 LEVELS: Final = 100
 LEVELS_MAX: Final = 5_000
-_LEVEL: Final = "<qqq"  # The price, the quantity and the number of orders.
 Side = list[tuple[str, str]]  # Prices and quantities, with the best price first.
-
-
-def update_id(message_number: int) -> int:
-    """Shorten the number of a market data message, so that JavaScript can represent it."""
-    session, place = divmod(message_number, PLACES)
-    if not session:
-        return 0
-    day = date.fromisoformat(str(session // 100))
-    return day.toordinal() * PLACES + place
 
 
 async def order_book(request: DialectRequest) -> object:
@@ -56,7 +41,7 @@ async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
         _write_side(venue, symbol, _levels(book, is_ask=is_ask, most=levels))
         for is_ask in (False, True)
     )
-    return {"lastUpdateId": update_id(book.number), "bids": bids, "asks": asks}
+    return {"lastUpdateId": short_number(book.number), "bids": bids, "asks": asks}
 
 
 class DepthUpdates:
@@ -65,7 +50,7 @@ class DepthUpdates:
     def __init__(self, venue: Venue, symbol: str) -> None:
         self._venue = venue
         self._symbol = symbol
-        self._book = ItchBook(symbol)
+        self._book = NO_BOOK
         self._number = 0  # The last market data message that the subscriber knows.
 
     async def start(self) -> None:
@@ -82,11 +67,11 @@ class DepthUpdates:
         if book.number <= self._number:
             return None
         bids, asks = (self._changed_levels(book, is_ask=is_ask) for is_ask in (False, True))
-        update = {"U": update_id(self._number) + 1, "u": update_id(book.number)}
+        update = {"U": short_number(self._number) + 1, "u": short_number(book.number)}
         self._book, self._number = book, book.number
         return update | {"b": bids, "a": asks}
 
-    def _changed_levels(self, book: ItchBook, *, is_ask: bool) -> Side:
+    def _changed_levels(self, book: PublicBook, *, is_ask: bool) -> Side:
         changed = _levels(book, is_ask=is_ask, since=self._number + 1)
         if book is not self._book:  # A new day has a new book, which lacks the old book's levels.
             standing = _levels(self._book, is_ask=is_ask)
@@ -96,16 +81,15 @@ class DepthUpdates:
         return _write_side(self._venue, self._symbol, changed)
 
 
-async def _present_book(venue: Venue, symbol: str) -> ItchBook:
-    return await venue.books.present(venue.instrument(symbol).instrument_id) or ItchBook(symbol)
+async def _present_book(venue: Venue, symbol: str) -> PublicBook:
+    return await venue.books.present(venue.instrument(symbol).instrument_id)
 
 
 def _levels(
-    book: ItchBook, *, is_ask: bool, since: int = 0, most: int | None = None
+    book: PublicBook, *, is_ask: bool, since: int = 0, most: int | None = None
 ) -> dict[int, int]:
-    """Quantities by price. With `since`, the levels that changed, including the emptied ones."""
-    records = iter_unpack(_LEVEL, book.levels_since(is_ask, since))
-    return {price: qty for price, qty, _ in islice(records, most)}
+    """The quantities of `levels_of`, by price."""
+    return {one.price: one.qty for one in levels_of(book, is_ask=is_ask, since=since, most=most)}
 
 
 def _write_side(venue: Venue, symbol: str, levels: dict[int, int]) -> Side:

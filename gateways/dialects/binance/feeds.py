@@ -209,50 +209,52 @@ class _AveragePrice(PolledFeed):
         return [_head(self._request, "avgPrice", self._symbol) | fields]
 
 
-class _TickerKind(NamedTuple):
+class _StatisticsKind(NamedTuple):
     event: str
     letters: dict[str, str]  # The name of each field in the REST response, by its letter.
     read: Callable[[DialectRequest, str], Awaitable[JsonMessage]]
 
 
-_TICKERS: Final = {
-    "ticker": _TickerKind("24hrTicker", _DAY_LETTERS, tickers.day_ticker),
-    "miniTicker": _TickerKind(
-        "24hrMiniTicker", _MINI_LETTERS, partial(tickers.window_ticker, window="1d")
+_STATISTICS: Final = {
+    "ticker": _StatisticsKind("24hrTicker", _DAY_LETTERS, tickers.day_statistics),
+    "miniTicker": _StatisticsKind(
+        "24hrMiniTicker", _MINI_LETTERS, partial(tickers.window_statistics, window="1d")
     ),
 } | {
-    f"ticker_{window}": _TickerKind(
-        f"{window}Ticker", _WINDOW_LETTERS, partial(tickers.window_ticker, window=window)
+    f"ticker_{window}": _StatisticsKind(
+        f"{window}Ticker", _WINDOW_LETTERS, partial(tickers.window_statistics, window=window)
     )
     for window in _WINDOWS
 }
 
 
-async def _ticker_event(request: DialectRequest, kind: _TickerKind, symbol: str) -> JsonMessage:
-    ticker = await kind.read(request, symbol)
-    fields = {letter: ticker[name] for letter, name in kind.letters.items()}
+async def _statistics_event(
+    request: DialectRequest, kind: _StatisticsKind, symbol: str
+) -> JsonMessage:
+    figures = await kind.read(request, symbol)
+    fields = {letter: figures[name] for letter, name in kind.letters.items()}
     return _head(request, kind.event, symbol) | fields
 
 
-class _Ticker(PolledFeed):
-    def __init__(self, request: DialectRequest, kind: _TickerKind, symbol: str) -> None:
-        self._event = partial(_ticker_event, request, kind, symbol)
+class _Statistics(PolledFeed):
+    def __init__(self, request: DialectRequest, kind: _StatisticsKind, symbol: str) -> None:
+        self._event = partial(_statistics_event, request, kind, symbol)
 
     async def poll(self) -> list[object]:
         return [await self._event()]
 
 
-class _AllTickers(PolledFeed):
+class _AllStatistics(PolledFeed):
     """Sends the tickers of all symbols once, and afterwards those that have changed."""
 
-    def __init__(self, request: DialectRequest, kind: _TickerKind) -> None:
+    def __init__(self, request: DialectRequest, kind: _StatisticsKind) -> None:
         self._request = request
         self._kind = kind
         self._sent: dict[str, JsonMessage] = {}  # Each symbol's last event, without its times.
 
     async def poll(self) -> list[object]:
         symbols = list(self._request.call.venue.names.symbols)
-        events = [await _ticker_event(self._request, self._kind, symbol) for symbol in symbols]
+        events = [await _statistics_event(self._request, self._kind, symbol) for symbol in symbols]
         changed = []
         for event in events:
             figures = {letter: value for letter, value in event.items() if letter not in "EOC"}
@@ -276,9 +278,9 @@ def make_feed(request: DialectRequest, name: str) -> Feed:
     subject, _, rest = name.partition("@")
     kind, _, option = rest.partition("@")
     if subject.startswith("!"):
-        ticker = subject.removeprefix("!")
-        if rest == "arr" and ticker in _TICKERS and ticker != "ticker":
-            return _AllTickers(request, _TICKERS[ticker])
+        kind = subject.removeprefix("!")
+        if rest == "arr" and kind in _STATISTICS and kind != "ticker":
+            return _AllStatistics(request, _STATISTICS[kind])
     elif feed := _symbol_feed(request, _read_symbol(request, subject), kind, option):
         return feed
     text = f"{name} is not supported by this venue; the streams are {_OFFERED}"
@@ -303,8 +305,8 @@ def _symbol_feed(request: DialectRequest, symbol: str, kind: str, option: str) -
         feed = _PartialDepth(request, symbol, _PARTIAL_DEPTHS[kind], period_s)
     elif kind in _LIVE and not option:
         feed = _LIVE[kind](request, symbol)
-    elif kind in _TICKERS and not option:
-        feed = _Ticker(request, _TICKERS[kind], symbol)
+    elif kind in _STATISTICS and not option:
+        feed = _Statistics(request, _STATISTICS[kind], symbol)
     elif kind == "avgPrice" and not option:
         feed = _AveragePrice(request, symbol)
     return feed

@@ -33,15 +33,18 @@ MARKET: Final = {
     "GET /api/v3/klines": _KLINES,
     "GET /api/v3/uiKlines": _KLINES,
     "GET /api/v3/avgPrice": Operation(for_symbols(tickers.average_price), "symbol"),
-    "GET /api/v3/ticker/24hr": Operation(for_symbols(tickers.day_ticker), takes=f"{_SYMBOLS} type"),
+    "GET /api/v3/ticker/24hr": Operation(
+        for_symbols(tickers.day_statistics), takes=f"{_SYMBOLS} type"
+    ),
     "GET /api/v3/ticker/tradingDay": Operation(
-        for_symbols(tickers.trading_day_ticker, needs_symbols=True),
+        for_symbols(tickers.trading_day_statistics, needs_symbols=True),
         takes=f"{_SYMBOLS} type timeZone",
     ),
-    "GET /api/v3/ticker/price": Operation(for_symbols(tickers.price_ticker), takes=_SYMBOLS),
-    "GET /api/v3/ticker/bookTicker": Operation(for_symbols(tickers.book_ticker), takes=_SYMBOLS),
+    "GET /api/v3/ticker/price": Operation(for_symbols(tickers.last_price), takes=_SYMBOLS),
+    "GET /api/v3/ticker/bookTicker": Operation(for_symbols(tickers.best_prices), takes=_SYMBOLS),
     "GET /api/v3/ticker": Operation(
-        for_symbols(tickers.rolling_ticker, needs_symbols=True), takes=f"{_SYMBOLS} type windowSize"
+        for_symbols(tickers.rolling_statistics, needs_symbols=True),
+        takes=f"{_SYMBOLS} type windowSize",
     ),
     # ccxt requests these before it trades. The venue has no futures, margin or transfers.
     "GET /fapi/v1/exchangeInfo": Operation({"symbols": []}),

@@ -10,7 +10,7 @@ from urllib.parse import unquote
 
 import msgspec
 
-from oms.gateways.api.calls import HttpRequest
+from oms.gateways.api.calls import HttpRequest, fault
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.dialects.binance import market_streams
@@ -74,7 +74,10 @@ class BinanceConnection(DialectConnection):
             refusal = ServiceRefusal("MALFORMED", str(error), number=INVALID_JSON, text=message)
             self._refuse_request(None, refusal)
         else:
-            await self._execute(request)
+            try:
+                await self._execute(request)
+            except Exception as error:  # noqa: BLE001 - the edge of one request
+                self._refuse(request.id, fault(self.endpoint.shared, "stream", error))
 
     async def _execute(self, request: _Request) -> None:
         method = request.method

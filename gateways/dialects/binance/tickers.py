@@ -30,10 +30,10 @@ _IS_MINI: Final = {"FULL": False, "MINI": True}
 _CHANGES: Final = ("priceChange", "priceChangePercent", "weightedAvgPrice")
 _NO_LEVEL: Final = c.Level("0", "0", 0)
 
-Ticker = Callable[[DialectRequest, str], Awaitable[JsonMessage]]
+SymbolReader = Callable[[DialectRequest, str], Awaitable[JsonMessage]]
 
 
-def for_symbols(ticker: Ticker, *, needs_symbols: bool = False) -> Answers:
+def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
     """An endpoint that returns one ticker for `symbol`, and otherwise a list of tickers."""
 
     async def answer(request: DialectRequest) -> object:
@@ -43,8 +43,8 @@ def for_symbols(ticker: Ticker, *, needs_symbols: bool = False) -> Answers:
         if needs_symbols and len(symbols) > SYMBOLS_MAX:
             raise Refusal("MALFORMED", f"symbols must have at most {SYMBOLS_MAX} names")
         if "symbol" in request.parameters:
-            return await ticker(request, symbols[0])
-        return await asyncio.gather(*(ticker(request, symbol) for symbol in symbols))
+            return await read(request, symbols[0])
+        return await asyncio.gather(*(read(request, symbol) for symbol in symbols))
 
     return answer
 
@@ -54,11 +54,11 @@ def _last_price(request: DialectRequest, symbol: str) -> str:
     return write_decimal(venue.last_price(symbol), venue.instrument(symbol).price_scale)
 
 
-async def price_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+async def last_price(request: DialectRequest, symbol: str) -> JsonMessage:
     return {"symbol": symbol, "price": _last_price(request, symbol)}
 
 
-async def book_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+async def best_prices(request: DialectRequest, symbol: str) -> JsonMessage:
     route = "GET /v1/instruments/{symbol}/book"
     book = await request.perform(c.Book, route, {"symbol": symbol}, {"depth": 1})
     bid, ask = (side[0] if side else _NO_LEVEL for side in (book.bids, book.asks))
@@ -71,26 +71,26 @@ async def book_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
     }
 
 
-async def day_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+async def day_statistics(request: DialectRequest, symbol: str) -> JsonMessage:
     """The statistics of the last 24 hours, with the best prices and the neighboring trades."""
-    ticker = await window_ticker(request, symbol, "1d")
+    figures = await window_statistics(request, symbol, "1d")
     if _is_mini(request):
-        return ticker
-    opened_ns = ticker["openTime"] * NS_PER_MS
+        return figures
+    opened_ns = figures["openTime"] * NS_PER_MS
     before = await history.latest_trade(request, symbol, until_ns=opened_ns - 1)
     latest = await history.latest_trade(request, symbol)
     neighbors = {
         "prevClosePrice": "0" if before is None else plain(before.price),
         "lastQty": "0" if latest is None else plain(latest.qty),
     }
-    return ticker | neighbors | await book_ticker(request, symbol)
+    return figures | neighbors | await best_prices(request, symbol)
 
 
-async def rolling_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
-    return await window_ticker(request, symbol, request.parameters.get("windowSize", "1d"))
+async def rolling_statistics(request: DialectRequest, symbol: str) -> JsonMessage:
+    return await window_statistics(request, symbol, request.parameters.get("windowSize", "1d"))
 
 
-async def window_ticker(request: DialectRequest, symbol: str, window: str) -> JsonMessage:
+async def window_statistics(request: DialectRequest, symbol: str, window: str) -> JsonMessage:
     """The statistics of a period that ends now. `window` is a length such as `4h`."""
     now_ns = request.call.venue.requests.log_ns()
     since_ns = now_ns - now_ns % _MINUTE_NS - _window_minutes(window) * _MINUTE_NS
@@ -105,7 +105,7 @@ def _window_minutes(window: str) -> int:
     raise market.invalid_parameter("windowSize", "must be 1m to 59m, 1h to 23h, or 1d to 7d")
 
 
-async def trading_day_ticker(request: DialectRequest, symbol: str) -> JsonMessage:
+async def trading_day_statistics(request: DialectRequest, symbol: str) -> JsonMessage:
     """The statistics of the present calendar day in the request's time zone."""
     day = klines.read_interval("1d", market.read_time_zone(request.parameters.get("timeZone", "0")))
     since_ns = day.start_of(request.call.venue.requests.log_ns())
@@ -138,7 +138,7 @@ async def _statistics(
     last_price = Decimal(_last_price(request, symbol)) or candle.close
     change = last_price - candle.open
     percent = round(100 * change / (candle.open or 1), _PERCENT_DIGITS)
-    ticker = {
+    figures = {
         "symbol": symbol,
         "priceChange": plain(change),
         "priceChangePercent": plain(percent + 0),  # The addition removes the sign of a zero.
@@ -156,7 +156,7 @@ async def _statistics(
         "count": candle.trade_count,
     }
     left_out = _CHANGES if _is_mini(request) else ()
-    return {name: value for name, value in ticker.items() if name not in left_out}
+    return {name: value for name, value in figures.items() if name not in left_out}
 
 
 async def average_price(request: DialectRequest, symbol: str) -> JsonMessage:

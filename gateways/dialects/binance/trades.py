@@ -5,21 +5,26 @@ from itertools import groupby
 from typing import Final
 
 from oms.gateways.dialects import history
-from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.binance import market, paging
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.queries import plain
 from oms.gateways.dialects.table import DialectRequest, number
 from oms.messages.words import NS_PER_MS
 
+_US: Final = 1_000  # A microsecond in nanoseconds.
 _PAGE: Final = 1_000  # The number of trades that are read at a time.
 
 
 def period_ns(request: DialectRequest) -> tuple[int, int]:
     """The inclusive bounds that `startTime` and `endTime` give. Raises: Refusal."""
-    since_ns = number(request.parameters, "startTime") * NS_PER_MS
-    end_ms = number(request.parameters, "endTime", history.FOREVER)
-    return min(since_ns, history.FOREVER), min((end_ms + 1) * NS_PER_MS - 1, history.FOREVER)
+    parameters = request.parameters
+    since_ns, until_ns = paging.microseconds(parameters, "startTime") * _US, history.FOREVER
+    if "endTime" in parameters:
+        end_us = paging.microseconds(parameters, "endTime")
+        is_in_ms = end_us != number(parameters, "endTime")
+        until_ns = end_us * _US + (NS_PER_MS if is_in_ms else _US) - 1
+    return min(since_ns, history.FOREVER), min(until_ns, history.FOREVER)
 
 
 def is_buyer_maker(trade: PublicTrade) -> bool:

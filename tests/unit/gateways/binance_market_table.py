@@ -78,13 +78,13 @@ TRADE = integers("id time") | decimals("price qty quoteQty") | booleans("isBuyer
 AGGREGATE = integers("a f l T") | decimals("p q") | booleans("m M")
 KLINE = Row(int, *[DECIMAL] * 5, int, DECIMAL, int, DECIMAL, DECIMAL, str)
 BEST_PRICES = {"symbol": str, **decimals("bidPrice bidQty askPrice askQty")}
-MINI_TICKER = {
+MINI_STATISTICS = {
     "symbol": str,
     **decimals("openPrice highPrice lowPrice lastPrice volume quoteVolume"),
     **integers("openTime closeTime firstId lastId count"),
 }
-WINDOW_TICKER = MINI_TICKER | decimals("priceChange priceChangePercent weightedAvgPrice")
-DAY_TICKER = WINDOW_TICKER | BEST_PRICES | decimals("prevClosePrice lastQty")
+WINDOW_STATISTICS = MINI_STATISTICS | decimals("priceChange priceChangePercent weightedAvgPrice")
+DAY_STATISTICS = WINDOW_STATISTICS | BEST_PRICES | decimals("prevClosePrice lastQty")
 
 _SYMBOLS = "symbol symbols symbolStatus"
 _KLINES = Endpoint([KLINE], "symbol interval startTime endTime timeZone limit")
@@ -101,13 +101,13 @@ ENDPOINTS = {
     "GET /api/v3/klines": _KLINES,
     "GET /api/v3/uiKlines": _KLINES,
     "GET /api/v3/avgPrice": Endpoint({"mins": int, "price": DECIMAL, "closeTime": int}, "symbol"),
-    "GET /api/v3/ticker/24hr": Endpoint(one_or_list(DAY_TICKER), f"{_SYMBOLS} type"),
+    "GET /api/v3/ticker/24hr": Endpoint(one_or_list(DAY_STATISTICS), f"{_SYMBOLS} type"),
     "GET /api/v3/ticker/tradingDay": Endpoint(
-        one_or_list(WINDOW_TICKER), f"{_SYMBOLS} type timeZone"
+        one_or_list(WINDOW_STATISTICS), f"{_SYMBOLS} type timeZone"
     ),
     "GET /api/v3/ticker/price": Endpoint(one_or_list({"symbol": str, "price": DECIMAL}), _SYMBOLS),
     "GET /api/v3/ticker/bookTicker": Endpoint(one_or_list(BEST_PRICES), _SYMBOLS),
-    "GET /api/v3/ticker": Endpoint(one_or_list(WINDOW_TICKER), f"{_SYMBOLS} type windowSize"),
+    "GET /api/v3/ticker": Endpoint(one_or_list(WINDOW_STATISTICS), f"{_SYMBOLS} type windowSize"),
     # These belong to other products, which the venue does not have. Their lists are empty.
     "GET /fapi/v1/exchangeInfo": Endpoint({"symbols": Row()}),
     "GET /dapi/v1/exchangeInfo": Endpoint({"symbols": Row()}),

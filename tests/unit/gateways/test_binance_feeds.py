@@ -63,7 +63,7 @@ class LocalBook:
 
 def test_every_stream_sends_the_documented_fields() -> None:
     kinds = {name.partition("@")[2].partition("@")[0] for name in documented.STREAMS}
-    assert {*feeds._LIVE, *feeds._TICKERS, *feeds._PARTIAL_DEPTHS} <= kinds
+    assert {*feeds._LIVE, *feeds._STATISTICS, *feeds._PARTIAL_DEPTHS} <= kinds
 
     async def scenario(served: ServedApi) -> None:
         market = TradedMarket(served)

@@ -246,6 +246,8 @@ def test_klines_have_true_volumes_and_honor_their_bounds(path: str) -> None:
         assert await klines(startTime=first_ms + 1) == await klines(limit=2) == rows[1:]
         assert await klines(endTime=first_ms - 1) == await klines(startTime=10**17) == []
         assert await klines(endTime=0) == []
+        in_microseconds = rows[1][0] * 1_000
+        assert await klines(startTime=in_microseconds, endTime=in_microseconds) == [rows[1]]
 
     play(scenario)
 
@@ -319,13 +321,13 @@ def test_tickers_cover_their_periods() -> None:
         assert average == {"mins": 5, "price": "102.33333333", "closeTime": last_ms}
         for path in ("/24hr", "/tradingDay", ""):
             mini = await get(served, f"ticker{path}", symbols=BOTH, type="MINI")
-            check(mini, [documented.MINI_TICKER])
+            check(mini, [documented.MINI_STATISTICS])
             assert (mini[1]["count"], mini[1]["firstId"]) == (0, -1)
 
     play(scenario)
 
 
-def test_the_trading_day_ticker_starts_at_midnight_in_its_time_zone() -> None:
+def test_the_trading_day_starts_at_midnight_in_its_time_zone() -> None:
     async def scenario(served: ServedApi) -> None:
         market = TradedMarket(served)
         served.pass_time((-market.now_ns - 600 * 10**9) % (86_400 * 10**9))
