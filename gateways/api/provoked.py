@@ -67,17 +67,17 @@ def with_refusals(route: Route, wishes: Wishes, *, is_replace: bool = False) -> 
     """The same route, with the fault `refuse`.
 
     With `is_replace`, a dialect calls the route for a client's replace. If it does that with a
-    cancel and a new order, the cancel also takes the faults that wait for a replace.
+    cancel and a new order, the cancel takes the faults for a replace, and not those for any cancel.
     """
     kind = _REFUSABLE.get(f"{route.method} {route.path}")
     if kind is None:
         return route
-    aims = {kind, "replace"} if is_replace and kind == "cancel" else {kind}
+    aim = "replace" if is_replace and kind == "cancel" else kind
 
     async def handle(call: Call) -> Answer:
         if kind != "order":
             wishes.update_order_faults()
-        wish = await _take_refusal(wishes, call, kind, aims) if wishes.queue else None
+        wish = await _take_refusal(wishes, call, kind, aim) if wishes.queue else None
         if wish is not None:
             raise Refusal(wish.reason, INJECTED)
         return await route.handle(call)
@@ -85,11 +85,12 @@ def with_refusals(route: Route, wishes: Wishes, *, is_replace: bool = False) -> 
     return msgspec.structs.replace(route, handle=handle)
 
 
-async def _take_refusal(wishes: Wishes, call: Call, kind: str, aims: set[str]) -> Wish | None:
+async def _take_refusal(wishes: Wishes, call: Call, kind: str, aim: str) -> Wish | None:
     """Return the oldest `refuse` fault that happens to this request."""
 
     def is_for_kind(wish: Wish) -> bool:
-        return wish.fault == "refuse" and wish.of in aims
+        is_for_this_step = wish.of == kind and wish.order is not None
+        return wish.fault == "refuse" and (wish.of == aim or is_for_this_step)
 
     session_id, subject = call.asker.session_id, Subject()
     waiting = filter(is_for_kind, wishes.waiting_for(session_id))

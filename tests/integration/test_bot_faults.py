@@ -152,6 +152,15 @@ def test_a_request_with_an_unknown_outcome_was_carried_out(venue, person, api):
             assert open_quantities() == left
 
 
+def test_a_rejected_order_makes_a_cancel_replace_fail_halfway(venue, person):
+    with contextlib.closing(Binance(person)) as client:
+        assert client.enter() == "ok"
+        venue.provoke(person.user, "refuse", reason="HALTED", at="h1")
+        client.replace()
+        assert (client.status, client.body["code"]) == (409, -2021)
+        assert client.look()["status"] == "CANCELED"
+
+
 @pytest.mark.parametrize("reason", ["INSUFFICIENT_CASH", "CLIENT_ORDER_ID_USED"])
 def test_a_dialect_does_not_hide_a_rejection_by_a_second_attempt(
     venue, person, venue_client, reason
