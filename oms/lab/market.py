@@ -103,7 +103,7 @@ class Market:
         self._venue = venue
         self._host = MarketHost(venue, self.config.time_zone)
         self._wires: WeakSet[Wire] = WeakSet()
-        self._paths: PricePaths | None = None
+        self._paths = PricePaths(NoTraders())
         self._wishes = Wishes("binary")
         self._counterparty = self._new_counterparty() if self.config.counterparty else None
 
@@ -284,7 +284,7 @@ class Market:
     @property
     def paths(self) -> PricePaths:
         """The `oms.price_paths.PricePaths`, which script the market's simulated traders."""
-        return self._paths or PricePaths(NoTraders())
+        return self._paths
 
     def admin(self, *words: object) -> str:
         """Run an `oms admin` command on this market.

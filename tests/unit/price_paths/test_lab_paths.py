@@ -44,7 +44,7 @@ class Tape:
     def trades(self):
         records = self._events.records()[self._first :]
         trades = records[records["kind"] == EventKind.TRADE]
-        return list(zip(trades["timestamp_ns"].tolist(), (trades["price"] // CENT).tolist()))  # noqa: B905
+        return [(int(one["timestamp_ns"]), int(one["price"]) // CENT) for one in trades]
 
     def cents(self):
         return [price for _, price in self.trades()]
