@@ -39,7 +39,7 @@ def check_order_life(venue, venue_bot):
         bot = venue_bot(*command, user=user)
         bot.wait_for("waiting for a partial fill")
         counterparty.order("first", user=user).fill("40%")
-        exit_code = bot.wait(timeout=120)
+        exit_code = bot.wait(timeout=90)
         expected = (PEERS / name / "expected.txt").read_text("utf-8").splitlines()
         assert bot.lines == expected, "\n".join(unified_diff(expected, bot.lines, lineterm=""))
         assert exit_code == 0

@@ -40,13 +40,18 @@ class OrderLife(Strategy):
         self.subscribe_quote_ticks(PAIR)
         self.subscribe_order_book_deltas(PAIR)
         minutes = BarType.from_str(f"{PAIR}-1-MINUTE-LAST-EXTERNAL")
+        self.subscribe_bars(minutes)
         self.request_bars(minutes, start=self.clock.utc_now() - timedelta(hours=1))
         self.request_trade_ticks(PAIR, start=self.clock.utc_now() - timedelta(minutes=30))
         self.steps = self.run_steps()
         self.clock.set_timer("step", timedelta(milliseconds=50), callback=self.advance)
 
     def advance(self, _event):
-        next(self.steps, None)
+        try:
+            next(self.steps, None)
+        except Exception:
+            self.shutdown_system()  # NautilusTrader only logs the exception.
+            raise
 
     def until(self, name):
         while name not in self.seen:
@@ -79,7 +84,8 @@ class OrderLife(Strategy):
         self.submit_order(third)
         yield from self.until("filled third")
         account = self.portfolio.account(PAIR.venue)
-        while account.balance_total(self.instrument.base_currency) != first.filled_qty + 0.5:
+        bought = first.filled_qty.as_decimal() + third.filled_qty.as_decimal()
+        while account.balance_total(self.instrument.base_currency).as_decimal() != bought:
             yield
         report_holdings(self)
         self.shutdown_system()
