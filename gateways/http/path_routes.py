@@ -16,13 +16,14 @@ from oms.gateways.http.counterparty_routes import Ask
 from oms.price_paths.bodies import PathRequest, PricePath, PricePathList
 
 WAIT_MS_MAX: Final = 60_000
+_WAIT: Final = "Wait up to this many milliseconds for the end of the path."
 _POLL_S: Final = 0.1
 
 
 class PathWanted(NoParameters, frozen=True, kw_only=True):
     """The parameters of a request for one path."""
 
-    wait_ms: Annotated[int, Meta(ge=0, le=WAIT_MS_MAX)] = 0
+    wait_ms: Annotated[int, Meta(ge=0, le=WAIT_MS_MAX, description=_WAIT)] = 0
 
 
 class PathRoutes:

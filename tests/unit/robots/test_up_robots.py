@@ -1,7 +1,6 @@
 """Robots of a venue that stays: with the logins that it was made with, or not at all."""
 
 import asyncio
-from functools import partial
 from pathlib import Path
 from unittest import mock
 
@@ -65,9 +64,8 @@ def test_a_start_asks_a_busy_node_again_about_the_robots_market(error, failing, 
     settings = tmp_path / "robots.toml"
     known = RobotsConfig(1, 1, market.config.instruments, market.config.users)
     settings.write_text(to_toml(known), encoding="utf-8")
-    venue = mock.Mock(nodes=[], settings_of=lambda _: settings)
+    venue = mock.Mock(nodes=[], folder=mock.Mock(path=tmp_path), settings_of=lambda _: settings)
     venue.requests().ask = ask
-    venue._is_all_quoted = partial(LocalVenue._is_all_quoted, venue)
     venue._check_alive.side_effect = lambda *_, **__: market.sleep(0.05)
     LocalVenue._wait_market(venue, 0)
     assert {one.instrument_id for one in asked if isinstance(one, GetBook)} == set(range(1, 9))
