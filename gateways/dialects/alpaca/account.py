@@ -44,7 +44,7 @@ async def _describe_account(request: DialectRequest) -> object:
         "id": account_uuid(account.account_id),
         "account_number": names.accounts[account.account_id],
         "currency": names.currencies.get(_FIRST_CURRENCY) or queries.CURRENCY,
-        "trading_blocked": account.is_killed or names.directory.is_killed,
+        "trading_blocked": account.is_killed,
         "account_blocked": account.is_killed,
         "shorting_enabled": account.short_limit > 0,
         **{name: queries.plain(amount) for name, amount in amounts.items()},

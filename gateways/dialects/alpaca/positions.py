@@ -8,10 +8,11 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import classes, entry, holdings, parameters
+from oms.gateways.dialects.alpaca.assets import ASSET_CLASS, EXCHANGE
 from oms.gateways.dialects.alpaca.errors import translate_error
 from oms.gateways.dialects.alpaca.holdings import Holding, money
 from oms.gateways.dialects.alpaca.orders import cancel_all_orders
-from oms.gateways.dialects.alpaca.words import WORDS, asset_id
+from oms.gateways.dialects.alpaca.words import asset_id
 from oms.gateways.dialects.table import DialectRequest, Operation, Response
 
 _RATIO_DIGITS: Final = 6
@@ -56,9 +57,11 @@ async def _position_json(request: DialectRequest, holding: Holding) -> JsonObjec
     return {
         "asset_id": asset_id(holding.instrument.symbol),
         "symbol": holding.instrument.symbol,
+        "exchange": EXCHANGE,
+        "asset_class": ASSET_CLASS,
+        "asset_marginable": False,
         "side": "long" if holding.qty > 0 else "short",
         **{name: queries.plain(amount) for name, amount in amounts.items()},
-        **WORDS.same["position"],
     }
 
 

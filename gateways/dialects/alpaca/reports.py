@@ -14,6 +14,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes
+from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
 from oms.gateways.dialects.alpaca.holdings import account_content
 from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
@@ -103,7 +104,7 @@ def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
         "replaces": order_uuid(order.order_id, number - 1) if number else None,
         "asset_id": asset_id(order.symbol),
         "symbol": order.symbol,
-        "asset_class": "us_equity",
+        "asset_class": ASSET_CLASS,
         "notional": note.notional,
         "qty": None if note.notional else order.order_qty,
         "filled_qty": order.cum_qty,

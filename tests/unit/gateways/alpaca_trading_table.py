@@ -61,7 +61,8 @@ LEG = {
 ORDER = LEG | {"legs": ([LEG], None)}
 POSITION = {
     "asset_id": UUID,
-    **fields("symbol exchange", str),
+    "symbol": str,
+    "exchange": {"AMEX", "ARCA", "BATS", "NYSE", "NASDAQ", "NYSEARCA", "OTC"},
     "asset_class": {"us_equity"},
     "asset_marginable": bool,
     "side": {"long", "short"},
