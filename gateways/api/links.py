@@ -63,9 +63,9 @@ async def cancel(
         )
         if not outcome.reason:
             return await _describe(venue, states, link_id)
+        cancel_id = ""  # The log takes an ID only once.
         if not order.is_over:  # Otherwise it has just ended, and the other leg may still be open.
             raise await venue.refused(asker, outcome, order=order)
-        cancel_id = ""  # The log takes an ID only once.
     link = await _describe(venue, states, link_id)
     causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
     last = max(causes, key=lambda one: one.event_seq, default=None)

@@ -81,6 +81,9 @@ def _for_an_auction(dice):
 def _stop(dice, who, sign):
     ticks = dice.randint(1, 4)
     limit = dice.choice(("market", dice.price(sign * (ticks + dice.randint(0, 2)))))
+    if dice.chance(0.15):
+        terms = f"{lifetime(dice, who)} stop={dice.price(-sign * ticks)} trigger=touched"
+        return limit, terms.strip()
     terms = f"{lifetime(dice, who)} stop={dice.price(sign * ticks)}"
     if dice.chance(0.35):
         terms += f" trail={dice.distance(ticks)}"

@@ -59,10 +59,14 @@ async def submit(
             if not (is_used and any(own_names)):
                 raise
         else:
-            orders = linked.orders_of(result) if isinstance(result, c.Link) else [result]
-            if not any(own_names) or any(int(one.seq) > seq_before for one in orders):
+            if not any(own_names) or _last_seq(result) > seq_before:  # It is no repeat.
                 return result
     raise Refusal("CLIENT_ORDER_ID_USED", "the client order ID is used by another request")
+
+
+def _last_seq(result: c.Order | c.Link) -> int:
+    orders = linked.orders_of(result) if isinstance(result, c.Link) else [result]
+    return max(int(one.seq) for one in orders)
 
 
 def with_cancel_id(request: DialectRequest, parameter: str) -> DialectRequest:

@@ -10,8 +10,9 @@ from typing import Final
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance.market import WORDS
+from oms.messages.event_records import Figures
 from oms.messages.reasons import LinkFault, RejectReason
-from oms.messages.refusals import Figures, refusal_of
+from oms.messages.refusals import refusal_of
 
 _ERRORS: Final = {code: error for error in WORDS.errors for code in error.codes}
 _CODES_OF_PARAMETERS: Final = {
@@ -23,9 +24,9 @@ _CODES_OF_PARAMETERS: Final = {
 _LEGS_SWAPPED: Final = refusal_of(
     RejectReason.BAD_LINK, Figures(LinkFault.SWAPPED, 0, 0), (0, 0)
 ).text
-AMEND: Final = "PUT /api/v3/order/amend/keepPriority"
+REDUCE: Final = "PUT /api/v3/order/amend/keepPriority"
 _NEW_ORDER_REJECTED: Final = -2010
-_AMEND_REJECTED: Final = -2038
+_REDUCTION_REJECTED: Final = -2038
 
 
 def wrong_parameter(name: str, detail: str, cause: str) -> Refusal:
@@ -46,8 +47,8 @@ def translate_error(
         detail = f"{name} {refusal.errors[0].detail}"
     error = _ERRORS.get(_cause(refusal, name, parameters)) or _ERRORS[refusal.code]
     number = error.number
-    if operation == AMEND and number == _NEW_ORDER_REJECTED:
-        number = _AMEND_REJECTED
+    if operation == REDUCE and number == _NEW_ORDER_REJECTED:
+        number = _REDUCTION_REJECTED
     own = {"code": refusal.code, "detail": detail}
     return error.status, {"code": number, "msg": error.text.format(name) or detail, "quorate": own}
 

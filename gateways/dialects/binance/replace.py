@@ -67,7 +67,7 @@ async def _attempt(request: DialectRequest, step: Awaitable[JsonObject]) -> _Ste
         return _Step("FAILURE", errors.translate_error(refusal, "", request.parameters)[1])
 
 
-async def _amend(request: DialectRequest) -> object:
+async def _reduce(request: DialectRequest) -> object:
     quantity, new_name = (
         queries.amount(request, "newQty"),
         request.parameters.get("newClientOrderId"),
@@ -110,7 +110,7 @@ REPLACE: Final = {
         f"{orders.ENTRY_PARAMETERS} cancelOrderId cancelOrigClientOrderId cancelNewClientOrderId"
         " cancelRestrictions orderRateLimitExceededMode",
     ),
-    errors.AMEND: Operation(
-        _amend, "symbol newQty", "orderId origClientOrderId newClientOrderId", counts_as="orders"
+    errors.REDUCE: Operation(
+        _reduce, "symbol newQty", "orderId origClientOrderId newClientOrderId", counts_as="orders"
     ),
 }

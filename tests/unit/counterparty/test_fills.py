@@ -183,6 +183,14 @@ def test_a_stop_order_is_filled_only_after_a_deliberate_trigger(desk):
     assert sizes(stop.fill()) == [(10, "51.10")]
 
 
+def test_an_if_touched_order_is_not_triggered_by_accident(desk):
+    desk.enter("SELL", 10, "51.00", terms=Terms(stop_price="51.00", is_if_touched=True))
+    desk.enter("BUY", 10, "50.00", user="BOB").fill()
+    bid = desk.enter("BUY", 10, "51.00", user="BOB")
+    with desk.rejects("TRIGGERS_STOP", "would trigger order 1 of ANN"):
+        bid.fill()
+
+
 def test_a_stop_on_the_best_price_is_not_triggered_by_accident(desk):
     best = desk.enter("BUY", 10, "50.00")
     desk.enter("BUY", 10, "49.00")

@@ -27,8 +27,8 @@ def test_a_cancel_and_an_amendment_name_the_order_and_the_request():
     async def scenario(served):
         async with user_stream(served) as stream:
             await limit(served, newClientOrderId="a")
-            amend = {"symbol": "OAK", "origClientOrderId": "a", "newClientOrderId": "b"}
-            await call(served, "PUT", "order/amend/keepPriority", **amend, newQty=5)
+            naming = {"symbol": "OAK", "origClientOrderId": "a", "newClientOrderId": "b"}
+            await call(served, "PUT", "order/amend/keepPriority", **naming, newQty=5)
             cancel = {"symbol": "OAK", "origClientOrderId": "b"}
             await call(served, "DELETE", "order", **cancel, newClientOrderId="undo")
             await limit(served, newClientOrderId="b")
