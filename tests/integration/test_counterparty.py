@@ -186,7 +186,8 @@ def test_an_order_of_an_api_is_controlled(venue, new_user, venue_counterparty, p
             (lambda: order.fill(2), (2, "PARTIALLY_FILLED")),
             (lambda: order.fill(3), (5, "PARTIALLY_FILLED")),
             (lambda: order.bust(0), (3, "PARTIALLY_FILLED")),
-            (order.cancel, (3, "CANCELED")),
+            # Binance keeps the status CANCELED for the owner's own cancel.
+            (order.cancel, (3, "EXPIRED" if protocol == "binance" else "CANCELED")),
         ):
             act()
             until(lambda expected=expected: filled_and_status(protocol, client) == expected)
