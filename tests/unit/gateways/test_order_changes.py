@@ -35,7 +35,7 @@ async def trade(served: ServedApi, price):
     await enter(served, f"sell-{price}", account="A2", side="SELL", price=price, order_qty="1")
 
 
-def test_rest_and_the_dialects_show_a_protected_stop_order_as_a_limit_order():
+def test_a_protected_stop_order_is_a_limit_order_in_rest_and_keeps_its_type_in_the_dialects():
     async def scenario(served: ServedApi):
         test_binance.give_key(served)
         await served.log_in()
@@ -49,7 +49,7 @@ def test_rest_and_the_dialects_show_a_protected_stop_order_as_a_limit_order():
         assert (now["ord_type"], now["price"]) == ("LIMIT", level["price"])
         assert (now["ord_status"], now["leaves_qty"], now["is_triggered"]) == ("NEW", "10", True)
         (one,) = (await test_binance.ask(served, "GET", "/api/v3/openOrders")).body
-        assert (one["type"], one["price"], one["isWorking"]) == ("LIMIT", level["price"], True)
+        assert (one["type"], one["price"], one["isWorking"]) == ("STOP_LOSS", "0", True)
         (one,) = (await test_alpaca.ask(served, "GET", "/orders")).body
         assert (one["type"], one["limit_price"], one["status"]) == ("stop", None, "new")
         changed = await served.call("PATCH", path, {"price": "98.5"})
