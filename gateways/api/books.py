@@ -31,7 +31,7 @@ class PublicBook(Protocol):
     def number(self) -> int:
         """The number of the last market data message about the instrument."""
 
-    def levels_since(self, is_ask: bool, number: int = 0) -> bytes:  # noqa: FBT001 - It is compiled.
+    def levels_since(self, is_ask: bool, number: int = 0) -> bytes:  # noqa: FBT001
         """The records of a side's levels."""
 
 

@@ -208,7 +208,7 @@ def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     with urllib.request.urlopen(url, timeout=60) as answer:
         candles = json.load(answer)
     assert len(candles) == 300
-    assert all(int(volume) for _, _, _, _, _, volume, *_ in candles[:-2])
+    assert all(float(volume) for _, _, _, _, _, volume, *_ in candles[:-2])
     assert "--past is ignored" in oms("up", "--past", "1", "--data", str(data)).stdout
 
 

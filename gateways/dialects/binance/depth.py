@@ -10,9 +10,9 @@ from typing import Final
 
 from oms.gateways.api.books import INSTRUMENT_ID_MAX, NO_BOOK, PublicBook, levels_of, short_number
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_decimal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market
+from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.table import DialectRequest
 
@@ -34,7 +34,10 @@ async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
     """The best levels of a book. Raises: Refusal."""
     if venue.instrument(symbol).instrument_id > INSTRUMENT_ID_MAX:
         found = await venue.book(symbol, levels, 0)
-        bids, asks = ([(one.price, one.qty) for one in side] for side in (found.bids, found.asks))
+        bids, asks = (
+            [(write_amount(one.price), write_amount(one.qty)) for one in side]
+            for side in (found.bids, found.asks)
+        )
         return {"lastUpdateId": int(found.seq), "bids": bids, "asks": asks}
     book = await _present_book(venue, symbol)
     bids, asks = (
@@ -95,6 +98,6 @@ def _levels(
 def _write_side(venue: Venue, symbol: str, levels: dict[int, int]) -> Side:
     view = venue.instrument(symbol)
     return [
-        (write_decimal(price, view.price_scale), write_decimal(qty, view.quantity_scale))
+        (write_units(price, view.price_scale), write_units(qty, view.quantity_scale))
         for price, qty in levels.items()
     ]

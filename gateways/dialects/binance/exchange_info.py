@@ -9,9 +9,9 @@ from typing import Final
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.gateways.api.limits import WINDOW_S, Limits
-from oms.gateways.api.text import write_decimal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market, self_trade
+from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.queries import now_ms, plain
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.records import RULES_OF_LINKS
@@ -116,19 +116,19 @@ def _filters(venue: Venue, symbol: str, view: InstrumentView) -> list[dict[str, 
         tick, highest = view.tick_size, PRICE_MAX
     else:
         tick, highest = common_tick(table, venue.last_price(symbol) or view.reference_price)
-    tick_text = write_decimal(tick, view.price_scale)
-    lot_text = write_decimal(view.lot_size, view.quantity_scale)
+    tick_text = write_units(tick, view.price_scale)
+    lot_text = write_units(view.lot_size, view.quantity_scale)
     filters: list[dict[str, object]] = [
         {
             "filterType": "PRICE_FILTER",
             "minPrice": tick_text,
-            "maxPrice": write_decimal(highest - highest % tick, view.price_scale),
+            "maxPrice": write_units(highest - highest % tick, view.price_scale),
             "tickSize": tick_text,
         },
         {
             "filterType": "LOT_SIZE",
             "minQty": lot_text,
-            "maxQty": write_decimal(
+            "maxQty": write_units(
                 ORDER_QTY_MAX - ORDER_QTY_MAX % view.lot_size, view.quantity_scale
             ),
             "stepSize": lot_text,
@@ -160,9 +160,9 @@ def _notional_filter(venue: Venue, smallest: Decimal) -> dict[str, object]:
         largest = min(largest, Decimal(max_order_value).scaleb(-MONEY_DIGITS))
     return {
         "filterType": "NOTIONAL",
-        "minNotional": plain(smallest),
+        "minNotional": write_amount(smallest),
         "applyMinToMarket": False,
-        "maxNotional": plain(largest),
+        "maxNotional": write_amount(largest),
         "applyMaxToMarket": True,
         "avgPriceMins": 0,
     }

@@ -16,6 +16,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import depth, klines, market, tickers, trades
+from oms.gateways.dialects.binance.amounts import write_amount
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.table import DialectRequest
@@ -96,8 +97,8 @@ class _Trades(LiveFeed):
             {
                 **head,
                 "t": trade.trade_id,
-                "p": queries.plain(trade.price),
-                "q": queries.plain(trade.qty),
+                "p": write_amount(trade.price),
+                "q": write_amount(trade.qty),
                 "T": trade.time_ns // NS_PER_MS,
                 "m": trades.is_buyer_maker(trade),
                 "M": True,
@@ -118,10 +119,10 @@ class _BestPrices(LiveFeed):
             {
                 "u": int(event["seq"]),
                 "s": self.symbol,
-                "b": event.get("bid_price", "0"),
-                "B": event.get("bid_qty", "0"),
-                "a": event.get("ask_price", "0"),
-                "A": event.get("ask_qty", "0"),
+                "b": write_amount(event.get("bid_price", "0")),
+                "B": write_amount(event.get("bid_qty", "0")),
+                "a": write_amount(event.get("ask_price", "0")),
+                "A": write_amount(event.get("ask_qty", "0")),
             }
             for event in events
             if event["event"] == "TOP"

@@ -10,10 +10,10 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join_all
-from oms.gateways.api.text import write_decimal
 from oms.gateways.api.trade_history import BarQuery
 from oms.gateways.dialects import history
 from oms.gateways.dialects.binance import market, trades
+from oms.gateways.dialects.binance.amounts import write_units
 from oms.gateways.dialects.history import Interval
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal
 from oms.messages.words import NS_PER_MS
@@ -201,12 +201,12 @@ def write_row(candle: Bar, interval: KlineInterval) -> tuple[object, ...]:
     prices = (candle.open, candle.high, candle.low, candle.close)
     return (
         candle.start_ns // NS_PER_MS,
-        *(write_decimal(price, _DIGITS) for price in prices),
-        write_decimal(candle.qty, _DIGITS),
+        *(write_units(price, _DIGITS) for price in prices),
+        write_units(candle.qty, _DIGITS),
         interval.shift(candle.start_ns, 1) // NS_PER_MS - 1,
-        write_decimal(candle.value, _DIGITS),
+        write_units(candle.value, _DIGITS),
         candle.trade_count,
-        write_decimal(candle.taker_buy_qty, _DIGITS),
-        write_decimal(candle.taker_buy_value, _DIGITS),
+        write_units(candle.taker_buy_qty, _DIGITS),
+        write_units(candle.taker_buy_value, _DIGITS),
         "0",
     )

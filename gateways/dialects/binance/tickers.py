@@ -11,17 +11,15 @@ from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import write_decimal
 from oms.gateways.dialects import history
 from oms.gateways.dialects.binance import klines, market
+from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.connection import JsonMessage
-from oms.gateways.dialects.queries import plain
 from oms.gateways.dialects.table import Answers, DialectRequest
 from oms.messages.words import NS_PER_MS
 
 AVERAGE_MINUTES: Final = 5
 SYMBOLS_MAX: Final = 100  # The limit of the endpoints that require a list of symbols.
-_AVERAGE_DIGITS: Final = 8
 _PERCENT_DIGITS: Final = 3
 _MINUTE_NS: Final = 60_000_000_000
 _WINDOW: Final = re.compile(r"([1-9][0-9]?)([mhd])")
@@ -51,7 +49,7 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
 
 def _last_price(request: DialectRequest, symbol: str) -> str:
     venue = request.call.venue
-    return write_decimal(venue.last_price(symbol), venue.instrument(symbol).price_scale)
+    return write_units(venue.last_price(symbol), venue.instrument(symbol).price_scale)
 
 
 async def last_price(request: DialectRequest, symbol: str) -> JsonMessage:
@@ -64,10 +62,10 @@ async def best_prices(request: DialectRequest, symbol: str) -> JsonMessage:
     bid, ask = (side[0] if side else _NO_LEVEL for side in (book.bids, book.asks))
     return {
         "symbol": symbol,
-        "bidPrice": bid.price,
-        "bidQty": bid.qty,
-        "askPrice": ask.price,
-        "askQty": ask.qty,
+        "bidPrice": write_amount(bid.price),
+        "bidQty": write_amount(bid.qty),
+        "askPrice": write_amount(ask.price),
+        "askQty": write_amount(ask.qty),
     }
 
 
@@ -80,8 +78,8 @@ async def day_statistics(request: DialectRequest, symbol: str) -> JsonMessage:
     before = await history.latest_trade(request, symbol, until_ns=opened_ns - 1)
     latest = await history.latest_trade(request, symbol)
     neighbors = {
-        "prevClosePrice": "0" if before is None else plain(before.price),
-        "lastQty": "0" if latest is None else plain(latest.qty),
+        "prevClosePrice": write_amount("0" if before is None else before.price),
+        "lastQty": write_amount("0" if latest is None else latest.qty),
     }
     return figures | neighbors | await best_prices(request, symbol)
 
@@ -128,7 +126,7 @@ async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> histo
 
 
 def _average(candle: history.Candle) -> str:
-    return plain(round(candle.value / candle.qty, _AVERAGE_DIGITS) if candle.qty else candle.close)
+    return write_amount(candle.value / candle.qty if candle.qty else candle.close)
 
 
 async def _statistics(
@@ -140,15 +138,15 @@ async def _statistics(
     percent = round(100 * change / (candle.open or 1), _PERCENT_DIGITS)
     figures = {
         "symbol": symbol,
-        "priceChange": plain(change),
-        "priceChangePercent": plain(percent + 0),  # The addition removes the sign of a zero.
+        "priceChange": write_amount(change),
+        "priceChangePercent": f"{percent + 0:.3f}",  # The addition removes the sign of a zero.
         "weightedAvgPrice": _average(candle),
-        "openPrice": plain(candle.open),
-        "highPrice": plain(candle.high),
-        "lowPrice": plain(candle.low),
-        "lastPrice": plain(last_price),
-        "volume": plain(candle.qty),
-        "quoteVolume": plain(candle.value),
+        "openPrice": write_amount(candle.open),
+        "highPrice": write_amount(candle.high),
+        "lowPrice": write_amount(candle.low),
+        "lastPrice": write_amount(last_price),
+        "volume": write_amount(candle.qty),
+        "quoteVolume": write_amount(candle.value),
         "openTime": since_ns // NS_PER_MS,
         "closeTime": until_ns // NS_PER_MS,
         "firstId": candle.first_id,

@@ -6,9 +6,9 @@ from typing import Final
 
 from oms.gateways.dialects import history
 from oms.gateways.dialects.binance import market, paging
+from oms.gateways.dialects.binance.amounts import write_amount
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import PublicTrade
-from oms.gateways.dialects.queries import plain
 from oms.gateways.dialects.table import DialectRequest, number
 from oms.messages.words import NS_PER_MS
 
@@ -54,9 +54,9 @@ async def list_trades(request: DialectRequest) -> object:
     return [
         {
             "id": trade.trade_id,
-            "price": plain(trade.price),
-            "qty": plain(trade.qty),
-            "quoteQty": plain(trade.value),
+            "price": write_amount(trade.price),
+            "qty": write_amount(trade.qty),
+            "quoteQty": write_amount(trade.value),
             "time": trade.time_ns // NS_PER_MS,
             "isBuyerMaker": is_buyer_maker(trade),
             "isBestMatch": True,
@@ -77,8 +77,8 @@ def aggregate(trades: Iterable[PublicTrade]) -> list[JsonMessage]:
         rows.append(
             {
                 "a": max(ids),
-                "p": plain(first.price),
-                "q": plain(sum((trade.qty for trade in others), first.qty)),
+                "p": write_amount(first.price),
+                "q": write_amount(sum((trade.qty for trade in others), first.qty)),
                 "f": min(ids),
                 "l": max(ids),
                 "T": first.time_ns // NS_PER_MS,

@@ -2,11 +2,13 @@
 session methods of its WebSocket API. The source is binance-spot-api-docs of July 2026.
 """
 
-from tests.support.documented import DECIMAL, Endpoint, Row
+from tests.support.documented import DECIMAL, Endpoint, Row, Text
+
+AMOUNT = Text("a string with eight decimals", r"-?\d+\.\d{8}")
 
 
-def decimals(names: str) -> dict[str, object]:
-    return dict.fromkeys(names.split(), DECIMAL)
+def amounts(names: str) -> dict[str, object]:
+    return dict.fromkeys(names.split(), AMOUNT)
 
 
 def integers(names: str) -> dict[str, object]:
@@ -21,23 +23,36 @@ def one_or_list(*shapes: object) -> tuple[object, ...]:
     return (*shapes, *([shape] for shape in shapes))
 
 
+def shortened(value: object) -> object:
+    """The value without the trailing zeros of its amounts, so that tests can write `"99.5"`."""
+    if isinstance(value, dict):
+        return {name: shortened(item) for name, item in value.items()}
+    if isinstance(value, list):
+        return [shortened(item) for item in value]
+    is_amount = isinstance(value, str) and AMOUNT.pattern.fullmatch(value)
+    return value.rstrip("0").removesuffix(".") if is_amount else value
+
+
 RATE_LIMIT = {
     "rateLimitType": {"REQUEST_WEIGHT", "ORDERS", "RAW_REQUESTS"},
     "interval": {"SECOND", "MINUTE", "DAY"},
     **integers("intervalNum limit"),
 }
 FILTER = (
-    {"filterType": {"PRICE_FILTER"}, **decimals("minPrice maxPrice tickSize")},
-    {"filterType": {"LOT_SIZE"}, **decimals("minQty maxQty stepSize")},
+    {"filterType": {"PRICE_FILTER"}, **amounts("minPrice maxPrice tickSize")},
+    {"filterType": {"LOT_SIZE"}, **amounts("minQty maxQty stepSize")},
     {
         "filterType": {"NOTIONAL"},
-        **decimals("minNotional maxNotional"),
+        **amounts("minNotional maxNotional"),
         **booleans("applyMinToMarket applyMaxToMarket"),
         "avgPriceMins": int,
     },
     {
         "filterType": {"PERCENT_PRICE_BY_SIDE"},
-        **decimals("bidMultiplierUp bidMultiplierDown askMultiplierUp askMultiplierDown"),
+        **dict.fromkeys(
+            ["bidMultiplierUp", "bidMultiplierDown", "askMultiplierUp", "askMultiplierDown"],
+            DECIMAL,
+        ),
         "avgPriceMins": int,
     },
     {
@@ -72,19 +87,21 @@ EXCHANGE_INFO = {
     "exchangeFilters": Row(),
     "symbols": [SYMBOL],
 }
-LEVELS = [Row(DECIMAL, DECIMAL)]
+LEVELS = [Row(AMOUNT, AMOUNT)]
 BOOK = {"lastUpdateId": int, "bids": LEVELS, "asks": LEVELS}
-TRADE = integers("id time") | decimals("price qty quoteQty") | booleans("isBuyerMaker isBestMatch")
-AGGREGATE = integers("a f l T") | decimals("p q") | booleans("m M")
-KLINE = Row(int, *[DECIMAL] * 5, int, DECIMAL, int, DECIMAL, DECIMAL, str)
-BEST_PRICES = {"symbol": str, **decimals("bidPrice bidQty askPrice askQty")}
+TRADE = integers("id time") | amounts("price qty quoteQty") | booleans("isBuyerMaker isBestMatch")
+AGGREGATE = integers("a f l T") | amounts("p q") | booleans("m M")
+KLINE = Row(int, *[AMOUNT] * 5, int, AMOUNT, int, AMOUNT, AMOUNT, str)
+BEST_PRICES = {"symbol": str, **amounts("bidPrice bidQty askPrice askQty")}
 MINI_STATISTICS = {
     "symbol": str,
-    **decimals("openPrice highPrice lowPrice lastPrice volume quoteVolume"),
+    **amounts("openPrice highPrice lowPrice lastPrice volume quoteVolume"),
     **integers("openTime closeTime firstId lastId count"),
 }
-WINDOW_STATISTICS = MINI_STATISTICS | decimals("priceChange priceChangePercent weightedAvgPrice")
-DAY_STATISTICS = WINDOW_STATISTICS | BEST_PRICES | decimals("prevClosePrice lastQty")
+WINDOW_STATISTICS = (
+    MINI_STATISTICS | amounts("priceChange weightedAvgPrice") | {"priceChangePercent": DECIMAL}
+)
+DAY_STATISTICS = WINDOW_STATISTICS | BEST_PRICES | amounts("prevClosePrice lastQty")
 
 _SYMBOLS = "symbol symbols symbolStatus"
 _KLINES = Endpoint([KLINE], "symbol interval startTime endTime timeZone limit")
@@ -100,12 +117,12 @@ ENDPOINTS = {
     "GET /api/v3/aggTrades": Endpoint([AGGREGATE], "symbol fromId startTime endTime limit"),
     "GET /api/v3/klines": _KLINES,
     "GET /api/v3/uiKlines": _KLINES,
-    "GET /api/v3/avgPrice": Endpoint({"mins": int, "price": DECIMAL, "closeTime": int}, "symbol"),
+    "GET /api/v3/avgPrice": Endpoint({"mins": int, "price": AMOUNT, "closeTime": int}, "symbol"),
     "GET /api/v3/ticker/24hr": Endpoint(one_or_list(DAY_STATISTICS), f"{_SYMBOLS} type"),
     "GET /api/v3/ticker/tradingDay": Endpoint(
         one_or_list(WINDOW_STATISTICS), f"{_SYMBOLS} type timeZone"
     ),
-    "GET /api/v3/ticker/price": Endpoint(one_or_list({"symbol": str, "price": DECIMAL}), _SYMBOLS),
+    "GET /api/v3/ticker/price": Endpoint(one_or_list({"symbol": str, "price": AMOUNT}), _SYMBOLS),
     "GET /api/v3/ticker/bookTicker": Endpoint(one_or_list(BEST_PRICES), _SYMBOLS),
     "GET /api/v3/ticker": Endpoint(one_or_list(WINDOW_STATISTICS), f"{_SYMBOLS} type windowSize"),
     # These belong to other products, which the venue does not have. Their lists are empty.
@@ -128,24 +145,26 @@ def event(name: str, fields: dict[str, object]) -> dict[str, object]:
     return {"e": {name}, "E": int, "s": str} | fields
 
 
-_MINI_FIELDS = decimals("c o h l v q")
-_WINDOW_FIELDS = _MINI_FIELDS | decimals("p P w") | integers("O C F L n")
-_CANDLE = {"s": str, "i": str, "x": bool} | integers("t T f L n") | decimals("o c h l v q V Q B")
+_MINI_FIELDS = amounts("c o h l v q")
+_WINDOW_FIELDS = _MINI_FIELDS | amounts("p w") | {"P": DECIMAL} | integers("O C F L n")
+_CANDLE = (
+    {"s": str, "i": str, "x": bool, "B": str} | integers("t T f L n") | amounts("o c h l v q V Q")
+)
 _DEPTH_UPDATE = event("depthUpdate", {"U": int, "u": int, "b": LEVELS, "a": LEVELS})
 _WINDOWS = ("1h", "4h", "1d")
 STREAMS = {
-    "oak@trade": event("trade", integers("t T") | decimals("p q") | booleans("m M")),
+    "oak@trade": event("trade", integers("t T") | amounts("p q") | booleans("m M")),
     "oak@aggTrade": event("aggTrade", AGGREGATE),
-    "oak@bookTicker": {"u": int, "s": str, **decimals("b B a A")},
+    "oak@bookTicker": {"u": int, "s": str, **amounts("b B a A")},
     "oak@kline_1s": event("kline", {"k": _CANDLE}),
     "oak@kline_1m": event("kline", {"k": _CANDLE}),
     "oak@kline_1M@+08:00": event("kline", {"k": _CANDLE}),
     "oak@miniTicker": event("24hrMiniTicker", _MINI_FIELDS),
     "!miniTicker@arr": [event("24hrMiniTicker", _MINI_FIELDS)],
-    "oak@ticker": event("24hrTicker", _WINDOW_FIELDS | decimals("x Q b B a A")),
+    "oak@ticker": event("24hrTicker", _WINDOW_FIELDS | amounts("x Q b B a A")),
     **{f"oak@ticker_{one}": event(f"{one}Ticker", _WINDOW_FIELDS) for one in _WINDOWS},
     **{f"!ticker_{one}@arr": [event(f"{one}Ticker", _WINDOW_FIELDS)] for one in _WINDOWS},
-    "oak@avgPrice": event("avgPrice", {"i": str, "w": DECIMAL, "T": int}),
+    "oak@avgPrice": event("avgPrice", {"i": str, "w": AMOUNT, "T": int}),
     **{f"oak@depth{levels}{speed}": BOOK for levels in (5, 10, 20) for speed in ("", "@100ms")},
     "oak@depth": _DEPTH_UPDATE,
     "oak@depth@100ms": _DEPTH_UPDATE,

@@ -5,6 +5,7 @@ from decimal import Decimal
 
 from oms.messages.admin_commands import DepositCash
 from oms.messages.enums import Phase
+from tests.unit.gateways.binance_market_table import shortened
 from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order, play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, with_others
 from tests.unit.gateways.test_http_instruments import Administrator
@@ -45,10 +46,12 @@ def test_an_order_is_entered_found_and_canceled_and_what_is_held_is_sold() -> No
 
 def test_a_busted_auction_leaves_the_market_data_of_both_dialects() -> None:
     async def check(served: ServedApi, *, has_bars: bool) -> None:
-        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        day = shortened((await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body)
         assert (day["volume"], day["lowPrice"], day["lastPrice"]) == ("2", "101", "101")
         if has_bars:
-            rows = (await served.call("GET", "/binance/api/v3/klines?symbol=OAK&interval=1d")).body
+            rows = shortened(
+                (await served.call("GET", "/binance/api/v3/klines?symbol=OAK&interval=1d")).body
+            )
             assert [row[1:6] for row in rows] == [["101", "101", "101", "101", "2"]]
             bars = (await ask(served, "GET", "/stocks/OAK/bars?timeframe=1Day")).body["bars"]
             assert [(one["l"], one["c"], one["v"]) for one in bars] == [(101, 101, 2)]
@@ -65,7 +68,7 @@ def test_a_busted_auction_leaves_the_market_data_of_both_dialects() -> None:
         served.token = ""
         Administrator(served).set_phase(Phase.CONTINUOUS)
         await ask(served, "GET", "/orders")
-        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        day = shortened((await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body)
         assert day["volume"] == "7"
         Administrator(served).bust(2)
         await check(served, has_bars=True)

@@ -16,6 +16,7 @@ from oms.gateways.api.problems import CODES
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import Dialect
+from tests.unit.gateways.binance_market_table import shortened
 from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order, play, secret_of
 
 # What ccxt 4.5.98 has sent, with a clock that stood still, and what it was answered: method, path
@@ -141,11 +142,11 @@ def test_candles_have_no_holes_and_begin_with_the_first_trade() -> None:
             ("&startTime=0&limit=1", ["2"]),
             ("&limit=2", ["0", "3"]),
         ):
-            rows = (await served.call("GET", path + query)).body
+            rows = shortened((await served.call("GET", path + query)).body)
             assert [row[5] for row in rows] == quantities
             assert {tuple(row[1:5]) for row in rows} == {("101",) * 4}
             assert all(later[0] - row[6] == 1 for row, later in pairwise(rows))
-        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        day = shortened((await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body)
         assert (day["volume"], day["quoteVolume"], day["lastPrice"]) == ("5", "505", "101")
 
     play(scenario)

@@ -36,7 +36,7 @@ async def receive(socket: ws.ClientConnection, is_wanted: Callable = lambda _: T
     async with asyncio.timeout(60):
         while not is_wanted(message := json.loads(await socket.recv())):
             pass
-    return message
+    return documented.shortened(message)
 
 
 async def send(socket: ws.ClientConnection, method: str, *params: object) -> dict:
@@ -72,7 +72,7 @@ def test_every_stream_sends_the_documented_fields() -> None:
             market.enter("OAK", (Side.BUY, 5, "99"), (Side.SELL, 5, "101"), (Side.BUY, 1, "101"))
             waiting = set(documented.STREAMS)
             while waiting:
-                message = await receive(socket)
+                message = json.loads(await asyncio.wait_for(socket.recv(), 60))
                 check(message, {"stream": str, "data": documented.STREAMS[message["stream"]]})
                 waiting.discard(message["stream"])
             for name in documented.UNSUPPORTED_STREAMS:
@@ -107,7 +107,7 @@ def test_an_update_continues_a_snapshot_from_any_moment_that_it_covers() -> None
             snapshot = await get(served, "depth", symbol="OAK")
             books.append(LocalBook(snapshot))
             if step % 8 == 7:
-                update = await updates.next_update()
+                update = documented.shortened(json.loads(json.dumps(await updates.next_update())))
                 assert last_id in {None, update["U"] - 1}
                 last_id = update["u"]
                 for book in books:

@@ -28,9 +28,9 @@ async def get(served: ServedApi, path: str, **parameters: object) -> dict | list
     """A successful response, which is checked against the documented fields."""
     answer = await served.call("GET", f"/binance/api/v3/{path}?{urlencode(parameters)}")
     assert answer.status == 200, answer
-    if parameters.get("type") != "MINI":
-        check(answer.body, documented.ENDPOINTS[f"GET /api/v3/{path}"].response)
-    return answer.body
+    shape = documented.ENDPOINTS[f"GET /api/v3/{path}"].response
+    check(answer.body, [documented.MINI_STATISTICS] if parameters.get("type") == "MINI" else shape)
+    return documented.shortened(answer.body)
 
 
 async def error_code(served: ServedApi, path: str, **parameters: object) -> int:
@@ -292,7 +292,7 @@ def test_tickers_cover_their_periods() -> None:
         assert day == {
             "symbol": "OAK",
             "priceChange": "2",
-            "priceChangePercent": "2",
+            "priceChangePercent": "2.000",
             "weightedAvgPrice": "101.75",
             "prevClosePrice": "90",
             "lastPrice": "102",
@@ -321,7 +321,6 @@ def test_tickers_cover_their_periods() -> None:
         assert average == {"mins": 5, "price": "102.33333333", "closeTime": last_ms}
         for path in ("/24hr", "/tradingDay", ""):
             mini = await get(served, f"ticker{path}", symbols=BOTH, type="MINI")
-            check(mini, [documented.MINI_STATISTICS])
             assert (mini[1]["count"], mini[1]["firstId"]) == (0, -1)
 
     play(scenario)

@@ -10,6 +10,7 @@ from oms.gateways.api import stream as api_stream
 from oms.gateways.dialects.binance.klines import INTERVALS
 from oms.gateways.dialects.binance.market import WORDS
 from oms.messages.words import ORDER_EVENTS
+from tests.unit.gateways.binance_market_table import shortened
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, ask, with_others
 
@@ -21,7 +22,7 @@ def connect(served: ServedApi, path: str) -> ws.connect:
 async def until(stream: ws.ClientConnection, **wanted: object) -> dict:
     """The first message with these fields."""
     while True:
-        said = json.loads(await stream.recv())
+        said = shortened(json.loads(await stream.recv()))
         if wanted.items() <= said.items():
             return said
 
@@ -38,7 +39,7 @@ def test_a_watched_book_is_the_snapshot_and_all_increments_behind_it() -> None:
             names = ["oak@depth@100ms", "oak@trade"]
             await stream.send(json.dumps({"method": "SUBSCRIBE", "params": names, "id": 1}))
             assert await until(stream, id=1) == {"id": 1, "result": None}
-            book = (await served.call("GET", "/binance/api/v3/depth?symbol=OAK")).body
+            book = shortened((await served.call("GET", "/binance/api/v3/depth?symbol=OAK")).body)
             known = book["lastUpdateId"]
             asks = dict(map(tuple, book["asks"]))
             for quantity in (1, 2):
@@ -48,7 +49,7 @@ def test_a_watched_book_is_the_snapshot_and_all_increments_behind_it() -> None:
                 assert said["U"] == known + 1
                 known = said["u"]
                 asks |= dict(map(tuple, said["a"]))
-            book = (await served.call("GET", "/binance/api/v3/depth?symbol=OAK")).body
+            book = shortened((await served.call("GET", "/binance/api/v3/depth?symbol=OAK")).body)
             assert book["lastUpdateId"] == known
             assert dict(map(tuple, book["asks"])) == asks == {"101": "497"}
 
@@ -141,7 +142,7 @@ def test_combined_streams_name_themselves(place: str) -> None:
             await stream.send(json.dumps(request))
             await until(stream, id=1)
             await buy(served, 1)
-            said = json.loads(await stream.recv())
+            said = shortened(json.loads(await stream.recv()))
             assert (said["stream"], said["data"]["q"]) == ("oak@trade", "1")
 
     play(scenario)

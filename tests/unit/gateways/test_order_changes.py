@@ -73,7 +73,7 @@ def test_the_last_price_follows_busts_and_the_operator():
             administer(served.venue, ac.BustTrade, match_id)
             assert await last_price() == expected
         quoted = await served.call("GET", "/binance/api/v3/ticker/price?symbol=OAK")
-        assert quoted.body["price"] == "100"
+        assert quoted.body["price"] == "100.00000000"
         held = await test_alpaca.ask(served, "GET", "/positions/OAK")
         assert held.body["current_price"] == "100"
         await enter(served, "rests")
