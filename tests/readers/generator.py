@@ -4,12 +4,19 @@ Each seed has its own weights, so that some features meet often in it and others
 """
 
 import random
+import re
 
 from oms.messages.enums import Phase
 from tests.readers import link_lines, order_lines, venue_lines
 from tests.scenarios import world
 
 KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
+# These requests to the API gateway can also be sent by one of the APIs for bots.
+BOT_ROUTES = {
+    r"carol (buy|sell) \d+ \w+ @ [\d.]+( gtc| ioc| fok)? named \w+": ("alpaca",),
+    r"carol replace c\d+ \d+ @ [\d.]+ named \w+": ("alpaca",),
+    r"carol cancel c\d+ named \w+": ("alpaca", "binance"),
+}
 
 
 class Generator(random.Random):
@@ -22,6 +29,7 @@ class Generator(random.Random):
         self._number = self._step = 0
         self._later = []
         self._acts = random.Random(f"acts {seed}")
+        self._bots = random.Random(f"bots {seed}")
         self._second_share = self.choice((0, 0, 0.3))
         self._weights = [weight * self.choice((0, 1, 1, 3)) for weight in KINDS.values()]
 
@@ -30,7 +38,7 @@ class Generator(random.Random):
         acts = self._acts
         for line in self._plain_lines(count):
             if not line.startswith("admin ") or line.startswith("admin makes room"):
-                yield line  # Only the owner can raise a capacity.
+                yield self._rerouted(line)  # Only the owner can raise a capacity.
                 continue
             if acts.random() < 0.15:
                 yield f"denied {line}"
@@ -38,6 +46,13 @@ class Generator(random.Random):
             if acts.random() < 0.1 and self.truth.lives:
                 order_id = acts.choice([*self.truth.lives][-5:])
                 yield f"{acts.choice(('act', 'act', 'denied'))} admin cancels order {order_id}"
+
+    def _rerouted(self, line):
+        request, _, route = line.partition(" by=")
+        for pattern, routes in BOT_ROUTES.items():
+            if route and re.fullmatch(pattern, request) and self._bots.random() < 0.6:
+                return f"{request} by={self._bots.choice(routes)}"
+        return line
 
     def _plain_lines(self, count):
         while self._step < count:

@@ -43,12 +43,12 @@ class Gateway:
     def __init__(self, stage, tables, run):
         self.run = run
         self.log = io.StringIO()
-        link = MemoryLink(stage)
+        self.logger = Log(GATEWAY_NAME, self.log)
+        self.link = link = MemoryLink(stage)
 
         async def start():
-            log = Log(GATEWAY_NAME, self.log)
             directory = DirectoryIndex(stage.engine.directory())
-            return Venue(link, directory, link, log, GATEWAY_NAME, tables)
+            return Venue(link, directory, link, self.logger, GATEWAY_NAME, tables)
 
         self.venue = link.gateway = run(start())
 

@@ -1,6 +1,5 @@
 """Plays one sequence of lines, and compares every reader with the engine after each line."""
 
-import asyncio
 import tempfile
 import traceback
 from contextlib import ExitStack, closing
@@ -8,6 +7,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.readers import report_reader, why_reader
+from tests.readers.alpaca_reader import AlpacaReader
+from tests.readers.binance_reader import BinanceReader
+from tests.readers.bot_gateway import SkippingLoop, without_delays
 from tests.readers.client_reader import ClientReader
 from tests.readers.coverage import produced_by
 from tests.readers.fix_reader import FixReader
@@ -37,7 +39,9 @@ class Readers:
     def __init__(self, stack):
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self._tables = folder / "history.sqlite"
-        self._run = stack.enter_context(closing(asyncio.new_event_loop())).run_until_complete
+        self._loop = stack.enter_context(closing(SkippingLoop()))
+        self._run = self._loop.run_until_complete
+        stack.enter_context(without_delays())
         self.stage = stage = Stage(folder)
         self.truth = truth = Truth(stage)
         for line in OPENING:
@@ -45,13 +49,16 @@ class Readers:
         self.client = stack.enter_context(closing(ClientReader(stage, truth)))
         gateway = Gateway(stage, self._tables, self._run)
         self._routes = {"rest": RestReader(gateway, truth), "grpc": GrpcReader(gateway, truth)}
+        self._bots = [BinanceReader(gateway, truth), AlpacaReader(gateway, truth)]
         self._readers = [
             self.client,
             *self._routes.values(),
             FixReader(stage, truth, is_42=False),
             FixReader(stage, truth, is_42=True),
             ItchReader(stage, truth),
+            *self._bots,
         ]
+        self._routes |= {bot.name.lower(): bot for bot in self._bots}
         self._compare()
 
     def play(self, line):
@@ -68,6 +75,7 @@ class Readers:
     def _compare(self):
         self.client.catch_up()
         self.truth.look()
+        self._loop.settle()
         for reader in self._readers:
             reader.check()
 
@@ -75,10 +83,17 @@ class Readers:
         """Compare the readers that begin with the finished log."""
         report_reader.check(self.stage, self.truth, self._tables)
         why_reader.check(self.stage, self.truth)
-        restarted = RestReader(Gateway(self.stage, self._tables, self._run), self.truth)
+        gateway = Gateway(self.stage, self._tables, self._run)
+        restarted = RestReader(gateway, self.truth)
         restarted.name = "REST after a restart"
         restarted.check()
         self.client.check_restarted()
+        for bot in self._bots:
+            bot.check_fills()
+            name = f"{bot.name} after a restart"
+            restarted = type(bot)(gateway, self.truth, name, has_streams=False)
+            restarted.check()
+            restarted.check_fills()
 
 
 def play_seed(seed):

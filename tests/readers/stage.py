@@ -16,11 +16,15 @@ from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 
 GATEWAY_NAME = "api"
-CAROL, ADMINISTRATOR, ACTING = 5, 7, 8  # HTTP sessions. The last one sends the acts.
+CAROL, ADMINISTRATOR, ACTING = 5, 9, 10  # HTTP sessions. The last one sends the acts.
 NEVER = 1 << 62
 SETUP = world.Setup(
     venue=world.VenueSetup(
-        rule_version=RULES_KNOWN - 1, orders_max=256, trades_max=256, client_order_ids_max=1024
+        rule_version=RULES_KNOWN - 1,
+        orders_max=256,
+        trades_max=256,
+        client_order_ids_max=1024,
+        sessions_max=16,
     ),
     accounts={name: world.AccountSetup(MSFT=10_000, short=10_000) for name in world.FIRMS},
 )
@@ -29,6 +33,9 @@ OPENING = (
     f"admin rules {RULES_KNOWN}",
     "admin opens session 5 for carol protocol=HTTP account=carol",
     f"admin opens session 6 for admin protocol=HTTP options=4 name={GATEWAY_NAME}",
+    "admin opens session 7 for alice protocol=HTTP account=alice",
+    "admin opens session 8 for bob protocol=HTTP account=bob",
+    *(f"admin gives {name} credential 2 API_KEY salt=1 verifier={name}" for name in world.FIRMS),
     "admin grants carol for alice READ CANCEL",
     "admin grants carol for bob READ CANCEL",
     "admin grants carol for carol READ ENTER CANCEL",

@@ -7,6 +7,9 @@ from oms.client.book import OrderTable
 from oms.gateways.api import describe
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.reader import EventReader
+from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
+from oms.gateways.dialects.binance.user_events import UserEvents
+from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.fix import executions
 from oms.gateways.grpc import messages
 from oms.gateways.itch.days import Days
@@ -78,6 +81,38 @@ def overlook_fills(_end, why, _engine, events, offset):
         why.lines[-1] = "", ""
 
 
+def after_awaiting(original, spoil):
+    """Wrap a coroutine function, so that `spoil` receives its result."""
+
+    async def spoiled(*arguments):
+        result = await original(*arguments)
+        spoil(result)
+        return result
+
+    return spoiled
+
+
+def with_rows(field, value):
+    """Give a field the same value in every row of a response that has the field."""
+
+    def spoil(response):
+        for row in response.body if isinstance(response.body, list) else ():
+            if field in row:
+                row[field] = value
+
+    return DialectEndpoint, "answer", after_awaiting(DialectEndpoint.answer, spoil)
+
+
+def drop_trades(events):
+    events[:] = [one for one in events if one.get("x") != "TRADE"]
+
+
+def forget_positions(updates):
+    for update in updates:
+        if "position_qty" in update:
+            update["position_qty"] = "0"
+
+
 FAULTS = {
     "Python client: cum_qty": (
         OrderTable, "_trade_broken", after(OrderTable._trade_broken, keep_busted_shares),
@@ -87,6 +122,14 @@ FAULTS = {
     "REST: a position": (OrderStates, "apply", after(OrderStates.apply, lose_quantity)),
     "gRPC: leaves_qty": (
         messages, "to_message", after(messages.to_message, drop_open_quantity),
+    ),
+    "Binance: cum_qty": with_rows("executedQty", "0"),
+    "Binance: a fill that the stream lacks": (
+        UserEvents, "translate", after_awaiting(UserEvents.translate, drop_trades),
+    ),
+    "Alpaca: price": with_rows("limit_price", "1"),
+    "Alpaca: position_qty": (
+        TradeUpdates, "translate", after_awaiting(TradeUpdates.translate, forget_positions),
     ),
     "FIX 4.4: an impossible average price": (executions, "_average", lambda *_: b"50"),
     "ITCH: the quantity": (feed, "Days", type("Spoiled", (Days,), {"take": skip_trades})),
