@@ -23,7 +23,7 @@ Side = list[tuple[str, str]]  # Prices and quantities, with the best price first
 
 async def order_book(request: DialectRequest) -> object:
     venue = request.call.venue
-    (symbol,) = market.symbols_asked_for(request)
+    (symbol,) = await market.symbols_asked_for(request)
     levels = market.row_limit(request, LEVELS, LEVELS_MAX)
     if venue.leader.leader_id is None:
         await venue.book(symbol, 1, 0)  # This fails if the gateway is cut off from every node.

@@ -15,7 +15,7 @@ from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.queries import now_ms, plain
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.records import RULES_OF_LINKS
-from oms.messages.views import InstrumentView, TickTableView
+from oms.messages.views import Directory, TickTableView
 
 MONEY_DIGITS: Final = 4
 # Clients keep money in fixed-point numbers, and NautilusTrader's end just above this value.
@@ -38,17 +38,23 @@ async def exchange_info(request: DialectRequest) -> object:
     parameters = request.parameters
     market.refuse_combination(request, "permissions", "symbol", "symbols")
     market.refuse_combination(request, "symbolStatus", "symbol", "symbols")
-    symbols = market.symbols_asked_for(request) if _asks_for_spot(request) else []
+    symbols = await market.symbols_asked_for(request) if _asks_for_spot(request) else []
     shows_sets = "showPermissionSets" not in parameters or request.word(
         "showPermissionSets", _BOOLEANS
     )
     permission_sets = {"permissionSets": [[_PERMISSION]] if shows_sets else []}
+    venue = request.call.venue
+    directory = await market.current_directory(venue)
+    statuses = market.statuses(venue.names, directory)
     return {
         "timezone": "UTC",
         "serverTime": now_ms(request),
         "rateLimits": [weight_limit(request.limits), _order_limit(request.limits)],
         "exchangeFilters": [],
-        "symbols": [_describe(request.call.venue, symbol) | permission_sets for symbol in symbols],
+        "symbols": [
+            _describe(venue, directory, symbol, statuses[symbol]) | permission_sets
+            for symbol in symbols
+        ],
     }
 
 
@@ -77,13 +83,13 @@ def _order_limit(limits: Limits) -> dict[str, object]:
     }
 
 
-def _describe(venue: Venue, symbol: str) -> dict[str, object]:
+def _describe(venue: Venue, directory: Directory, symbol: str, status: str) -> dict[str, object]:
     view = venue.instrument(symbol)
     base, quote = market.assets(venue.names, symbol)
     has_lists = venue.names.directory.rule_version >= RULES_OF_LINKS
     return {
         "symbol": symbol,
-        "status": market.status_of(venue, symbol),
+        "status": status,
         "baseAsset": base,
         "baseAssetPrecision": view.quantity_scale,
         "quoteAsset": quote,
@@ -103,14 +109,15 @@ def _describe(venue: Venue, symbol: str) -> dict[str, object]:
         "pegInstructionsAllowed": False,
         "isSpotTradingAllowed": True,
         "isMarginTradingAllowed": False,
-        "filters": _filters(venue, symbol, view),
+        "filters": _filters(venue, directory, symbol),
         "permissions": [_PERMISSION],
         "defaultSelfTradePreventionMode": self_trade.DEFAULT_MODE,
         "allowedSelfTradePreventionModes": self_trade.ALLOWED_MODES,
     }
 
 
-def _filters(venue: Venue, symbol: str, view: InstrumentView) -> list[dict[str, object]]:
+def _filters(venue: Venue, directory: Directory, symbol: str) -> list[dict[str, object]]:
+    view = venue.instrument(symbol)
     table = venue.names.ticks.get(view.tick_table)
     if table is None:
         tick, highest = view.tick_size, PRICE_MAX
@@ -133,7 +140,7 @@ def _filters(venue: Venue, symbol: str, view: InstrumentView) -> list[dict[str, 
             ),
             "stepSize": lot_text,
         },
-        _notional_filter(venue, Decimal(tick_text) * Decimal(lot_text)),
+        _notional_filter(directory, Decimal(tick_text) * Decimal(lot_text)),
         _TRAILING_DELTA,
     ]
     if view.price_collar_bps:
@@ -152,10 +159,10 @@ def common_tick(table: TickTableView, price: int) -> tuple[int, int]:
     return tick, next((start - 1 for start, step in rows if tick % step), PRICE_MAX)
 
 
-def _notional_filter(venue: Venue, smallest: Decimal) -> dict[str, object]:
+def _notional_filter(directory: Directory, smallest: Decimal) -> dict[str, object]:
     """The venue has no minimum value, and the maximum is the default limit of its accounts."""
     largest = Decimal(NOTIONAL_MAX)
-    if default_limits := venue.names.directory.default_limits:
+    if default_limits := directory.default_limits:
         _, max_order_value, *_ = default_limits
         largest = min(largest, Decimal(max_order_value).scaleb(-MONEY_DIGITS))
     return {

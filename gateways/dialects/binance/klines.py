@@ -88,7 +88,7 @@ def read_interval(name: str, zone: tzinfo) -> KlineInterval:
 
 
 async def list_klines(request: DialectRequest) -> object:
-    (symbol,) = market.symbols_asked_for(request)
+    (symbol,) = await market.symbols_asked_for(request)
     parameters = request.parameters
     zone = market.read_time_zone(parameters.get("timeZone", "0"))
     interval = read_interval(parameters["interval"], zone)

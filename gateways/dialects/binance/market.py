@@ -13,6 +13,8 @@ from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.queries import CURRENCY
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal, number, read_words
 from oms.messages.enums import Phase
+from oms.messages.link import GetDirectory
+from oms.messages.views import Directory
 
 WORDS: Final = read_words("binance")
 ROWS: Final = 500
@@ -42,12 +44,23 @@ def assets(names: Names, symbol: str) -> tuple[str, str]:
     return symbol.removesuffix(quote) or symbol, quote
 
 
-def status_of(venue: Venue, symbol: str) -> str:
-    """Binance's trading status of a symbol. An auction or a closed market is a break."""
-    view = venue.instrument(symbol)
-    if view.is_killed or venue.names.directory.is_killed:
-        return "HALT"
-    return _STATUSES.get(venue.reader.phases.get(view.instrument_id, view.phase), "BREAK")
+async def current_directory(venue: Venue) -> Directory:
+    """Ask a node, because the gateway's directory does not follow kill switches.
+
+    Raises: Refusal.
+    """
+    directory, _ = await venue.questions.ask(GetDirectory(), Directory, venue.seq)
+    return directory
+
+
+def statuses(names: Names, directory: Directory) -> dict[str, str]:
+    """Binance's trading status of each symbol. An auction or a closed market is a break."""
+    return {
+        names.label(view.instrument_id).symbol: (
+            "HALT" if view.is_killed or directory.is_killed else _STATUSES.get(view.phase, "BREAK")
+        )
+        for view in directory.instruments
+    }
 
 
 def rows_asked_for(
@@ -95,7 +108,7 @@ def name_list(request: DialectRequest, name: str) -> list[str]:
         raise Refusal("MALFORMED", detail) from None
 
 
-def symbols_asked_for(request: DialectRequest) -> list[str]:
+async def symbols_asked_for(request: DialectRequest) -> list[str]:
     """The request's `symbol` or `symbols`, or else all, filtered by `symbolStatus`.
 
     Raises: Refusal, also if a single symbol does not have that status.
@@ -115,9 +128,10 @@ def symbols_asked_for(request: DialectRequest) -> list[str]:
     if status not in _STATUS_FILTERS:
         detail = f"symbolStatus must be one of {', '.join(_STATUS_FILTERS)}"
         raise ServiceRefusal("MALFORMED", detail, number=-1122, text="Invalid symbolStatus.")
-    matching = [symbol for symbol in symbols if status_of(venue, symbol) == status]
+    found = statuses(venue.names, await current_directory(venue))
+    matching = [symbol for symbol in symbols if found[symbol] == status]
     if "symbol" in parameters and not matching:
-        detail = f"the status of {symbols[0]} is {status_of(venue, symbols[0])}"
+        detail = f"the status of {symbols[0]} is {found[symbols[0]]}"
         text = "The symbol's status does not match the requested symbolStatus."
         raise ServiceRefusal("WRONG_STATE", detail, number=-1220, text=text)
     return matching

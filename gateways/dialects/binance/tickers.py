@@ -37,7 +37,7 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
     async def answer(request: DialectRequest) -> object:
         if needs_symbols and not request.parameters.keys() & {"symbol", "symbols"}:
             raise wrong_field("symbol", "or symbols is required", code="MISSING")
-        symbols = market.symbols_asked_for(request)
+        symbols = await market.symbols_asked_for(request)
         if needs_symbols and len(symbols) > SYMBOLS_MAX:
             raise Refusal("MALFORMED", f"symbols must have at most {SYMBOLS_MAX} names")
         if "symbol" in request.parameters:

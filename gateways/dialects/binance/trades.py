@@ -41,7 +41,7 @@ async def _start_ns(request: DialectRequest, symbol: str) -> int:
 
 async def list_trades(request: DialectRequest) -> object:
     """The trades from `fromId` on, or else the latest ones."""
-    (symbol,) = market.symbols_asked_for(request)
+    (symbol,) = await market.symbols_asked_for(request)
     is_latest = "fromId" not in request.parameters
     found = await history.trades(
         request,
@@ -91,7 +91,7 @@ def aggregate(trades: Iterable[PublicTrade]) -> list[JsonMessage]:
 
 async def list_aggregates(request: DialectRequest) -> object:
     """The aggregates from `fromId` or `startTime` on, or else the latest ones."""
-    (symbol,) = market.symbols_asked_for(request)
+    (symbol,) = await market.symbols_asked_for(request)
     parameters, most = request.parameters, market.row_limit(request)
     since_ns, until_ns = await _start_ns(request, symbol), period_ns(request)[1]
     is_latest = "fromId" not in parameters and "startTime" not in parameters

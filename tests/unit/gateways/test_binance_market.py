@@ -13,7 +13,7 @@ from oms.gateways.dialects.binance.exchange_info import common_tick
 from oms.gateways.dialects.binance.klines import INTERVALS
 from oms.gateways.dialects.binance.public import MARKET
 from oms.messages import admin_commands as ac
-from oms.messages.enums import Phase, Side
+from oms.messages.enums import KillScope, Phase, Side
 from oms.messages.views import TickTableView
 from tests.support.documented import check, check_parameters
 from tests.unit.gateways import binance_market_table as documented
@@ -96,6 +96,10 @@ def test_symbols_are_selected_by_name_status_and_permission() -> None:
             assert [one["symbol"] for one in found] == ["ELM"]
             code = await error_code(served, f"ticker{path}", symbol="OAK", symbolStatus="HALT")
             assert code == -1220
+        for scope, scope_id in ((KillScope.INSTRUMENT, 1), (KillScope.VENUE, 0)):
+            for is_killed, trading in ((1, []), (0, ["OAK"])):
+                market.administer(ac.SetKill, scope, scope_id, is_killed)
+                assert await listed(symbolStatus="TRADING") == trading
 
     play(scenario)
 
