@@ -87,6 +87,8 @@ def _describe(venue: Venue, directory: Directory, symbol: str, status: str) -> d
     view = venue.instrument(symbol)
     base, quote = market.assets(venue.names, symbol)
     has_lists = venue.names.directory.rule_version >= RULES_OF_LINKS
+    # If-touched orders require the same rule version as order lists.
+    types = [one for one in market.WORDS.types if has_lists or not one.startswith("TAKE_PROFIT")]
     return {
         "symbol": symbol,
         "status": status,
@@ -97,7 +99,7 @@ def _describe(venue: Venue, directory: Directory, symbol: str, status: str) -> d
         "quoteAssetPrecision": view.price_scale,
         "baseCommissionPrecision": view.quantity_scale,
         "quoteCommissionPrecision": MONEY_DIGITS,
-        "orderTypes": list(market.WORDS.types),
+        "orderTypes": types,
         "icebergAllowed": True,
         "ocoAllowed": has_lists,
         "otoAllowed": has_lists,

@@ -359,6 +359,7 @@ def test_a_venue_with_older_rules_offers_no_lists():
             said = await served.call("GET", "/binance/api/v3/exchangeInfo?symbol=OAK")
             (one,) = said.body["symbols"]
             assert (one["ocoAllowed"], one["otoAllowed"]) == (is_offered, is_offered)
+            assert ("TAKE_PROFIT" in one["orderTypes"]) == is_offered
         code, detail = await refusal(served, "POST", "orderList/oco", **OCO)
         assert (code, "rule version 9" in detail) == (-1104, True)
 
