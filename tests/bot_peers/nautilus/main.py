@@ -83,6 +83,12 @@ class OrderLife(Strategy):
         )
         self.submit_order(third)
         yield from self.until("filled third")
+        # A new node loads the history only of symbols that have an open order.
+        last = self.order_factory.limit(
+            PAIR, OrderSide.BUY, quantity(1), price, client_order_id=ClientOrderId("working")
+        )
+        self.submit_order(last)
+        yield from self.until("accepted working")
         account = self.portfolio.account(PAIR.venue)
         bought = first.filled_qty.as_decimal() + third.filled_qty.as_decimal()
         while account.balance_total(self.instrument.base_currency).as_decimal() != bought:
