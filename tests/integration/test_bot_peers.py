@@ -43,7 +43,6 @@ def check_order_life(venue, venue_bot):
         expected = (PEERS / name / "expected.txt").read_text("utf-8").splitlines()
         assert bot.lines == expected, "\n".join(unified_diff(expected, bot.lines, lineterm=""))
         assert exit_code == 0
-        return bot.lines
 
     return check
 
@@ -65,10 +64,6 @@ def test_ccxt_for_javascript(check_order_life, directory):
 
 
 @pytest.mark.slow
-def test_nautilus_trader(check_order_life, venue_bot, directory):
+def test_nautilus_trader(check_order_life, directory):
     command = bot_peers.python_with("nautilus", directory), PEERS / "nautilus/main.py"
-    lines = check_order_life("nautilus", *command, user="NAUT", symbol="BNBUSDT")
-    restarted = venue_bot(*command, "again", user="NAUT")
-    assert restarted.wait() == 0
-    holdings = [line for line in lines if line.startswith(("order", "position", "balance"))]
-    assert restarted.lines == holdings
+    check_order_life("nautilus", *command, user="NAUT", symbol="BNBUSDT")

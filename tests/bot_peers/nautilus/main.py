@@ -1,12 +1,11 @@
 """Takes orders through their whole life with NautilusTrader, and prints what its strategy receives.
 
-NautilusTrader cannot modify a spot order, so the program replaces none. With the argument `again`,
-it only prints the orders and the position that a new node reconstructs from the venue's history.
+NautilusTrader cannot modify a spot order, so the program replaces none.
 Start it only with `oms run-bot`, because the library has the real exchange's addresses built in.
 """
 
+import asyncio
 import os
-import sys
 from datetime import timedelta
 
 from nautilus_trader import config
@@ -29,6 +28,10 @@ def report(*values):
 
 class OrderLife(Strategy):
     """Each step begins when the events of the step before it have arrived."""
+
+    def __init__(self, kernel):
+        super().__init__()
+        self.kernel = kernel
 
     def on_start(self):
         self.instrument = pair = self.cache.instrument(PAIR)
@@ -83,18 +86,29 @@ class OrderLife(Strategy):
         )
         self.submit_order(third)
         yield from self.until("filled third")
-        # A new node loads the history only of symbols that have an open order.
-        last = self.order_factory.limit(
-            PAIR, OrderSide.BUY, quantity(1), price, client_order_id=ClientOrderId("working")
-        )
-        self.submit_order(last)
-        yield from self.until("accepted working")
         account = self.portfolio.account(PAIR.venue)
         bought = first.filled_qty.as_decimal() + third.filled_qty.as_decimal()
         while account.balance_total(self.instrument.base_currency).as_decimal() != bought:
             yield
-        report_holdings(self)
+        yield from self.report_history(first)
+        for position in self.cache.positions():
+            report("position", position.quantity, "fees", *position.commissions())
+        for currency in (self.instrument.base_currency, self.instrument.quote_currency):
+            report("balance", currency.code, account.balance_total(currency))
         self.shutdown_system()
+
+    def report_history(self, order):
+        """Request the orders and fills from the venue, as a reconciliation does."""
+        [client] = self.kernel.exec_engine.get_clients_for_orders([order])
+        request = asyncio.run_coroutine_threadsafe(client.generate_mass_status(), self.kernel.loop)
+        while not request.done():
+            yield
+        history = request.result()
+        for past in history.order_reports.values():
+            report("history", past.client_order_id.value, past.order_status.name, past.filled_qty)
+        for fills in history.fill_reports.values():
+            for fill in fills:
+                report("fill", fill.last_qty, fill.last_px, "fee", fill.commission)
 
     def on_historical_data(self, data):
         if hasattr(data, "trade_id"):
@@ -118,22 +132,6 @@ class OrderLife(Strategy):
         self.seen[f"filled {event.client_order_id}"] = fill
 
 
-class History(Strategy):
-    def on_start(self):
-        report_holdings(self)
-        self.clock.set_timer("end", timedelta(seconds=1), callback=lambda _: self.shutdown_system())
-
-
-def report_holdings(strategy):
-    for order in sorted(strategy.cache.orders(), key=lambda order: order.client_order_id.value):
-        report("order", order.client_order_id.value, order.status.name, order.filled_qty)
-    for position in strategy.cache.positions():
-        report("position", position.quantity, "fees", *position.commissions())
-    pair, account = strategy.cache.instrument(PAIR), strategy.portfolio.account(PAIR.venue)
-    for currency in (pair.base_currency, pair.quote_currency):
-        report("balance", currency.code, account.balance_total(currency))
-
-
 def main():
     common = {
         "api_key": os.environ["QUORATE_KEY_ID"],
@@ -154,7 +152,7 @@ def main():
             timeout_post_stop=0.1,
         )
     )
-    node.trader.add_strategy(History() if sys.argv[1:] == ["again"] else OrderLife())
+    node.trader.add_strategy(OrderLife(node.kernel))
     node.add_data_client_factory(binance.BINANCE, binance.BinanceLiveDataClientFactory)
     node.add_exec_client_factory(binance.BINANCE, binance.BinanceLiveExecClientFactory)
     node.build()
