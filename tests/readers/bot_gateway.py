@@ -1,7 +1,7 @@
 """The Binance and Alpaca APIs of a gateway, without sockets: requests and streams as JSON.
 
 The readers of both APIs send signed requests and read the messages that a WebSocket would carry.
-Each trader has an API key, so they also see orders that were entered by other protocols.
+They also see orders that were entered by other protocols.
 """
 
 import asyncio

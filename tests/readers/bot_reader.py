@@ -12,11 +12,12 @@ from oms.gateways.api.text import write_decimal
 from oms.messages.enums import EventKind, OrdType, Side
 from oms.messages.reasons import RestatedReason
 from oms.messages.words import MONEY_DIGITS, ORDER_EVENTS
+from tests.readers.stage import KEY_HOLDERS
 from tests.readers.truth import WITHOUT_LIMIT, agree
 from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 
-TRADERS = {world.account_id(name): name for name in world.FIRMS}
+TRADERS = {world.account_id(name): name for name in KEY_HOLDERS}
 CAROL = world.account_id("carol")
 MONEY = 10**MONEY_DIGITS
 # Alpaca has no event for these changes of an order, and Binance has one only for a split.

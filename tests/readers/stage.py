@@ -16,7 +16,8 @@ from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 
 GATEWAY_NAME = "api"
-CAROL, ADMINISTRATOR, ACTING = 5, 9, 10  # HTTP sessions. The last one sends the acts.
+CAROL, ADMINISTRATOR, ACTING = 5, 8, 9  # HTTP sessions. The last one sends the acts.
+KEY_HOLDERS = ("bob", "carol")  # The APIs for bots read their accounts: numbered and named orders.
 NEVER = 1 << 62
 SETUP = world.Setup(
     venue=world.VenueSetup(
@@ -33,9 +34,8 @@ OPENING = (
     f"admin rules {RULES_KNOWN}",
     "admin opens session 5 for carol protocol=HTTP account=carol",
     f"admin opens session 6 for admin protocol=HTTP options=4 name={GATEWAY_NAME}",
-    "admin opens session 7 for alice protocol=HTTP account=alice",
-    "admin opens session 8 for bob protocol=HTTP account=bob",
-    *(f"admin gives {name} credential 2 API_KEY salt=1 verifier={name}" for name in world.FIRMS),
+    "admin opens session 7 for bob protocol=HTTP account=bob",
+    *(f"admin gives {name} credential 2 API_KEY salt=1 verifier={name}" for name in KEY_HOLDERS),
     "admin grants carol for alice READ CANCEL",
     "admin grants carol for bob READ CANCEL",
     "admin grants carol for carol READ ENTER CANCEL",
