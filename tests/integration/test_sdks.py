@@ -16,12 +16,12 @@ import pytest
 from oms.admin.samples import GUEST
 from oms.client import Client
 from tests.support.leaders import leader_of
-from tests.support.page_examples import DOCS
+from tests.support.page_examples import ROOT
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]
 
-PAGE = (DOCS / "bots.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/bots.md").read_text(encoding="utf-8")
 KEY_CREATED = re.compile(r"applied \(event \d+\): .*API key.*")  # only in a user's first run
 COUNT, UNTIL_DEATH = 30, 5
 # A request without a response is sent again. A rejection as a duplicate shows that it had arrived.
@@ -156,7 +156,7 @@ def test_linked_orders_are_entered_as_the_manual_shows_and_survive_the_leader(
     venue, tmp_path, package
 ) -> None:
     heading, enter_oco, show_oco = LINKED[package]
-    pages = [DOCS / "protocols/binance.md", DOCS / "protocols/alpaca.md"]
+    pages = [ROOT / "docs/protocols/binance.md", ROOT / "docs/protocols/alpaca.md"]
     section = "".join(page.read_text("utf-8") for page in pages).partition(f"# {heading}\n")[2]
     example = re.search(r"```python\n(.*?)```\s+```text\n(.*?)```", section, re.DOTALL)
     assert example is not None
