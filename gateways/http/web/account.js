@@ -1,87 +1,110 @@
-// Page Account: money, the day's profit, positions, and what is used of each limit.
+// The Account page: cash, today's profit and fees, positions, and the usage of each limit.
 import {drawCurve} from "./draw.js";
-import {balance, instrument} from "./instruments.js";
-import {cents, decimal, grouped, money, profit, units} from "./numbers.js";
+import {fetchBars} from "./loading.js";
+import {cents, decimal, grouped, money, profit, total, units} from "./numbers.js";
+import {availableCash} from "./preview.js";
 import {$, fillTable, make, put, show} from "./rows.js";
-import {bars, seen} from "./venue.js";
+import {balance, fillsToday, HISTORY_MAX, instrument, position, state} from "./state.js";
+import {activePositions, detailedPositionColumns, handleButtons, marketValue} from "./tables.js";
+import {capitalized} from "./words.js";
 
-const limitNames = {
-  OPEN_ORDERS: "Open orders", EXPOSURE: "Value of open orders", LONG: "Long position", SHORT: "Short position",
-  LOSS: "Loss today", VALUE: "Traded value today", FILLS: "Fills today",
+const CURVE_REFRESH_MS = 30000;
+const FIGURES = ["equity", "cash", "hold", "realised", "unrealised", "fees"];
+const LIMIT_NAMES = {
+  OPEN_ORDERS: "Open orders",
+  EXPOSURE: "Value of open orders",
+  LONG: "Long position",
+  SHORT: "Short position",
+  LOSS: "Loss today",
+  VALUE: "Traded value today",
+  FILLS: "Fills today",
 };
-const AGAIN_MS = 30000;
-const worth = (one) => decimal(units(one.cost) + units(one.unrealised));
-const signedQty = (one) => units(one.last_qty) * (one.side === "BUY" ? 1n : -1n);
-const total = (texts) => decimal(texts.reduce((all, one) => all + units(one), 0n));
-// Sums are of one currency: that of the instrument on page Market.
-const ofCurrency = (all) => all.filter((one) => seen.instruments.get(one.symbol)?.currency === instrument().currency);
-const curveKey = () => `${seen.account} ${instrument().currency}`;
-let curve = [], curveOf = "", curveAt = 0;
 
-const positionColumns = {
-  Instrument: (one) => one.symbol,
-  Shares: (one) => grouped(one.qty),
-  Cost: (one) => cents(one.cost),
-  Value: (one) => cents(worth(one)),
-  "Realized P&L": (one) => profit(one.realised),
-  "Unrealized P&L": (one) => profit(one.unrealised),
-};
 const limitColumns = {
-  Limit: (one) => `${limitNames[one.name]} ${one.symbol ?? ""}`,
-  Used: (one) => grouped(one.used),
-  Maximum: (one) => grouped(one.most),
-  " ": ({name, used, most}) => (td) => {
-    if (!td.firstChild) td.append(make("progress", "", {ariaLabel: limitNames[name]}));
-    td.firstChild.value = used / most;
+  Limit: (limit) => `${LIMIT_NAMES[limit.name]} ${limit.symbol ?? ""}`,
+  Used: (limit) => grouped(limit.used),
+  Maximum: (limit) => grouped(limit.most),
+  " ": ({name, used, most}) => (cell) => {
+    if (!cell.firstChild) cell.append(make("progress", "", {ariaLabel: LIMIT_NAMES[name]}));
+    cell.firstChild.value = used / most;
   },
 };
-function paintAccount() {
-  if (!seen.have) return;
-  const limits = [...seen.have.limits, ...seen.have.day_limits];
-  const {positions, trip} = seen.have, {cash, hold} = balance(), same = ofCurrency(positions);
+
+/** Totals are in one currency, which is that of the instrument selected on the Market page. */
+const inCurrency = (rows) => rows.filter((row) => instrument(row.symbol).currency === instrument().currency);
+const curveSubject = () => `${state.account} ${instrument().currency} ${state.cluster?.trading_date}`;
+let curve = {subject: "", loadedAt: 0, points: []};
+
+function paintFigures() {
   show("currency", instrument().currency && `, ${instrument().currency}`);
-  show("equity", cents(total([cash, ...same.map(worth)])));
+  if (!state.holdings) return FIGURES.forEach((name) => show(name, ""));
+  const {cash, hold} = balance();
+  const positions = inCurrency(state.holdings.positions);
+  show("equity", cents(total([cash, ...positions.map(marketValue)])));
   show("cash", money(cash));
-  show("hold", `${money(hold)} reserved for open orders`);
-  for (const name of ["realised", "unrealised"]) show(name, ...profit(total(same.map((one) => one[name]))));
-  fillTable($("positions"), positionColumns, positions, (one) => one.symbol);
-  fillTable($("limits"), limitColumns, limits, (one) => one.name + one.symbol);
-  $("noLimits").hidden = limits.length > 0;
-  $("limits").hidden = !limits.length;
-  $("stopped").hidden = !seen.have.is_killed;
-  $("tripped").hidden = !trip;
-  if (trip) put($("tripped"), `${trip.detail.replace(/^./, (first) => first.toUpperCase())}.`);
-  if (curveOf !== curveKey() || Date.now() - curveAt > AGAIN_MS) loadCurve(seen.have).catch(() => {}); // again soon
-  drawCurve($("curve"), curve);
+  show("hold", `${money(availableCash())} available, ${money(hold)} reserved`);
+  for (const name of ["realised", "unrealised"]) show(name, ...profit(total(positions.map((row) => row[name]))));
+  const fills = fillsToday();
+  const fees = money(total(inCurrency(fills).map((fill) => fill.fee)));
+  show("fees", !state.hasOrders ? "" : fills.length < HISTORY_MAX ? fees : "See the reports");
 }
 
-/** Closed and open profit since the day began, each minute: what was there then, and each execution since,
-    at the prices of that minute. Without fees. */
-async function loadCurve({positions}) {
-  [curveOf, curveAt] = [curveKey(), Date.now()];
-  const fills = ofCurrency([...seen.fills.values()]).filter((one) => !one.is_busted), byMinute = new Map();
-  for (const symbol of new Set([...ofCurrency(positions), ...fills].map((one) => one.symbol))) {
-    const found = (await bars(symbol, 1)).bars, began = Date.parse(found[0]?.time);
-    const own = fills.filter((one) => one.symbol === symbol && Date.parse(one.time) >= began);
-    own.sort((one, other) => (one.time < other.time ? -1 : 1));
-    const now = units(positions.find((one) => one.symbol === symbol)?.qty ?? "0");
-    let held = own.reduce((rest, one) => rest - signedQty(one), now);
-    let paid = held * units(found[0]?.open);
-    for (const {time, close} of found) {
-      const at = Date.parse(time);
-      while (own.length && Date.parse(own[0].time) < at + 60000) {
-        const one = own.shift();
-        held += signedQty(one);
-        paid += signedQty(one) * units(one.last_price);
-      }
-      byMinute.set(at, {...byMinute.get(at), [symbol]: held * units(close) - paid});
+function paintAccount() {
+  paintFigures();
+  const {holdings, account: subject} = state;
+  const limits = holdings ? [...holdings.limits, ...holdings.day_limits] : [];
+  const recall = (symbol) => ({...position(symbol), symbol});
+  fillTable($("positions"), detailedPositionColumns, activePositions(), (row) => row.symbol, {recall, subject});
+  fillTable($("limits"), limitColumns, limits, (limit) => limit.name + limit.symbol, {subject});
+  $("limits").hidden = !limits.length;
+  $("noLimits").hidden = !holdings || limits.length > 0;
+  $("stopped").hidden = !holdings?.is_killed;
+  $("tripped").hidden = !holdings?.trip;
+  if (holdings?.trip) put($("tripped"), `${capitalized(holdings.trip.detail)}.`);
+  if (curve.subject !== curveSubject()) curve = {subject: curveSubject(), loadedAt: 0, points: []};
+  if (holdings && state.hasOrders && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
+    loadCurve(curve).catch(() => {}); // The next refresh tries again.
+  }
+  drawCurve($("curve"), curve.points);
+}
+
+/** The profit in one instrument at the end of each of today's candles, before fees. */
+function profitByMinute(bars, fills, heldNow) {
+  const signedQty = (fill) => units(fill.last_qty) * (fill.side === "BUY" ? 1n : -1n);
+  const pending = fills.toSorted((one, other) => other.seq - one.seq);
+  let held = fills.reduce((rest, fill) => rest - signedQty(fill), units(heldNow));
+  let cost = held * units(bars[0]?.open);
+  return bars.map(({time, close}) => {
+    const end = Date.parse(time) + 60000;
+    while (pending.length && Date.parse(pending.at(-1).time) < end) {
+      const fill = pending.pop();
+      held += signedQty(fill);
+      cost += signedQty(fill) * units(fill.last_price);
+    }
+    return [end, Number(decimal((held * units(close) - cost) / units("1")))];
+  });
+}
+
+async function loadCurve(target) {
+  target.loadedAt = Date.now();
+  const fills = Map.groupBy(inCurrency(fillsToday()), (fill) => fill.symbol);
+  const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && instrument(row.symbol).last_price;
+  const changes = [];
+  for (const {symbol, qty} of inCurrency(state.holdings.positions).filter(isRelevant)) {
+    const {bars} = await fetchBars(symbol, 1);
+    let before = 0;
+    for (const [time, value] of profitByMinute(bars, fills.get(symbol) ?? [], qty)) {
+      changes.push([time, value - before]);
+      before = value;
     }
   }
-  const last = {}; // a minute without a trade changes nothing
-  const sumOf = (values) => Object.values(Object.assign(last, values)).reduce((all, one) => all + one, 0n);
-  const minutes = [...byMinute].sort(([one], [other]) => one - other);
-  if (curveOf !== curveKey()) return;
-  curve = minutes.map(([at, values]) => [at + 60000, Number(sumOf(values) / 10n ** 4n) / 10000]);
-  if (minutes.length) curve.unshift([minutes[0][0], 0]);
+  changes.sort(([one], [other]) => one - other);
+  const points = new Map(changes.length ? [[changes[0][0] - 60000, 0]] : []);
+  let running = 0;
+  for (const [time, change] of changes) points.set(time, (running += change));
+  target.points = [...points];
 }
+
+handleButtons($("positions"));
+
 export const parts = [[paintAccount, 500]];

@@ -1,10 +1,12 @@
 // Page Administration, for users with a role: tables of the venue's state. A button in a row only fills in
 // the form of an operation (operations.js). The table that is shown is read again every few seconds.
+import {call} from "./api.js";
+import {loadUser} from "./loading.js";
 import {grouped} from "./numbers.js";
 import {inWords, loadOperations, mayPerform, showForm} from "./operations.js";
 import {loadReports} from "./reports.js";
 import {$, choose, fillTable, make, put} from "./rows.js";
-import {call, learnUser, seen} from "./venue.js";
+import {state} from "./state.js";
 
 const AGAIN_MS = 3000, ROWS = 50;
 const SIZE_LIMITS = ["max-order-qty", "max-order-value", "long-limit", "short-limit"];
@@ -21,7 +23,7 @@ const actions = (offersFor) => (row) => (td) => fillButtons(td, offersFor(row));
 const killSwitch = (isOn, scope, name) => (isOn ? ["Unkill", "unkill", {scope, name}] : ["Kill", "kill", {scope, name}]);
 const switchText = (isOn) => (isOn ? ["on", "warn"] : ["off", "soft"]);
 const amount = (field) => (row) => (row[field] === null ? ["none", "soft"] : [grouped(row[field]), ""]);
-const isAdministrator = () => seen.me.roles.includes("ADMINISTRATOR");
+const isAdministrator = () => state.me.roles.includes("ADMINISTRATOR");
 const onlyAdministrator = (...offered) => (isAdministrator() ? offered : []);
 const isKilled = (user) => user.sessions.some((one) => one.is_killed);
 
@@ -78,7 +80,7 @@ const views = {
     "Kill switch": (one) => switchText(isKilled(one)),
     " ": actions((one) => onlyAdministrator(
       ["Permissions", "grant", {user: one.user}],
-      ...(one.roles.length && one.user !== seen.me.user ? [] : [["Password", "set-password", {user: one.user}]]),
+      ...(one.roles.length && one.user !== state.me.user ? [] : [["Password", "set-password", {user: one.user}]]),
       killSwitch(isKilled(one), "user", one.user),
     )),
   }},
@@ -136,8 +138,8 @@ async function load() {
   const number = ++loads, {paged, listed} = views[view] ?? {};
   [isLoading, loadedAt] = [true, Date.now()];
   try {
-    await learnUser();
-    const {user, roles, administration: obstacle} = seen.me;
+    await loadUser();
+    const {user, roles, administration: obstacle} = state.me;
     if (formsFor !== `${user} ${roles}`) {
       await Promise.all([loadOperations(load), loadReports()]);
       formsFor = `${user} ${roles}`;

@@ -1,7 +1,7 @@
-// Page Cluster: the nodes, who led since when, and the gateways. The last kill of a demo is drawn by console.js.
+// Page Cluster: the nodes, who led since when, and the gateways. The last kill of a demo is drawn by status_bar.js.
 import {grouped} from "./numbers.js";
 import {$, clock, fillTable, put} from "./rows.js";
-import {GONE_MS, seen} from "./venue.js";
+import {NODE_DOWN_MS, state} from "./state.js";
 
 const changeColumns = {
   Time: (one) => clock(one.time),
@@ -13,8 +13,8 @@ const gatewayColumns = {
   Sessions: (one) => grouped(one.sessions),
 };
 function paintNode(card, one, newest) {
-  const [name, role] = card.querySelectorAll("h2 > *"), isGone = one.silent_ms > GONE_MS;
-  const isLeader = one.name === seen.cluster.leader, isOut = isGone || one.role === "fenced";
+  const [name, role] = card.querySelectorAll("h2 > *"), isGone = one.silent_ms > NODE_DOWN_MS;
+  const isLeader = one.name === state.cluster.leader, isOut = isGone || one.role === "fenced";
   put(name, one.name);
   const does = isGone ? "down" : isLeader ? "leader" : one.role;
   put(role, does, isOut ? "down" : isLeader ? "leads" : "");
@@ -24,10 +24,11 @@ function paintNode(card, one, newest) {
   card.querySelectorAll("dd").forEach((figure, place) => put(figure, texts[place]));
 }
 function paintCluster() {
-  if (!seen.cluster) return;
-  const {members, changes, gateways, leader, term} = seen.cluster, cards = $("cards");
+  if (!state.cluster) return;
+  const {members, changes, gateways, leader, term} = state.cluster, cards = $("cards");
   const newest = Math.max(...members.map((one) => Number(one.log_index)));
   while (cards.children.length < members.length) cards.append($("node").content.cloneNode(true));
+  while (cards.children.length > members.length) cards.lastElementChild.remove();
   members.forEach((one, i) => paintNode(cards.children[i], one, newest));
   fillTable($("history"), changeColumns, [...changes].reverse(), (one) => one.term);
   fillTable($("gateways"), gatewayColumns, gateways, (one) => gateways.indexOf(one));

@@ -56,7 +56,7 @@ const hourAndMinute = (ms) => new Date(ms).toISOString().slice(11, 16);
 const apart = (pixels) => [1, 2, 5, 10, 15, 30, 60, 120, 240, 480].find((some) => some * pixels > 80) ?? 1440;
 
 /** `view`: pixels a candle (0: as fits), candles back from the newest. Returns the candle under the pointer. */
-export function drawCandles(canvas, bars, {minutes, digits, fills, pointer, view}) {
+export function drawCandles(canvas, bars, {minutes, digits, fills, orders, pointer, view}) {
   const to = sheet(canvas);
   if (!to || !bars.length) return null;
   const {width, height, line, fill, box, write} = to, right = width - 62, floor = height - 22;
@@ -97,6 +97,7 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, pointer, view
     const tip = y(sign > 0 ? candles[i].low : candles[i].high) + sign * 6;
     fill([[x(i), tip], [x(i) - 5, tip + sign * 8], [x(i) + 5, tip + sign * 8]], ink("mark"));
   }
+  drawOrders(to, orders, y, right, floor);
   if (lastY > 0 && lastY < floor) {
     line(0, lastY, right, lastY, ink("soft"), 0.6);
     box(right + 1, lastY - 9, 60, 18, ink("ink"));
@@ -106,6 +107,29 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, pointer, view
   line(0, sharp(pointer.y), right, sharp(pointer.y), ink("edge"));
   line(sharp(pointer.x), 0, sharp(pointer.x), floor, ink("edge"));
   return shown[Math.max(0, Math.min(shown.length - 1, Math.floor(shown.length - (edge - pointer.x) / wide)))];
+}
+
+/** Draw a dashed line for each order. Of those outside the chart, the nearest is named at the edge. */
+function drawOrders({pen, line, box, write}, orders, y, right, floor) {
+  const labeledAt = [];
+  const label = (text, height, color) => {
+    if (labeledAt.some((other) => Math.abs(other - height) < 15)) return;
+    labeledAt.push(height);
+    box(4, height - 8, pen.measureText(text).width + 10, 16, ink(color));
+    write(text, 9, height, ink("on"));
+  };
+  const [top, bottom] = [9, floor - 9];
+  const above = orders.filter(({price}) => y(price) < top).sort((one, other) => one.price - other.price);
+  const below = orders.filter(({price}) => y(price) > bottom).sort((one, other) => other.price - one.price);
+  const inside = orders.filter((order) => !above.includes(order) && !below.includes(order));
+  pen.setLineDash([4, 3]);
+  for (const {price, color} of inside) line(0, Math.round(y(price)) + 0.5, right, Math.round(y(price)) + 0.5, ink(color));
+  pen.setLineDash([]);
+  for (const order of inside) label(order.label, y(order.price), order.color);
+  for (const [[nearest, ...others], arrow, height] of [[above, "↑", top], [below, "↓", bottom]]) {
+    const more = others.length ? ` and ${others.length} more` : "";
+    if (nearest) label(`${arrow} ${nearest.label}${more}`, height, nearest.color);
+  }
 }
 
 /** Points are a time and an amount. */

@@ -1,29 +1,58 @@
-// Amounts are text; sums are whole numbers of their last digit (BigInt), so that nobody rounds them.
+// Calculates with amounts and formats them. An amount is a decimal string, and a calculation uses
+// integers (BigInt), so that no digit is lost.
 
-/** "107.5" with 4 digits: 1075000n. What is finer is cut off; what is no number is 0. */
-export function units(text, digits = 4) {
-  if (!isAmount(text)) return 0n;
-  const [whole, rest = ""] = String(text).trim().split(".");
-  return BigInt(whole + rest.slice(0, digits).padEnd(digits, "0"));
+const EXACT_DIGITS = 12;
+
+/** Convert to an integer: "107.5" with 4 digits is 1075000n. Anything but a number is 0. */
+export function units(text, digits = EXACT_DIGITS) {
+  if (!/^-?\d+(\.\d+)?$/.test(text)) return 0n;
+  const [whole, fraction = ""] = String(text).split(".");
+  return BigInt(whole + fraction.slice(0, digits).padEnd(digits, "0"));
 }
-export const isAmount = (text) => /^\s*-?\d+(\.\d+)?\s*$/.test(text);
 
-/** The other way round, with at least so many digits behind the point. */
-export function decimal(value, digits = 4, least = 0) {
-  const text = String(value < 0n ? -value : value).padStart(digits + 1, "0");
-  const at = text.length - digits;
-  const rest = text.slice(at).replace(/0+$/, "").padEnd(least, "0");
-  return (value < 0n ? "-" : "") + text.slice(0, at) + (rest && `.${rest}`);
+/** The inverse of `units`, without trailing zeros. */
+export function decimal(value, digits = EXACT_DIGITS) {
+  const text = String(absolute(value)).padStart(digits + 1, "0");
+  const point = text.length - digits;
+  const fraction = text.slice(point).replace(/0+$/, "");
+  return (value < 0n ? "-" : "") + text.slice(0, point) + (fraction && `.${fraction}`);
 }
-export const sum = (...texts) => decimal(texts.reduce((all, one) => all + units(one, 8), 0n), 8);
-export const worth = (price, qty) => decimal((units(price, 8) * units(qty, 8)) / 10n ** 12n, 4, 2);
-export const grouped = (text) => String(text).replace(/^-?\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
 
-/** Money with two digits, or more if it has them. */
-export const money = (text) => grouped(decimal(units(text), 4, 2));
-/** What comes of a mean price has digits that nobody reads: to the cent, a profit with its sign and color. */
-export const cents = (text) => grouped(decimal(units(text, 2), 2, 2));
+export const absolute = (value) => (value < 0n ? -value : value);
+export const negated = (text) => decimal(-units(text));
+export const total = (texts) => decimal(texts.reduce((all, text) => all + units(text), 0n));
+export const sum = (...texts) => total(texts);
+export const product = (one, other) => decimal(units(one) * units(other), 2 * EXACT_DIGITS);
+export const quotient = (one, other) =>
+  decimal((units(one) * 10n ** BigInt(EXACT_DIGITS)) / units(other));
+
+/** Round half away from zero. */
+export function rounded(text, digits) {
+  const value = units(text, digits + 1);
+  return decimal((value + (value < 0n ? -5n : 5n)) / 10n, digits);
+}
+
+/** Add zeros up to this number of decimal places. No digit is removed. */
+export function padded(text, digits) {
+  const [whole, fraction = ""] = String(text).split(".");
+  const shown = fraction.replace(/0+$/, "").padEnd(digits, "0");
+  return shown ? `${whole}.${shown}` : whole;
+}
+
+/** Add thousands separators. */
+export const grouped = (text) =>
+  String(text).replace(/^-?\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
+
+/** An exact amount of money, with at least two decimal places. */
+export const money = (text) => grouped(padded(text, 2));
+export const cents = (text) => money(rounded(text, 2));
+
+/** A profit or loss to the cent, as its text and its CSS class. */
 export function profit(text) {
-  const value = units(text, 2);
-  return value ? [(value > 0n ? "+" : "") + cents(text), value > 0n ? "buy" : "sell"] : [cents("0"), "soft"];
+  const value = units(rounded(text, 2));
+  if (!value) return [cents("0"), "soft"];
+  return value > 0n ? [`+${cents(text)}`, "buy"] : [cents(text), "sell"];
 }
+
+/** A count with its noun, as in "1 order" and "1,100 orders". */
+export const counted = (count, noun) => `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;

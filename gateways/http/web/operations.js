@@ -1,7 +1,8 @@
 // The forms of the administration page, generated from the gateway's OpenAPI document. Each submission has
 // one idempotency key, which is kept until its outcome is known, so a retry cannot apply it twice.
+import {call, isUnknown} from "./api.js";
 import {$, make, put} from "./rows.js";
-import {call, isUnknown, seen} from "./venue.js";
+import {state} from "./state.js";
 
 const PREFIX = "/v1/admin/";
 // The engine rejects these fields for the role, so the form does not offer them.
@@ -19,7 +20,7 @@ export const inWords = (name) => name.replaceAll(/[_-]/g, " ").replace(/^./, (fi
 export async function loadOperations(applied) {
   onApplied = applied;
   description ??= await call("GET", "/openapi.json");
-  const {roles} = seen.me, isAdministrator = roles.includes("ADMINISTRATOR");
+  const {roles} = state.me, isAdministrator = roles.includes("ADMINISTRATOR");
   const hidden = [...OWNER_FIELDS, ...(isAdministrator ? [] : LOOSENING_FIELDS)];
   operations.clear();
   for (const [path, {post}] of Object.entries(description.paths)) {
@@ -159,8 +160,6 @@ async function submit(name) {
 }
 
 $("operation").onchange = () => showForm($("operation").value);
-$("apply").onclick = (event) => event.detail < 2 || event.preventDefault(); // A double click is one gesture.
-$("perform").onkeydown = (event) => event.key === "Enter" && event.repeat ? event.preventDefault() : null;
 $("perform").onsubmit = async (event) => {
   event.preventDefault();
   if (isSending) return;

@@ -1,72 +1,106 @@
-// Page Orders: all orders, and beside them the life of the chosen one.
-import {inWords, isLive, newestOrders, orderColumns, price, verb} from "./instruments.js";
-import {grouped} from "./numbers.js";
-import {$, choose, fillTable, make} from "./rows.js";
-import {cancelAll, onOrders} from "./ticket.js";
-import {call, may, seen} from "./venue.js";
+// The Orders page: the account's orders, and the history of the selected one.
+import {call} from "./api.js";
+import {grouped, money} from "./numbers.js";
+import {price} from "./prices.js";
+import {paintOutcomes} from "./requests.js";
+import {$, choose, fillTable, make, Pager} from "./rows.js";
+import {showChoices} from "./selection.js";
+import {isOpen, state} from "./state.js";
+import {
+  detailedOrderColumns, handleButtons, historyNote, newestOrders, paintCancelAll,
+} from "./tables.js";
+import {inWords, pricing, verb} from "./words.js";
 
-const wanted = {All: () => true, Open: isLive, Closed: (one) => !isLive(one)};
-const {" ": buttons, ...others} = orderColumns;
-const times = Object.fromEntries([...$("ticket").elements.time_in_force.options].map((one) => [one.value, one.text]));
-const columns = {...others, "Time in force": (one) => times[one.time_in_force] ?? times.GTD, " ": buttons};
-let which = "All", chosen = null, shown = ""; // `shown`: the order and its last event that the story has
+const FILTERS = {All: () => true, Open: isOpen, Closed: (order) => !isOpen(order)};
+const TERMS = [
+  "account", "symbol", "side", "order_qty", "ord_type", "time_in_force", "price", "stop_price",
+  "trail", "peg_offset", "display_qty", "min_qty", "post_only", "self_trade", "trigger",
+  "expire_at", "is_hidden",
+];
+
+const pager = new Pager($("orderPages"));
+let filter = "All";
+let chosenId = null;
+let shownVersion = ""; // The order ID and the last event of the history that is shown.
 
 function paintOrders() {
-  const symbol = $("ofSymbol").value, isWanted = (one) => wanted[which](one) && (!symbol || one.symbol === symbol);
-  const items = newestOrders(isWanted).slice(0, 300);
-  if ($("ofSymbol").length === 1) $("ofSymbol").append(...[...seen.instruments.keys()].map((name) => new Option(name)));
-  $("cancelShown").hidden = !may("CANCEL");
-  if (!seen.orders.has(chosen)) chosen = items[0]?.order_id;
-  fillTable($("all"), columns, items, (one) => one.order_id, (id) => seen.orders.get(id));
-  for (const tr of $("all").tBodies[0].rows) tr.classList.toggle("is-chosen", tr.dataset.key === chosen);
-  const order = seen.orders.get(chosen);
-  if (!order) $("story").replaceChildren(make("p", "No orders yet", {className: "soft"}));
-  else if (shown !== `${chosen}:${order.seq}`) tellStory(order);
+  const symbol = $("ofSymbol").value;
+  showChoices($("ofSymbol"), [...state.instruments.keys()], symbol, 1);
+  paintCancelAll($("cancelShown"), symbol, filter !== "Closed");
+  paintOutcomes();
+  const orders = newestOrders((order) => FILTERS[filter](order) && (!symbol || order.symbol === symbol));
+  const closedCount = filter === "Open" ? 0 : [...state.orders.values()].filter(FILTERS.Closed).length;
+  const rows = pager.page(orders, `${state.account} ${filter} ${symbol}`, historyNote(closedCount));
+  const options = {recall: (id) => state.orders.get(id), subject: pager.subject};
+  fillTable($("all"), detailedOrderColumns, rows, (order) => order.order_id, options);
+  if (!state.orders.has(chosenId)) chosenId = rows[0]?.order_id;
+  for (const row of $("all").tBodies[0].rows) row.classList.toggle("is-chosen", row.dataset.key === chosenId);
+  const order = state.orders.get(chosenId);
+  const version = order ? `${chosenId}:${order.seq}` : "none";
+  if (version === shownVersion) return;
+  shownVersion = version;
+  if (order) showHistory(order, version);
+  else $("story").replaceChildren(make("p", "No order is selected.", {className: "soft"}));
 }
 
-const atPrice = (order, text = order.price) => (text ? ` at ${price(text, order.symbol)}` : "");
-/** What each event says in a line. */
-const steps = {
-  ACCEPTED: ({order}) => `Accepted${order.is_dormant ? " as dormant" : ""}: ${grouped(order.order_qty)}${atPrice(order)}`,
-  REPLACED: ({order}) => `Changed to ${grouped(order.order_qty)}${atPrice(order)}`,
-  EXECUTED: ({order, ...done}) => `Filled ${grouped(done.last_qty)}${atPrice(order, done.last_price)}`,
-  CANCELED: ({order, cause}) => `${isLive(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
-  RESTATED: ({order, cause}) => `${cause === "RELEASED" ? "Released" : "Restated"}: ${grouped(order.leaves_qty)} open${atPrice(order)}`,
+const terms = (order) => `${grouped(order.order_qty)} ${pricing(order).join(", ")}`;
+const traded = ({order, last_qty: qty, last_price: at}) => `${grouped(qty)} at ${price(at, order.symbol)}`;
+const EVENTS = {
+  ACCEPTED: ({order}) => `Accepted${order.is_dormant ? " as dormant" : ""}: ${terms(order)}`,
+  REPLACED: ({order}) => `Changed to ${terms(order)}`,
+  EXECUTED: (event) => `Filled ${traded(event)}${+event.last_fee ? `, fee ${money(event.last_fee)}` : ""}`,
+  TRADE_BUSTED: (event) => `Fill busted: ${traded(event)}`,
+  CANCELED: ({order, cause}) =>
+    `${isOpen(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
+  RESTATED: ({order, cause}) =>
+    `${cause === "RELEASED" ? "Released" : "Restated"}: ${grouped(order.leaves_qty)} open ${pricing(order).join(", ")}`,
   REJECTED: ({cause}) => `Rejected: ${inWords(cause)}`,
+  CANCEL_REJECTED: ({cause}) => `Cancel or change rejected: ${inWords(cause)}`,
 };
-async function tellStory(order) {
-  const {order_id: id, seq, client_order_id: name} = order;
-  shown = `${id}:${seq}`;
-  const unknown = ({message}) => ({events: [{event: message, time: order.updated_at, order}]});
-  const {events} = await call("GET", `/v1/orders/${id}/events`).catch(unknown);
-  if (chosen !== id) return; // another one was chosen meanwhile
+
+async function showHistory(order, version) {
   const list = make("ol");
-  for (const one of events) {
-    const item = make("li", steps[one.event]?.(one) ?? inWords(one.event));
-    item.append(make("span", `${one.time.slice(11, 26)}   event ${grouped(one.order.seq)}`));
-    list.append(item);
+  try {
+    const {events} = await call("GET", `/v1/orders/${order.order_id}/events`);
+    for (const event of events) {
+      const item = make("li", EVENTS[event.event]?.(event) ?? inWords(event.event));
+      item.append(make("span", `${event.time.slice(11, 26)}   event ${grouped(event.order.seq)}`));
+      list.append(item);
+    }
+  } catch (error) {
+    list.append(make("li", `The history is not available: ${error.message}`));
   }
-  const title = make("h2", `Order ${id}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`);
-  const called = make("p", name ? `Client order ID ${name}` : "No client order ID", {className: "soft"});
-  const heading = order.link_id ? `REST request for link ${order.link_id}` : "Equivalent REST request";
-  $("story").replaceChildren(title, called, list, make("b", heading), make("pre", curl(order)));
+  if (version !== shownVersion) return;
+  const {client_order_id: clientOrderId, link_id: linkId} = order;
+  $("story").replaceChildren(
+    make("h2", `Order ${order.order_id}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`),
+    make("p", clientOrderId ? `Client order ID ${clientOrderId}` : "No client order ID", {className: "soft"}),
+    list,
+    make("b", linkId ? `REST request for link ${linkId}` : "Equivalent REST request"),
+    make("pre", curlCommand(order)),
+  );
 }
-const TERMS = `account symbol side order_qty ord_type time_in_force price stop_price trail peg_offset display_qty
-  min_qty post_only self_trade trigger expire_at is_hidden`.split(/\s+/);
-/** The request that enters the same order, or that returns all orders of its link. */
-function curl(order) {
-  if (order.link_id) return `curl ${location.origin}/v1/links/${order.link_id} \\\n  -H "Authorization: Bearer $TOKEN"`;
+
+/** The request that places the same order, or that returns all orders of its link. */
+function curlCommand(order) {
+  const authorization = '-H "Authorization: Bearer $TOKEN"';
+  if (order.link_id) return `curl ${location.origin}/v1/links/${order.link_id} \\\n  ${authorization}`;
   const body = Object.fromEntries(TERMS.filter((name) => order[name]).map((name) => [name, order[name]]));
-  if (order.time_in_force === "GTT") body.time_in_force = "GTD"; // it says until when, not how long
-  const text = JSON.stringify(body).replaceAll("'", "'\\''"); // as a shell wants it within quotes
-  return `curl ${location.origin}/v1/orders \\\n  -H "Authorization: Bearer $TOKEN" \\\n  -d '${text}'`;
+  body.ord_type = order.stop_type ?? order.ord_type;
+  if (!/LIMIT$|^PEG/.test(body.ord_type) || body.ord_type === "MARKET_TO_LIMIT") delete body.price;
+  if (order.time_in_force === "GTT") body.time_in_force = "GTD"; // The order has a time, not a duration.
+  const quoted = JSON.stringify(body).replaceAll("'", "'\\''");
+  return `curl ${location.origin}/v1/orders \\\n  ${authorization} \\\n  -d '${quoted}'`;
 }
 
 $("all").addEventListener("click", ({target}) => {
-  const tr = target.closest("tbody tr");
-  if (tr) chosen = tr.dataset.key;
+  chosenId = target.closest("tbody tr")?.dataset.key ?? chosenId;
 });
-onOrders($("all"));
-choose("which", (text) => (which = text));
-$("cancelShown").onclick = () => cancelAll($("ofSymbol").value || undefined);
+handleButtons($("all"));
+choose("which", (name) => {
+  filter = name;
+  paintOrders();
+});
+$("ofSymbol").onchange = paintOrders;
+
 export const parts = [[paintOrders, 200]];

@@ -1,7 +1,7 @@
 // Downloads a report as one CSV file. The gateway lists the reports and their parameters.
+import {call, send} from "./api.js";
 import {inWords} from "./operations.js";
 import {$, make, put} from "./rows.js";
-import {call, send} from "./venue.js";
 
 const PAGE_ROWS = 10000, DATES = ["date", "from", "to"];
 let reports = [];

@@ -1,226 +1,226 @@
-// The ticket: what an order would do, then what it did. Nothing that arrives changes what stands in it.
-import {asText, instrument, inUnits, inWords, isLive, isWaiting, nextTick, onTick, price, verb} from "./instruments.js";
-import {decimal, grouped, isAmount, money, units, worth} from "./numbers.js";
-import {$, clock, make, put} from "./rows.js";
-import {call, findOrder, isUnknown, lookAt, request, seen, silentSince} from "./venue.js";
+// The order ticket. Its button names the request that it would send, and sends exactly that one.
+// Incoming data never changes what the ticket contains, and a new selection clears it.
+import {newClientOrderId} from "./api.js";
+import {absolute, decimal, grouped, money, units} from "./numbers.js";
+import {available, orderValue, preview} from "./preview.js";
+import {asText, inUnits, nextTick, onTick, price} from "./prices.js";
+import {notify, paintOutcomes, sendOrder} from "./requests.js";
+import {$, put} from "./rows.js";
+import {onSelectionChange, select} from "./selection.js";
+import {instrument, isOpen, position, state} from "./state.js";
+import {
+  arrange, CHANGEABLE, contents, currentSide, fields, form, read, setSide, sideButtons, write,
+} from "./ticket_form.js";
+import {describeOrder, sideClass} from "./words.js";
 
-const form = $("ticket"), field = form.elements, sides = form.querySelectorAll(".sides button");
-const CHANGES = ["order_qty", "price", "stop_price", "trail", "peg_offset", "display_qty", "min_qty"];
-// `changes`: the order that is being changed; `told`: the one of which the last line speaks.
-const ticket = {side: "BUY", changes: null, told: null, isSending: false, isTouched: false};
-export const buys = () => ticket.side === "BUY";
-const inQty = (text) => units(text, 8), hasPrice = () => !field.price.disabled;
+const REPEAT_MS = 500; // An unedited ticket that is sent again within this time is a double press.
+const button = $("send");
 
-// ---- before
-/** How much would trade at once, and the last price of that. */
-function meet(levels, limit) {
-  let open = inQty(field.order_qty.value), near = "";
-  for (const [at, qty] of levels) {
-    const isBeyond = limit !== null && (buys() ? inUnits(at) > limit : inUnits(at) < limit);
-    if (!open || isBeyond || (near && field.ord_type.value === "MARKET_TO_LIMIT")) break;
-    open -= inQty(qty) < open ? inQty(qty) : open;
-    near = price(at);
+let change = null; // The order that is being changed, and the ticket's earlier contents.
+let needsPrice = true; // Whether the price still has to be filled in from the book.
+let isSending = false;
+let lastSent = {at: -Infinity, contents: ""};
+let pressedLabel = null; // The button's text when the pointer went down on it.
+
+const withoutEmpty = (values) =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null));
+
+/** Returns the `order` as it would be, with the request's `body` and `label`, or a `problem`. */
+function draft() {
+  if (!state.account) return {problem: "You have no account to trade."};
+  const {values, problem} = read();
+  if (change) return draftChange(values, problem);
+  if (problem) return {problem};
+  const {account, symbol} = state;
+  const order = {...withoutEmpty(values), account, symbol, side: currentSide()};
+  return {order, body: order, label: describeOrder(order)};
+}
+
+function draftChange(values, problem) {
+  const original = change.order;
+  const current = state.orders.get(original.order_id) ?? original;
+  const name = `Order ${original.order_id}`;
+  if (!isOpen(current)) return {problem: `${name} has ended. Discard the change.`};
+  const moves = original.ord_type.startsWith("TRAILING") ? ["price", "stop_price"] : [];
+  const fixed = ["ord_type", ...CHANGEABLE].filter((field) => !moves.includes(field));
+  if (fixed.some((field) => current[field] !== original[field])) {
+    return {problem: `${name} was changed elsewhere. Discard the change.`};
   }
-  return {open, near};
+  if (problem) return {problem};
+  const body = {};
+  for (const [field, value] of Object.entries(values)) {
+    const before = field === "min_qty" ? null : original[field]; // It applies to one entry only.
+    const isSame = field === "expire_at"
+      ? value.slice(0, 19) === before?.slice(0, 19)
+      : units(value) === units(before);
+    if (!isSame) body[field] = value ?? "0";
+  }
+  if (!Object.keys(body).length) return {problem: "Edit a field to change the order."};
+  const edited = Object.fromEntries(Object.keys(body).map((field) => [field, values[field]]));
+  const order = {...current, min_qty: null, ...edited};
+  if (fields.price.disabled) order.price = null;
+  const subject = `Change order ${order.order_id} to ${order.side === "BUY" ? "buy" : "sell"}`;
+  const label = describeOrder(order, `${subject} ${grouped(order.order_qty)} ${order.symbol}`);
+  return {order, body, label, replaced: current};
 }
-const AUCTIONS = {AT_THE_OPEN: "opening", AT_THE_CLOSE: "closing"};
-function forecast() {
-  const type = field.ord_type.value, time = field.time_in_force.value, post = field.post_only.value;
-  if (silentSince()) return "unknown: no market data";
-  const at = field.price.value, all = inQty(field.order_qty.value), {phase} = instrument();
-  const lot = inQty(instrument().lot_size), held = seen.have?.positions.find((one) => one.symbol === seen.symbol);
-  const mayCloseOddPart = held && inQty(held.qty.replace("-", "")) % lot && held.qty.startsWith("-") === buys();
-  if (!all || (all % lot && !mayCloseOddPart)) return "rejected: invalid quantity";
-  if (hasPrice() && asText(onTick(inUnits(at))) !== price(at)) return "rejected: invalid price";
-  if (/HALTED|ONLY|CLOSED/.test(phase)) return "rejected in this phase";
-  if (AUCTIONS[time]) return `waits for the ${AUCTIONS[time]} auction`;
-  if (type.startsWith("PEG")) return "follows the best price";
-  if (type.includes("STOP")) return "waits for the stop price";
-  if (phase && phase !== "CONTINUOUS") return `waits: ${inWords(phase)}`;
-  const [own, others] = buys() ? [seen.bids, seen.asks] : [seen.asks, seen.bids];
-  const limit = type === "LIMIT" ? inUnits(field.price.value) : null, {open, near} = meet(others, limit);
-  if (time === "FOK" && open) return "canceled: cannot fill in full";
-  if (near && post) return post === "CANCEL" ? "canceled: would cross" : "repriced to avoid crossing";
-  if (near && !open) return `fills at once near ${near}`;
-  const isOver = type === "MARKET" || time === "IOC", done = grouped(decimal(inQty(field.order_qty.value) - open, 8));
-  if (near) return `${done} near ${near}, the rest ${isOver ? "is canceled" : "stays open"}`;
-  if (isOver || limit === null) return "canceled: no liquidity";
-  const ahead = own.find(([at]) => inUnits(at) === limit), deepest = own.length > 19 && inUnits(own.at(-1)[0]);
-  if (ahead) return `rests behind ${grouped(ahead[1])}`;
-  const isDeep = deepest && (buys() ? limit < deepest : limit > deepest);
-  return isDeep ? "rests deep in the book" : "rests, first at its price";
+
+function suggestPrice() {
+  if (!needsPrice || !state.hasBook || document.activeElement === fields.price) return;
+  needsPrice = false;
+  const [best] = currentSide() === "BUY" ? state.bids : state.asks;
+  const suggested = best?.[0] ?? instrument().last_price ?? instrument().reference_price;
+  if (suggested && !fields.price.value) fields.price.value = asText(onTick(inUnits(suggested)));
 }
+
 export function paintTicket() {
-  const [own, others] = buys() ? [seen.bids, seen.asks] : [seen.asks, seen.bids], best = own[0]?.[0];
-  const start = best ?? (field.price.value || (instrument().last_price ?? instrument().reference_price));
-  if (!ticket.isTouched && start) field.price.value = price(start); // so that there is one
-  ticket.isTouched ||= Boolean(best);
-  const qty = field.order_qty.value, at = hasPrice() ? field.price.value : others[0]?.[0];
-  const what = ticket.changes ? "Change to" : verb(ticket), symbol = ticket.changes ? "" : `${seen.symbol} `;
-  const type = field.ord_type.value, word = type.startsWith("PEG") ? "pegged, limit" : "at";
-  const where = hasPrice() ? `${word} ${at.trim()}` : type.includes("STOP") ? "on stop" : "at market";
-  const isSaid = isAmount(qty) && (!hasPrice() || isAmount(at));
-  put($("send"), `${what} ${grouped(qty)} ${symbol}${where}`, ticket.side.toLowerCase());
-  put($("costs"), buys() ? "Cost" : "Proceeds");
-  put($("cost"), isSaid && at ? `${hasPrice() ? "" : "about "}${money(worth(at, qty))}` : "");
-  put($("forecast"), isSaid ? forecast() : "enter a number like 108.05");
-  const order = ticket.told && seen.orders.get(ticket.told.id);
-  if (order) tellOutcome(order);
+  suggestPrice();
+  arrange(Boolean(change));
+  const {order, label, problem, replaced} = draft();
+  const side = currentSide();
+  put(button, problem ?? label, problem ? "unready" : sideClass({side}));
+  button.ariaDisabled = problem || isSending ? "true" : null;
+  button.dataset.account = !problem && Object.keys(state.accounts).length > 1 ? state.account : "";
+  const value = order && orderValue(order);
+  put($("cost"), value ? `${order.price ? "" : "about "}${money(value)}` : "");
+  const expected = order ? preview(order, replaced) : "";
+  put($("forecast"), expected, expected.startsWith("rejected") ? "warn" : "");
+  put($("available"), available(side));
+  $("discard").hidden = !change;
+  paintOutcomes();
 }
 
-// ---- after
-function tell(text, more = "", kind = "") {
-  if ($("said").textContent === text + more && $("said").className === kind) return;
-  $("said").className = kind;
-  $("said").replaceChildren(make("b", text), make("span", more));
-}
-function tellOutcome(order) {
-  const {cum_qty: done, order_qty: all, avg_price: at} = order, why = order.reason ? `: ${inWords(order.reason)}` : "";
-  const awaited = order.link_role === "LEG" ? "its entry" : "its auction";
-  const stands = order.is_dormant ? `waits for ${awaited}` : isWaiting(order) ? "waits for its stop price" : "is in the book";
-  const rest = isLive(order) ? stands : inWords(order.ord_status) + why;
-  const traded = `${order.side === "BUY" ? "Bought" : "Sold"} ${grouped(done)}`;
-  const mean = at && price(at, order.symbol), color = order.side === "BUY" ? "buy" : "sell";
-  const some = done === all ? `${traded} at ${mean}` : `${traded} of ${grouped(all)} at ${mean}, the rest ${rest}`;
-  const more = `Order ${order.order_id}, ${clock(order.updated_at)}${ticket.told.how}`;
-  tell(done === "0" ? `${verb(order)} order ${rest}` : some, more, color);
-}
-/** Why not, with what the venue has measured. */
-function tellRefusal({message, code, reason, ...measured}) {
-  const figures = ["needed", "had", "limit"].filter((name) => measured[name]);
-  const labels = {needed: "required", had: "available", limit: "limit"};
-  const said = figures.map((name) => `${labels[name]} ${grouped(measured[name])}`);
-  const sentence = message.replace(/^[a-z](?=\w* )/, (first) => first.toUpperCase());
-  tell(`Rejected. ${sentence}`, [reason ?? code, ...said].filter(Boolean).join(", "), "warn");
-}
-/** Send, once. What has no answer is looked up by its name until that is certain; without a name the order
-    that it is about is shown as it stands. */
-async function send(method, path, {body, about}) {
-  const name = body?.client_order_id, tellOf = (order, how) => (ticket.told = {id: order.order_id, how});
-  ticket.told = null;
-  tell("Sent", "Waiting for the acknowledgment");
-  try {
-    const {order, took} = await request(method, path, body);
-    tellOf(order, `, acknowledged in ${took.toFixed(1)} ms`);
-  } catch (error) {
-    if (!isUnknown(error)) return tellRefusal(error);
-    if (!name) return tellOf(about, ", no response yet; this is its last known state");
-    tell("No response yet. The order may be open", `Looking up ${name} without resending it`, "warn");
-    const order = await findOrder(name, error.certain_at).catch(tellRefusal);
-    if (order === null) tell("The request had no effect", `The venue has no record of ${name}`, "warn");
-    if (!order) return null;
-    tellOf(order, ", found by its client order ID");
-  }
-  paintTicket();
-  return ticket.told;
-}
-
-/** What the form asks for; of a change, what is different. */
-function readForm(known) {
-  const body = {}, isNew = (name, value) => CHANGES.includes(name) && inQty(value) !== inQty(known[name]);
-  for (const {name, value, type, checked, disabled} of field) {
-    const isSaid = name && !disabled && (type === "checkbox" ? checked : value);
-    if (isSaid && (!known || isNew(name, value))) body[name] = type === "checkbox" || value.trim();
-  }
-  if (body.expire_at) body.expire_at = `${new Date(`${body.expire_at}Z`).toISOString().slice(0, 19)}Z`;
-  if (!known || known.client_order_id?.startsWith("page-")) // an order of somebody's program keeps its name
-    body.client_order_id = `page-${Date.now()}-${Math.random().toString(36).slice(2, 8)}`;
-  const side = ticket.side === "SELL" && $("short").checked ? "SELL_SHORT" : ticket.side;
-  return known ? body : {...body, account: seen.account, symbol: seen.symbol, side};
-}
 form.onsubmit = async (event) => {
   event.preventDefault();
-  if (ticket.isSending) return;
-  const about = ticket.changes, path = about ? `/v1/orders/${about.order_id}` : "/v1/orders";
-  ticket.isSending = true;
-  $("send").ariaDisabled = "true"; // and keeps the focus
-  const isDone = await send(about ? "PATCH" : "POST", path, {body: readForm(about), about});
-  if (isDone && about) endChange();
-  else if (isDone) clearLegs();
-  ticket.isSending = false;
-  $("send").ariaDisabled = null;
-};
-
-// ---- hands
-function setSide(side) {
-  ticket.side = side;
-  for (const one of sides) one.setAttribute("aria-pressed", one.textContent.toUpperCase() === side);
-}
-/** Shows the fields that go with type and time. */
-function fit() {
-  const chosen = [field.ord_type.value, field.time_in_force.value];
-  for (const label of form.querySelectorAll("[data-for]")) {
-    label.hidden = !label.dataset.for.split(" ").some((word) => chosen.includes(word));
-    label.hidden ||= Boolean(ticket.changes && label.closest("#legs")); // A change cannot add legs.
-    label.querySelector("input, select").disabled = label.hidden;
+  const seenLabel = pressedLabel;
+  pressedLabel = null;
+  const isRepeat = event.timeStamp - lastSent.at < REPEAT_MS && JSON.stringify(contents()) === lastSent.contents;
+  if (isSending || isRepeat) return;
+  const {body, label, problem} = draft();
+  if (problem) return paintTicket();
+  if (seenLabel !== null && seenLabel !== label) {
+    return notify("Not sent, because the order changed while you pressed the button");
   }
-  $("near").hidden = !hasPrice();
-}
-/** The prices of the legs belong to one order, and must not be attached to the next one unnoticed. */
-const clearLegs = () => (field.take_profit.value = field.stop_loss.value = "");
-const lock = (isFixed) => [field.ord_type, field.time_in_force, ...sides].forEach((one) => (one.disabled = isFixed));
-/** Nothing is changed any more; `isTouched` is false where even the price is another instrument's. */
-export function endChange(isTouched = true) {
-  Object.assign(ticket, {changes: null, isTouched});
-  if (!isTouched) clearLegs();
-  lock(false);
-  fit();
-}
-function beginChange(order) {
-  if (order.symbol !== seen.symbol) lookAt({symbol: ($("symbol").value = order.symbol)});
-  Object.assign(ticket, {changes: order, told: null, isTouched: true});
-  setSide(order.side === "BUY" ? "BUY" : "SELL");
-  field.ord_type.value = order.ord_type;
-  field.time_in_force.value = order.time_in_force;
-  fit();
-  for (const name of CHANGES) field[name].value = order[name] ?? "";
-  lock(true);
-  location.hash = "market";
-  field.order_qty.select();
-  tell(`Changing order ${order.order_id}`, "Press Escape to discard the change");
-}
-/** Change and Cancel in a table of orders. */
-export function onOrders(table) {
-  table.addEventListener("click", ({target}) => {
-    const about = seen.orders.get(target.closest("tr")?.dataset.key);
-    if (!about || target.tagName !== "BUTTON" || target.ariaDisabled) return;
-    if (target.textContent === "Change") beginChange(about);
-    else send("DELETE", `/v1/orders/${about.order_id}`, {about});
-  });
-}
-export function cancelAll(symbol) {
-  const done = ({canceled}) => tell(`${canceled} orders canceled`);
-  call("POST", "/v1/orders/cancel", {account: seen.account, symbol}).then(done, tellRefusal);
-}
-export function escape() {
-  if (ticket.changes) tell("Change discarded");
-  endChange();
-}
-export function beginOrder(side) {
-  if (!ticket.changes) setSide(side);
-  field.order_qty.select();
-}
-export function setPrice(text) {
-  if (text && hasPrice()) field.price.value = text;
-  ticket.isTouched ||= Boolean(text);
+  const sentChange = change;
+  // Another program finds its order by the client order ID, so only the console's own are renamed.
+  const mayRename = !change || change.order.client_order_id?.startsWith("page-");
+  const identified = mayRename ? {...body, client_order_id: newClientOrderId()} : body;
+  const sentContents = JSON.stringify(contents());
+  isSending = true;
+  paintTicket();
+  const tookEffect = await sendOrder(label, identified, change?.order.order_id);
+  isSending = false;
+  if (tookEffect && sentChange && change === sentChange) endChange();
+  else if (tookEffect && !sentChange && JSON.stringify(contents()) === sentContents) {
+    fields.take_profit.value = fields.stop_loss.value = ""; // The legs belong to that one order.
+  }
+  // After a change the ticket holds a new order, so the pause starts when the user can see that.
+  lastSent = {at: sentChange ? performance.now() : event.timeStamp, contents: JSON.stringify(contents())};
+  paintTicket();
+};
+button.onpointerdown = () => {
+  paintTicket();
+  pressedLabel = button.textContent;
+};
+form.addEventListener("keydown", () => (pressedLabel = null));
+
+function load(values) {
+  write(values);
+  form.querySelector("details").open = false;
   paintTicket();
 }
-for (const one of [$("ladder"), field.price])
-  one.addEventListener("keydown", (event) => {
-    if (!/^Arrow(Up|Down)$/.test(event.key)) return;
-    event.preventDefault();
-    const from = inUnits(field.price.value) || inUnits(instrument().last_price);
-    setPrice(asText(nextTick(from, event.key === "ArrowUp")));
+
+function endChange() {
+  const {earlier} = change;
+  change = null;
+  needsPrice = !earlier.price;
+  load(earlier);
+}
+
+export function discardChange() {
+  if (!change || isSending) return;
+  endChange();
+  notify("Change discarded");
+}
+
+function showTicket() {
+  location.hash = "market";
+  dispatchEvent(new Event("hashchange")); // A hidden field cannot take the focus.
+  fields.order_qty.select();
+  fields.order_qty.focus();
+}
+
+export function beginChange(order) {
+  select({symbol: order.symbol});
+  change = {order, earlier: change?.earlier ?? contents()};
+  needsPrice = false;
+  load({
+    ...order,
+    side: order.side === "BUY" ? "BUY" : "SELL",
+    is_short: order.side === "SELL_SHORT",
+    time_in_force: order.time_in_force === "GTT" ? "GTD" : order.time_in_force,
+    expire_at: order.expire_at?.slice(0, 19),
+    price: order.price && price(order.price),
+    stop_price: order.stop_price && price(order.stop_price),
+    min_qty: null,
   });
+  form.querySelector("details").open = Boolean(order.display_qty);
+  showTicket();
+  notify(`Changing order ${order.order_id}`, "Press Escape to discard the change");
+}
+
+/** Prepare the market order that closes a position. Nothing is sent. */
+export function beginClose(symbol) {
+  select({symbol});
+  const held = units(position(symbol).qty);
+  change = null;
+  load({side: held > 0n ? "SELL" : "BUY", ord_type: "MARKET", order_qty: decimal(absolute(held))});
+  showTicket();
+  notify(`Closing the position in ${symbol}`, "Check the order, and then send it");
+}
+
+export function beginOrder(side) {
+  if (!change) setSide(side);
+  showTicket();
+  paintTicket();
+}
+
+export function setPrice(text) {
+  if (!text || fields.price.disabled) return;
+  fields.price.value = text;
+  needsPrice = false;
+  paintTicket();
+}
+
+/** The price in the ticket, in the units of the instrument, or 0. */
+export const ticketPrice = () => inUnits(read().values.price);
+
+function stepPrice(event) {
+  if (!/^Arrow(Up|Down)$/.test(event.key)) return;
+  event.preventDefault();
+  const from = ticketPrice() || inUnits(instrument().last_price ?? instrument().reference_price);
+  const next = nextTick(onTick(from), event.key === "ArrowUp");
+  if (next > 0n) setPrice(asText(next));
+}
+
+for (const node of [$("ladder"), fields.price]) node.addEventListener("keydown", stepPrice);
 $("near").onclick = ({target}) => {
-  const [bid, ask] = [seen.bids, seen.asks].map(([best]) => best && inUnits(best[0]));
-  const found = {Bid: bid, Mid: bid && ask && onTick((bid + ask) / 2n), Ask: ask}[target.textContent];
-  if (found) setPrice(asText(found));
+  const [bid, ask] = [state.bids, state.asks].map(([best]) => best && inUnits(best[0]));
+  const chosen = {Bid: bid, Mid: bid && ask && onTick((bid + ask) / 2n), Ask: ask}[target.textContent];
+  if (chosen) setPrice(asText(chosen));
 };
-for (const one of sides) one.onclick = () => setSide(one.textContent.toUpperCase());
-form.addEventListener("input", () => {
-  ticket.isTouched = true;
-  fit();
+for (const sideButton of sideButtons) {
+  sideButton.onclick = () => {
+    setSide(sideButton.value);
+    paintTicket();
+  };
+}
+$("discard").onclick = discardChange;
+form.addEventListener("input", ({target}) => {
+  needsPrice &&= target !== fields.price;
   paintTicket();
 });
-fit();
+onSelectionChange(() => {
+  change = null;
+  needsPrice = true;
+  load({});
+});

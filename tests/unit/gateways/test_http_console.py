@@ -191,10 +191,10 @@ def test_the_page_runs_nothing_but_its_own_files() -> None:
             "frame-ancestors": "'none'",
         }  # fmt: skip
         files = re.findall(r'(?:src|href)="(/[^"]+)"', page.body["text"])
-        for path in {*files, "/web/venue.js"}:
+        for path in {*files, "/web/api.js"}:
             said = await api.call("GET", path)
             assert (said.status, said.headers["x-content-type-options"]) == (200, "nosniff"), path
         foreign = {"origin": "https://evil.example"}
-        assert (await api.call("GET", "/web/venue.js", headers=foreign)).status == 403
+        assert (await api.call("GET", "/web/api.js", headers=foreign)).status == 403
 
     play(scenario)

@@ -1,0 +1,128 @@
+// Predicts what the venue would do with an order. It knows the displayed book and the account, but
+// not the hidden orders, the fees or the price collar, so the venue can still decide otherwise.
+import {absolute, decimal, grouped, money, negated, product, sum, units} from "./numbers.js";
+import {isOnTick, price} from "./prices.js";
+import {balance, instrument, isCollecting, may, position, staleSince, state} from "./state.js";
+import {inWords} from "./words.js";
+
+const BOOK_LEVELS = 20; // The stream has this many levels of each side.
+const AUCTIONS = {AT_THE_OPEN: "opening", AT_THE_CLOSE: "closing"};
+const PRICES = ["price", "stop_price", "take_profit", "stop_loss"];
+
+const isBuy = (order) => order.side === "BUY";
+
+/** The cash that is not reserved for open orders. */
+export const availableCash = () => sum(balance().cash, negated(balance().hold));
+
+/** The shares that the account owns and has not offered. */
+export function availableShares() {
+  const free = units(position().qty) - units(position().open_sell_qty);
+  return decimal(free > 0n ? free : 0n);
+}
+
+/** The value of an order at its limit, or else at its stop price or the best price, or null. */
+export function orderValue(order) {
+  const [best] = isBuy(order) ? state.asks : state.bids;
+  const estimate = order.price ?? order.stop_price ?? best?.[0];
+  return estimate ? product(estimate, order.order_qty) : null;
+}
+
+/** `replaced` is the open order that `order` would change, if any. */
+export function preview(order, replaced) {
+  if (staleSince() || !state.hasBook || !state.holdings) return "unknown: no current data";
+  const reason = invalidTerms(order) ?? restriction(order) ?? shortfall(order, replaced);
+  return reason ? `rejected: ${reason}` : (waiting(order) ?? matching(order, replaced));
+}
+
+function reducesPosition(order) {
+  const held = units(position().qty);
+  return held !== 0n && held < 0n === isBuy(order) && units(order.order_qty) <= absolute(held);
+}
+
+function invalidTerms(order) {
+  const quantity = units(order.order_qty);
+  const lot = units(instrument().lot_size);
+  const mayCloseOddLot = units(position().qty) % lot !== 0n && reducesPosition(order);
+  if (!quantity) return "the quantity is 0";
+  if (quantity % lot && !mayCloseOddLot) return `the lot size is ${instrument().lot_size}`;
+  const prices = PRICES.map((name) => order[name]).filter(Boolean);
+  if (prices.includes("0")) return "a price is 0";
+  return prices.every(isOnTick) ? null : "a price is not a multiple of the tick size";
+}
+
+function restriction(order) {
+  const {phase} = instrument();
+  if (!may("ENTER")) return "you may not trade this account";
+  if (state.holdings.is_killed) return "the account's kill switch is on";
+  if (/HALTED|CANCEL_ONLY|CLOSED/.test(phase)) return `the instrument is ${inWords(phase)}`;
+  if (state.holdings.trip && !reducesPosition(order)) return "the account is close-only";
+  const needsMatching = ["IOC", "FOK"].includes(order.time_in_force) ||
+    order.ord_type === "MARKET_TO_LIMIT" || order.post_only || order.min_qty;
+  return needsMatching && isCollecting() && !order.ord_type.includes("STOP")
+    ? `not allowed in the ${inWords(phase)} phase`
+    : null;
+}
+
+function shortfall(order, replaced) {
+  if (replaced?.link_id) return null; // The orders of a link share what they reserve.
+  const openQty = sum(order.order_qty, negated(replaced?.cum_qty ?? "0"));
+  const released = replaced?.leaves_qty ?? "0";
+  if (order.side === "SELL") {
+    return units(openQty) > units(sum(availableShares(), released)) ? "insufficient shares" : null;
+  }
+  const value = isBuy(order) && orderValue({...order, order_qty: openQty});
+  const releasedCash = replaced ? (orderValue({...replaced, order_qty: released}) ?? "0") : "0";
+  return value && units(value) > units(sum(availableCash(), releasedCash)) ? "insufficient cash" : null;
+}
+
+function waiting(order) {
+  const auction = AUCTIONS[order.time_in_force];
+  if (order.is_dormant && order.link_role === "LEG") return "waits for its entry";
+  if (auction) return `waits for the ${auction} auction`;
+  if (order.ord_type.includes("STOP")) return "waits for the stop price";
+  if (order.ord_type.startsWith("PEG")) return "follows the best price";
+  return isCollecting() ? "waits for the auction" : null;
+}
+
+/** The quantity that would stay unfilled, and the worst price of what would trade at once. */
+function sweep(order, levels, quantity) {
+  let unfilled = quantity;
+  let worst = null;
+  for (const [levelPrice, levelQty] of levels) {
+    const excess = order.price ? units(levelPrice) - units(order.price) : 0n;
+    const isBeyondLimit = isBuy(order) ? excess > 0n : excess < 0n;
+    if (!unfilled || isBeyondLimit || (worst && order.ord_type === "MARKET_TO_LIMIT")) break;
+    unfilled -= units(levelQty) < unfilled ? units(levelQty) : unfilled;
+    worst = grouped(price(levelPrice));
+  }
+  return {unfilled, worst};
+}
+
+function matching(order, replaced) {
+  const [own, opposite] = isBuy(order) ? [state.bids, state.asks] : [state.asks, state.bids];
+  const quantity = units(order.order_qty) - units(replaced?.cum_qty ?? "0");
+  if (quantity <= 0n) return "ends the order";
+  const {unfilled, worst} = sweep(order, opposite, quantity);
+  if (order.time_in_force === "FOK" && unfilled) return "canceled: cannot fill in full";
+  if (order.min_qty && quantity - unfilled < units(order.min_qty)) return "the minimum cannot fill now";
+  if (worst && order.post_only === "CANCEL") return "canceled: would cross";
+  if (worst && order.post_only) return "repriced to avoid crossing";
+  if (!unfilled) return `fills at once near ${worst}`;
+  const cannotRest = order.ord_type === "MARKET" || order.time_in_force === "IOC";
+  if (worst) {
+    const filled = grouped(decimal(quantity - unfilled));
+    return `${filled} near ${worst}, the rest ${cannotRest ? "is canceled" : "stays open"}`;
+  }
+  if (cannotRest || !order.price) return "canceled: no liquidity";
+  if (replaced && units(replaced.price) === units(order.price)) return "rests at the same price";
+  const ahead = own.find(([levelPrice]) => units(levelPrice) === units(order.price));
+  if (ahead) return `rests behind ${grouped(ahead[1])}`;
+  const beyond = own.length >= BOOK_LEVELS ? units(order.price) - units(own.at(-1)[0]) : 0n;
+  return (isBuy(order) ? beyond < 0n : beyond > 0n) ? "rests deep in the book" : "rests, first at its price";
+}
+
+/** What the account can spend on an order of this side. */
+export function available(side) {
+  if (!state.holdings) return "";
+  return side === "BUY" ? money(availableCash()) : `${grouped(availableShares())} ${state.symbol}`;
+}

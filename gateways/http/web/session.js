@@ -1,0 +1,93 @@
+// Logs the user in and out, and keeps the token and the reference data current.
+import {call, isUnknown, login, persist} from "./api.js";
+import {loadInstruments, loadTrailingStops, loadUser} from "./loading.js";
+import {$, put} from "./rows.js";
+import {restoreSelection} from "./selection.js";
+import {state} from "./state.js";
+import {connect} from "./stream.js";
+
+const RENEW_MS = 300000;
+const REFRESH_MS = 1000;
+
+const dialog = $("login");
+let isLoggedIn = false;
+let isRefreshing = false;
+let onLogin = null;
+
+function storeToken({token}) {
+  login.token = token;
+  sessionStorage.token = token;
+}
+
+const renewToken = () => call("POST", "/v1/tokens/renew").then(storeToken);
+
+function askForLogin() {
+  isLoggedIn = false;
+  if (dialog.open) return;
+  // The focus would return to this element, and a second Enter must not send an order.
+  document.activeElement?.blur();
+  put($("refused"), state.me ? "Your login has ended. Please log in again." : "");
+  dialog.showModal();
+}
+
+async function refresh() {
+  if (!isLoggedIn || isRefreshing || document.hidden) return;
+  isRefreshing = true;
+  try {
+    await Promise.all([loadUser(), loadInstruments(), loadTrailingStops()]);
+    restoreSelection();
+  } catch {
+    // The next refresh tries again, and the status bar shows when the gateway is silent.
+  }
+  isRefreshing = false;
+}
+
+async function enter() {
+  const previousUser = state.me?.user;
+  await Promise.all([loadUser(), loadInstruments()]);
+  if (previousUser && previousUser !== state.me.user) return location.reload();
+  isLoggedIn = true;
+  dialog.close();
+  restoreSelection();
+  connect();
+  onLogin();
+}
+
+/** Log in with the token of the link or of this tab, or else ask for a password. */
+export function startSession(listener) {
+  onLogin = listener;
+  login.onExpired = askForLogin;
+  const linked = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (linked) history.replaceState(null, "", location.pathname);
+  storeToken({token: linked || sessionStorage.token || ""});
+  setInterval(() => isLoggedIn && renewToken().catch(() => {}), RENEW_MS);
+  setInterval(refresh, REFRESH_MS);
+  if (!login.token) return askForLogin();
+  const resume = async () => {
+    if (dialog.open || isLoggedIn) return; // The token was rejected, and the user has taken over.
+    await renewToken();
+    await enter();
+  };
+  persist(resume).catch(askForLogin);
+}
+
+dialog.firstElementChild.onsubmit = async (event) => {
+  event.preventDefault();
+  try {
+    const credentials = {user: $("user").value.trim(), password: $("password").value};
+    storeToken(await call("POST", "/v1/tokens", credentials));
+    $("password").value = "";
+    await enter();
+  } catch (error) {
+    put($("refused"), isUnknown(error) ? "The venue did not respond. Try again." : error.message);
+  }
+};
+dialog.oncancel = (event) => event.preventDefault();
+dialog.onclose = () => isLoggedIn || dialog.showModal(); // A browser obeys a second Escape anyway.
+
+$("logOut").onclick = () => {
+  isLoggedIn = false;
+  sessionStorage.clear();
+  history.replaceState(null, "", location.pathname);
+  location.reload();
+};

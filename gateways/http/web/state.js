@@ -1,0 +1,111 @@
+// What the console knows about the venue. Requests and the stream write it, and the pages read it
+// each time that they are painted. A message therefore never touches the document itself.
+
+export const state = {
+  me: null, // The user's name and roles.
+  accounts: {}, // The user's permissions, by account.
+  instruments: new Map(), // By symbol.
+  cluster: null,
+  heardAt: Date.now(), // The time of the last stream message.
+  latencies: [], // The latest order requests, each as its time and its latency in milliseconds.
+
+  account: "", // This and `symbol` are the user's selection.
+  symbol: "",
+  minutes: 1, // The length of a candle.
+  day: "", // The date of the chart, or "" for today.
+
+  ...emptyAccount(),
+  ...emptyMarket(),
+};
+
+/** The state of the selected account before anything has been loaded. */
+export function emptyAccount() {
+  return {
+    holdings: null, // Cash, positions and limits.
+    orders: new Map(), // By order ID.
+    fills: new Map(), // By execution ID.
+    hasOrders: false, // Whether all orders and fills have been loaded.
+    firstFillToday: Infinity, // The sequence number from which fills belong to this trading day.
+    chartFills: [], // The fills of the chart's day, if that is not today.
+  };
+}
+
+/** The state of the selected instrument before anything has been loaded. */
+export function emptyMarket() {
+  return {
+    hasBook: false,
+    bids: [], // Each level is a price and a quantity, and the best level comes first.
+    asks: [],
+    indicative: null, // The result that an auction would have now.
+    trades: [], // The newest first.
+    bars: [],
+    barsSeq: null, // The last market event that `bars` includes.
+  };
+}
+
+const UNKNOWN_INSTRUMENT = {
+  digits: 2, price_digits: 4, qty_digits: 0, lot_size: "1", ticks: [], currency: "", phase: "",
+};
+const NO_POSITION = {qty: "0", cost: "0", realised: "0", unrealised: "0", open_sell_qty: "0"};
+const SILENT_MS = 3000;
+
+/** A node that has sent nothing for this long is shown as down. */
+export const NODE_DOWN_MS = 2000;
+/** The number of closed orders, and of fills, that the gateway keeps for an account. */
+export const HISTORY_MAX = 10000;
+
+export const instrument = (symbol = state.symbol) =>
+  state.instruments.get(symbol) ?? UNKNOWN_INSTRUMENT;
+
+export const position = (symbol = state.symbol) =>
+  state.holdings?.positions.find((row) => row.symbol === symbol) ?? NO_POSITION;
+
+/** The account's cash in the currency of the selected instrument. */
+export function balance() {
+  const found = state.holdings?.balances.find((row) => row.currency === instrument().currency);
+  return found ?? {cash: "0", hold: "0"};
+}
+
+export const may = (permission) => (state.accounts[state.account] ?? []).includes(permission);
+export const isOpen = (order) => order.leaves_qty !== "0";
+export const isUntriggered = (order) => order.ord_type.includes("STOP") && !order.is_triggered;
+export const openOrders = () => [...state.orders.values()].filter(isOpen);
+
+/** Whether the instrument collects orders without matching them, so that its book can be crossed. */
+export const isCollecting = (phase = instrument().phase) => /PRE_OPEN|AUCTION/.test(phase);
+
+/** The time since which the data may be out of date, or 0 if it is current. */
+export function staleSince() {
+  if (Date.now() - state.heardAt > SILENT_MS) return state.heardAt;
+  const silences = (state.cluster?.members ?? []).map((node) => node.silent_ms);
+  const shortest = Math.min(...silences);
+  return silences.length && shortest > SILENT_MS ? Date.now() - shortest : 0;
+}
+
+/** Store an order of the selected account, unless a later state of it is known. */
+export function storeOrder(order) {
+  const known = state.orders.get(order.order_id);
+  if (order.account !== state.account || (known && +known.seq > +order.seq)) return order;
+  state.orders.set(order.order_id, order);
+  if (!known && state.orders.size % 1000 === 0) forgetOldOrders();
+  return order;
+}
+
+function forgetOldOrders() {
+  const closed = [...state.orders.values()].filter((order) => !isOpen(order));
+  closed.sort((one, other) => other.seq - one.seq);
+  for (const order of closed.slice(HISTORY_MAX)) state.orders.delete(order.order_id);
+}
+
+/** Store a fill of the selected account. A bust is final, whatever arrives after it. */
+export function storeFill(fill) {
+  const wasBusted = state.fills.get(fill.exec_id)?.is_busted;
+  state.fills.set(fill.exec_id, wasBusted ? {...fill, is_busted: true} : fill);
+  if (state.fills.size < HISTORY_MAX + 1000) return;
+  const newest = [...state.fills.values()].sort((one, other) => other.seq - one.seq);
+  for (const old of newest.slice(HISTORY_MAX)) state.fills.delete(old.exec_id);
+}
+
+/** The fills of this trading day that have not been busted. */
+export const fillsToday = () =>
+  [...state.fills.values()].filter((fill) => +fill.seq >= state.firstFillToday && !fill.is_busted);

@@ -1,0 +1,137 @@
+// The WebSocket. It follows the selected account and instrument, and resumes after the last event
+// that it has received, wherever the connection broke.
+import {login} from "./api.js";
+import {
+  addToBars, keepTrying, loadBars, loadOrders, loadTrades, TRADES_MAX, updateInstrument,
+} from "./loading.js";
+import {emptyAccount, emptyMarket, NODE_DOWN_MS, state, storeFill, storeOrder} from "./state.js";
+
+const FIRST_RETRY_MS = 200;
+const LAST_RETRY_MS = 5000;
+
+// By channel name. `seq` is the last event, and `pending` counts the unconfirmed requests. While
+// there are any, messages may belong to an earlier subscription and are ignored.
+const channels = new Map();
+let socket = null;
+let retryMs = FIRST_RETRY_MS;
+
+function wantedChannels() {
+  const {account, symbol} = state;
+  const ofSymbol = symbol ? [`market:${symbol}`, `depth:${symbol}`] : [];
+  const ofAccount = account ? [`orders:${account}`, `account:${account}`] : [];
+  return ["cluster", ...ofSymbol, ...ofAccount];
+}
+
+function request(op, name) {
+  const [kind, ...rest] = name.split(":");
+  const message = {op, channel: kind};
+  const field = ["orders", "account"].includes(kind) ? "account" : "symbol";
+  if (rest.length) message[field] = rest.join(":");
+  const channel = channels.get(name);
+  if (op === "subscribe" && channel.seq !== null) message.after = channel.seq;
+  channel.isRequested = op === "subscribe";
+  channel.pending += 1;
+  socket.send(JSON.stringify(message));
+}
+
+/** Subscribe to the channels of the selection, and leave all others. */
+export function followSelection() {
+  const wanted = wantedChannels();
+  const isConnected = socket?.readyState === WebSocket.OPEN;
+  for (const [name, channel] of channels) {
+    if (wanted.includes(name)) continue;
+    channel.seq = null;
+    if (isConnected && channel.isRequested) request("unsubscribe", name);
+  }
+  if (!isConnected) return;
+  for (const name of wanted) {
+    if (!channels.has(name)) channels.set(name, {seq: null, pending: 0, isRequested: false});
+    if (!channels.get(name).isRequested) request("subscribe", name);
+  }
+}
+
+export function connect() {
+  if (socket) return;
+  const url = `${location.origin.replace("http", "ws")}/v1/stream`;
+  socket = new WebSocket(url, ["quorate", login.token]);
+  for (const channel of channels.values()) Object.assign(channel, {pending: 0, isRequested: false});
+  socket.onopen = followSelection;
+  socket.onmessage = ({data}) => receive(JSON.parse(data));
+  socket.onclose = () => {
+    socket = null;
+    setTimeout(connect, retryMs);
+    retryMs = Math.min(LAST_RETRY_MS, retryMs * 2);
+  };
+}
+
+function receive(message) {
+  if (message.type === "error") return receiveError(message);
+  state.heardAt = Date.now();
+  const channel = channels.get(message.channel);
+  if (!channel) return;
+  const kind = message.channel.split(":")[0];
+  if (["subscribed", "unsubscribed"].includes(message.type)) channel.pending -= 1;
+  if (channel.pending || !channel.isRequested) return;
+  if (kind === "cluster" && message.cluster) receiveCluster(message.cluster);
+  else if (message.type === "account") state.holdings = message.account;
+  else if (message.type === "depth") {
+    const {bids, asks, indicative = null} = message;
+    Object.assign(state, {bids, asks, indicative, hasBook: true});
+    retryMs = FIRST_RETRY_MS;
+  } else if (kind === "orders" || kind === "market") {
+    if (channel.seq === null) keepTrying(kind === "orders" ? loadOrders : loadTrades);
+    channel.seq = message.seq;
+    if (message.event) (kind === "orders" ? receiveOrderEvent : receiveMarketEvent)(message);
+  }
+}
+
+/** An error does not name its channel, so everything is subscribed again on a new connection. */
+function receiveError({code}) {
+  if (code === "NOT_FOUND") {
+    // The venue no longer has the missed events, for example after a restore.
+    for (const channel of channels.values()) channel.seq = null;
+    Object.assign(state, emptyAccount(), emptyMarket());
+  }
+  socket.close();
+}
+
+function receiveCluster(cluster) {
+  const isNewDay = state.cluster && state.cluster.trading_date !== cluster.trading_date;
+  const isDownLeader = (node) => node.name === cluster.leader && node.silent_ms > NODE_DOWN_MS;
+  if (cluster.members.some(isDownLeader)) cluster.leader = null; // The others have not noticed yet.
+  state.cluster = cluster;
+  if (!isNewDay) return;
+  Object.assign(state, {trades: [], firstFillToday: Infinity});
+  keepTrying(loadOrders);
+  keepTrying(loadTrades);
+}
+
+function receiveOrderEvent({event, order, exec_id: execId, time, ...execution}) {
+  storeOrder(order);
+  if (event !== "EXECUTED" && event !== "TRADE_BUSTED") return;
+  const {order_id: orderId, symbol, side, seq} = order;
+  const fill = {
+    exec_id: execId, order_id: orderId, symbol, side, seq, time,
+    last_qty: execution.last_qty, last_price: execution.last_price, fee: execution.last_fee,
+  };
+  if (event === "EXECUTED") storeFill(fill);
+  else storeFill({...(state.fills.get(execId) ?? fill), is_busted: true});
+}
+
+function receiveMarketEvent(message) {
+  if (message.event === "PHASE") updateInstrument("phase", message.phase);
+  if (message.event === "TRADE" || message.event === "CALL_TRADE") {
+    updateInstrument("last_price", message.price);
+    if (state.trades.some((trade) => trade.seq === message.seq)) return;
+    state.trades.unshift(message);
+    state.trades.length = Math.min(state.trades.length, TRADES_MAX);
+    addToBars(message);
+  }
+  if (message.event === "TRADE_BUSTED") {
+    const {last_price: restored, match_id: matchId} = message;
+    if (restored) updateInstrument("last_price", restored === "0" ? null : restored);
+    const index = state.trades.findIndex((trade) => trade.match_id === matchId);
+    if (index >= 0) state.trades.splice(index, 1);
+    keepTrying(loadBars);
+  }
+}
