@@ -26,6 +26,8 @@ RECENT_MAX: Final = 4_096  # newest messages that are kept; older ones are made 
 TRADES_MAX: Final = 1_000  # of an instrument, the newest
 _TRADE: Final = int(EventKind.TRADE)
 _TRADE_BUST: Final = int(EventKind.TRADE_BUST)
+_AUCTION_STATE: Final = int(EventKind.AUCTION_STATE)
+_PHASE_CHANGED: Final = int(EventKind.PHASE_CHANGED)
 _EVENT_SEQ: Final = pick("event_seq")
 _MATCH_ID: Final = pick("match_id")
 _TOPIC_SEQ: Final = pick("topic_seq")
@@ -78,6 +80,7 @@ class MarketContent:
 
     def __init__(self, channel: str, names: GetNames) -> None:
         self.trades: deque[bytes] = deque(maxlen=TRADES_MAX)  # records
+        self.auction_state: bytes | None = None  # The latest record of the current phase.
         self._channel = channel
         self._names = names
 
@@ -88,6 +91,10 @@ class MarketContent:
             (busted,) = _MATCH_ID.unpack_from(data, offset)
             there = [one for one in self.trades if _MATCH_ID.unpack(one) != (busted,)]
             self.trades = deque(there, maxlen=TRADES_MAX)
+        elif data[offset] == _AUCTION_STATE:
+            self.auction_state = data[offset : offset + EVENT_BYTES]
+        elif data[offset] == _PHASE_CHANGED:
+            self.auction_state = None
         if not is_sent:
             return None
         return describe.market_event(data, offset, self._channel, self._names())

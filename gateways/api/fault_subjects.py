@@ -4,12 +4,14 @@
 request or to one that names no open order, so such a request leaves the fault waiting.
 """
 
+from functools import partial
 from typing import NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import link_members
 from oms.gateways.api.calls import Call
-from oms.gateways.api.order_routes import id_in_path, made_up_name, order_to_change
+from oms.gateways.api.idempotency import default_id
+from oms.gateways.api.order_routes import id_in_path, order_to_change
 from oms.gateways.api.problems import Refusal
 
 
@@ -37,9 +39,9 @@ async def subject_of(call: Call, kind: str) -> Subject:
 async def _is_repeat(call: Call) -> bool:
     body = call.body
     if isinstance(body, c.LinkEntry):
-        name = link_members.of_link(body, made_up_name(call.signed)).members[0].name
+        name = link_members.of_link(body, partial(default_id, call)).members[0].name
     elif isinstance(body, c.OrderEntry):
-        name = body.client_order_id or made_up_name(call.signed)
+        name = body.client_order_id or default_id(call)
     else:
         name = call.expect(c.OrderChange).client_order_id or ""
     return bool(name) and await call.venue.is_known(call.asker, name)

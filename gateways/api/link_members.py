@@ -81,14 +81,14 @@ class LinkRequest(NamedTuple):
         return NewLink(0, 0, 0, 0, self.policy, tuple(orders), names)
 
 
-def of_link(link: c.LinkEntry, spare_name: str) -> LinkRequest:
-    """Read the long form. `spare_name` is used if no order has an ID. Raises: Refusal."""
+def of_link(link: c.LinkEntry, default_id: Callable[[], str] = str) -> LinkRequest:
+    """Read the long form. `default_id` is called if no order has an ID. Raises: Refusal."""
     if link.entry is None and len(link.legs) == 1:
         raise wrong_field("legs", "must contain two orders if the link has no entry")
     orders = {} if link.entry is None else {"entry": link.entry}
     orders |= {f"legs[{index}]": leg for index, leg in enumerate(link.legs)}
     given = [order.client_order_id for order in orders.values() if order.client_order_id]
-    first_name = given[0] if given else spare_name
+    first_name = given[0] if given else default_id()
     members: list[Member] = []
     for place, (path, order) in enumerate(orders.items()):
         member = Member(order, order.client_order_id or _derived_name(first_name, place), path)

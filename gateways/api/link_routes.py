@@ -4,18 +4,14 @@ They are part of the table in `routes.py`. The orders of a link are also ordinar
 routes of `order_routes.py` read, modify and cancel.
 """
 
+from functools import partial
 from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import link_members, links
 from oms.gateways.api.calls import Answer, Call, Route
-from oms.gateways.api.order_routes import (
-    CHANGE_PROBLEMS,
-    ENTRY_PROBLEMS,
-    id_in_path,
-    in_time,
-    made_up_name,
-)
+from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
+from oms.gateways.api.order_routes import CHANGE_PROBLEMS, ENTRY_PROBLEMS, id_in_path, in_time
 from oms.messages.enums import Entitlement
 
 
@@ -27,7 +23,7 @@ async def _enter(call: Call) -> Answer:
     places nothing, and returns the first link with status 200.
     """
     entry = in_time(call, call.expect(c.LinkEntry))
-    request = link_members.of_link(entry, made_up_name(call.signed))
+    request = link_members.of_link(entry, partial(default_id, call))
     link, is_repeat = await links.enter(call.venue, call.asker, request)
     return Answer(link, 200 if is_repeat else 201, is_repeat)
 
@@ -53,7 +49,7 @@ _BY_ID: Final = "/v1/links/{link_id}"
 LINK_ROUTES: Final = (
     Route(
         "POST", "/v1/links", _enter, c.Link, takes=c.LinkEntry, needs=Entitlement.ENTER,
-        counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS,
+        counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS, headers=(KEY_PARAMETER,),
     ),
     Route("GET", _BY_ID, _look, c.Link, needs=Entitlement.READ, problems=("NOT_FOUND",)),
     Route(

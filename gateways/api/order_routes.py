@@ -3,10 +3,7 @@
 Part of the table in `routes.py`. Requests name an order by its number or by one of the user's ids.
 """
 
-import os
-from base64 import urlsafe_b64encode
 from collections.abc import Iterator
-from hashlib import blake2b
 from itertools import islice
 from typing import Annotated, Final, TypeVar
 
@@ -17,13 +14,13 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import describe, link_members, links
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route, since_ns
 from oms.gateways.api.fields import ClientOrderId, Name, Time, TradingDate
+from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
 from oms.gateways.api.order_life import order_life
 from oms.gateways.api.past_days import DayQuery
 from oms.gateways.api.problems import Refusal
 from oms.messages.enums import Entitlement
 
 Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
-_NAME_BYTES: Final = 18
 _T = TypeVar("_T")
 _R = TypeVar("_R", c.OrderEntry, c.OrderChange, c.LinkEntry)
 
@@ -60,7 +57,7 @@ async def _enter(call: Call) -> Answer:
     `take_profit` or `stop_loss`, the order becomes the entry of a link, and has a `link_id`.
     """
     entry = in_time(call, call.expect(c.OrderEntry))
-    name = entry.client_order_id or made_up_name(call.signed)
+    name = entry.client_order_id or default_id(call)
     bracket = link_members.of_order(entry, name)
     if bracket is None:
         order, is_repeat = await call.venue.enter(call.asker, entry, name)
@@ -77,12 +74,6 @@ def in_time(call: Call, request: _R) -> _R:
     if request.enter_within_ms <= call.within_ms:
         return request
     return msgspec.structs.replace(request, enter_within_ms=call.within_ms)
-
-
-def made_up_name(signed: bytes) -> str:
-    """An id for an order without one. A copied signed request gets the same, and enters nothing."""
-    seed = blake2b(signed, digest_size=_NAME_BYTES).digest() if signed else None
-    return "made-" + urlsafe_b64encode(seed or os.urandom(_NAME_BYTES)).decode()
 
 
 async def _look(call: Call) -> Answer:
@@ -273,7 +264,7 @@ _OF_DAY: Final = ("NOT_OFFERED",)
 ORDER_ROUTES: Final = (
     Route(
         "POST", "/v1/orders", _enter, c.Order, takes=c.OrderEntry, needs=Entitlement.ENTER,
-        counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS,
+        counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS, headers=(KEY_PARAMETER,),
     ),
     Route(
         "GET", "/v1/orders", _orders, c.Orders,

@@ -12,15 +12,19 @@ import msgspec
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import describe
 from oms.gateways.api import stream_messages as m
+from oms.gateways.api.channels import MarketContent
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
+from oms.messages.enums import Phase
 from oms.messages.words import NS_PER_MS
 from oms.release import installed_version
 
 LEVELS: Final = 20  # of each side of a book
+_AUCTIONS: Final = (Phase.OPENING_AUCTION, Phase.VOLATILITY_AUCTION, Phase.CLOSING_AUCTION)
 _VERSION: Final = installed_version()
 _encode = msgspec.json.Encoder().encode
 
@@ -64,7 +68,25 @@ def cluster(venue: Venue) -> c.Cluster:
 async def _see_depth(venue: Venue, symbol: str) -> tuple[object, msgspec.Struct]:
     book = await venue.shown_book(symbol, LEVELS)
     sides = ([(level.price, level.qty) for level in side] for side in (book.bids, book.asks))
-    return (book.bids, book.asks), m.Depth(f"depth:{symbol}", book.seq, *sides)
+    bids, asks = sides
+    indicative = await _indicative(venue, symbol)
+    return (bids, asks, indicative), m.Depth(f"depth:{symbol}", book.seq, bids, asks, indicative)
+
+
+async def _indicative(venue: Venue, symbol: str) -> m.Indicative | None:
+    """The channel `market` reports only changes, which a new subscriber has missed."""
+    view = venue.instrument(symbol)
+    if venue.reader.phases.get(view.instrument_id, view.phase) not in _AUCTIONS:
+        return None
+    content = (await venue.market(symbol)).content
+    assert isinstance(content, MarketContent)
+    if content.auction_state is None:
+        return None
+    event = describe.market_event(content.auction_state, 0, "", venue.names)
+    if event.price is None or event.qty is None:
+        return None
+    side = event.side if event.imbalance else None
+    return m.Indicative(event.price, event.qty, event.imbalance, side)
 
 
 async def _see_account(venue: Venue, name: str) -> tuple[object, msgspec.Struct]:

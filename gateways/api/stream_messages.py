@@ -57,13 +57,23 @@ class MarketEvent(
     last_price: str | None = None  # The last price that a bust has restored, or "0" for none.
 
 
-class Depth(msgspec.Struct, frozen=True, tag_field="type", tag="depth"):
+class Indicative(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The result that an auction would have if it ended now."""
+
+    price: str
+    qty: str
+    imbalance: str | None = None
+    side: str | None = None  # The side that has the imbalance.
+
+
+class Depth(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="type", tag="depth"):
     """All shown levels of a book, as (price, quantity), as of event `seq`."""
 
     channel: str
     seq: str
     bids: list[tuple[str, str]]
     asks: list[tuple[str, str]]
+    indicative: Indicative | None = None  # It is set in an auction in which orders match.
 
 
 class AccountNow(msgspec.Struct, frozen=True, tag_field="type", tag="account"):

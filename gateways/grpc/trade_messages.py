@@ -71,7 +71,7 @@ class Translator:
             if not entered_name(said):
                 text = "is required for the first order of a link on the Trade stream"
                 raise wrong_field("client_order_id", text)
-            return self._new_link(link_members.of_link(link, ""), names, log_ns, not_after_ns)
+            return self._new_link(link_members.of_link(link), names, log_ns, not_after_ns)
         if "enter" in said:
             entry = convert(part(said, "enter"), c.OrderEntry)
             if entry.client_order_id is None:

@@ -76,7 +76,7 @@ def test_a_day_that_is_over(venue, venue_client, tables, tmp_path):
         page.press("#login button")
         page.wait(lambda: page.run("return document.querySelectorAll('.rung').length") > 3)
         choose_day(page, before)
-        page.wait(lambda: "close 108.25   21 shares" in page.text("#legend"))
+        page.wait(lambda: "close 108.25   volume 21" in page.text("#legend"))
         figures = f"{before:%Y-%m-%d} +0.75 (0.70 %) High 108.50 Low 107.50 Volume 21"
         page.wait(lambda: figures in page.text(".facts").replace("\n", " "))
         page.wait(lambda: page.run(OWN_TRADES) > 0)
@@ -94,7 +94,7 @@ def test_the_first_trade_of_all_is_a_candle(tmp_path):
             page.open(url)
             page.wait(lambda: page.text("#legend") == "No trades")
             trade()
-            page.wait(lambda: "close 100.00   10 shares" in page.text("#legend"))
+            page.wait(lambda: "close 100.00   volume 10" in page.text("#legend"))
 
     async def scenario(api):
         await api.log_in()

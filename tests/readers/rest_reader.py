@@ -92,7 +92,7 @@ class RestReader:
         named = parse(line, Numbering(), 0)
         if isinstance(named, c.NewLink):
             entry = self.carry_request(contract.LinkEntry, self._link_fields(named))
-            link, _ = await links.enter(venue, asker, link_members.of_link(entry, ""))
+            link, _ = await links.enter(venue, asker, link_members.of_link(entry))
             found = await links.find(venue, asker, int(link.link_id))
             agree(self.name, "a link that was just entered", self.carry_answer(found), link)
             return

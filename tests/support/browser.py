@@ -44,6 +44,10 @@ class Browser:
         """Go there."""
         self._call("/url", {"url": url})
 
+    def reload(self) -> None:
+        """Load the page again."""
+        self._call("/refresh", {})
+
     def run(self, script: str) -> object:
         """What the script returns, in the page."""
         return self._call("/execute/sync", {"script": script, "args": []})
@@ -59,8 +63,8 @@ class Browser:
             assert time.monotonic() < until, self.text("body")
             time.sleep(0.05)
 
-    def press(self, selector: str, pressed_ms: int = 150) -> None:
-        """Hold the mouse's button down there for as long as a person does."""
+    def center(self, selector: str) -> list[int]:
+        """Scroll an element into view, and return the coordinates of its center."""
         where = self.run(
             f"const found = document.querySelector({selector!r});"
             "found.scrollIntoView({block: 'nearest'});"
@@ -68,7 +72,19 @@ class Browser:
             "return [at.x + at.width / 2, at.y + at.height / 2].map(Math.round)"
         )
         assert isinstance(where, list)
-        x, y = where
+        return where
+
+    def click_at(self, x: int, y: int, count: int = 1) -> None:
+        """Click once. `count` is the click's number within a double click."""
+        self.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=x, y=y)
+        for kind in ("mousePressed", "mouseReleased"):
+            self.devtools(
+                "Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count
+            )
+
+    def press(self, selector: str, pressed_ms: int = 150) -> None:
+        """Hold the mouse's button down there for as long as a person does."""
+        x, y = self.center(selector)
         steps = [
             {"type": "pointerMove", "x": x, "y": y},
             {"type": "pointerDown", "button": 0},

@@ -21,7 +21,8 @@ function orderLines() {
   const priceOf = (order) => (isUntriggered(order) ? order.stop_price : order.price);
   const isDrawn = (order) =>
     order.symbol === state.symbol && priceOf(order) && !/^(PEG|MARKET$)/.test(order.ord_type);
-  const labelOf = (order) => `${verb(order)}${isUntriggered(order) ? " stop" : ""}`;
+  const labelOf = (order) =>
+    `${order.is_dormant ? "Dormant: " : ""}${verb(order)}${isUntriggered(order) ? " stop" : ""}`;
   const groups = Map.groupBy(openOrders().filter(isDrawn), (order) => `${labelOf(order)} ${priceOf(order)}`);
   return [...groups.values()].map(([order, ...others]) => {
     const amount = others.length ? `(${others.length + 1} orders)` : grouped(order.leaves_qty);

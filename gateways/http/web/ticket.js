@@ -114,7 +114,8 @@ form.onsubmit = async (event) => {
     fields.take_profit.value = fields.stop_loss.value = ""; // The legs belong to that one order.
   }
   // After a change the ticket holds a new order, so the pause starts when the user can see that.
-  lastSent = {at: sentChange ? performance.now() : event.timeStamp, contents: JSON.stringify(contents())};
+  const at = tookEffect && sentChange ? performance.now() : event.timeStamp;
+  lastSent = {at, contents: JSON.stringify(contents())};
   paintTicket();
 };
 button.onpointerdown = () => {

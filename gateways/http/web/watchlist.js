@@ -16,7 +16,10 @@ const columns = {
     cell.firstChild.ariaCurrent = symbol === state.symbol ? "true" : null;
     put(cell.lastChild, phase === "CONTINUOUS" ? "" : inWords(phase).replace(/.* auction/, "auction"));
   },
-  Last: ({symbol, last_price: last}) => (last ? [grouped(price(last, symbol)), ""] : ["–", "soft"]),
+  Last({symbol, last_price: last, reference_price: reference}) {
+    if (last) return [grouped(price(last, symbol)), ""];
+    return [reference ? `ref ${grouped(price(reference, symbol))}` : "–", "soft"];
+  },
 };
 
 /** The instruments whose symbol contains the search text, with an exact match first. */

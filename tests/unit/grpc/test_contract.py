@@ -69,5 +69,5 @@ def test_every_operation_is_offered() -> None:
     streams = {method.name for method in service.methods if method.server_streaming}
     assert set(METHODS) == {method.name for method in service.methods} - streams
     offered = {method.route.path + method.route.method for method in METHODS.values()}
-    by_name = {route for route in ROUTES if "by-client-order-id" in route.path}
+    by_name = [route for route in ROUTES if "by-client-order-id" in route.path]
     assert offered == {route.path + route.method for route in ROUTES if route not in by_name}
