@@ -31,7 +31,7 @@ def default_id(call: Call) -> str:
     """Return the client order ID for a request that has none. Raises: Refusal."""
     key = call.headers.get(b"idempotency-key")
     if key is None:
-        return _generated_id(call.signed)
+        return generated_id(call.signed)
     if call.signed:
         # Anyone with a copy of the request could otherwise place the order again under another key.
         raise Refusal(
@@ -45,10 +45,10 @@ def default_id(call: Call) -> str:
         raise Refusal(
             "MALFORMED", "the header Idempotency-Key must have 1 to 255 printable ASCII characters"
         )
-    return key.decode() if _CLIENT_ORDER_ID.fullmatch(key) else _generated_id(key)
+    return key.decode() if _CLIENT_ORDER_ID.fullmatch(key) else generated_id(key)
 
 
-def _generated_id(seed: bytes) -> str:
+def generated_id(seed: bytes) -> str:
     """Return the same ID for the same seed, and a random ID for an empty seed."""
     data = blake2b(seed, digest_size=_DIGEST_BYTES).digest() if seed else os.urandom(_DIGEST_BYTES)
     return "made-" + urlsafe_b64encode(data).decode()

@@ -21,6 +21,7 @@ from oms.cli.options import Json
 from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.config import UserConfig, VenueConfig
+from oms.lab.made_up_past import past_options, with_trader
 from oms.local.gateway_kinds import KINDS, new_venues_others
 from oms.local.venue import LocalVenue, StartCanceled, VenueError
 from oms.robots.auditor import AuditError
@@ -32,6 +33,7 @@ _STDIN: Final = 0  # the number also holds when Python has closed it
 EXIT_UNCLEAN: Final = 1
 EXIT_INTERRUPTED: Final = 130
 WIDE_COLUMNS: Final = 120  # in a narrower terminal the live line uses short words
+PAST_HOURS: Final = 1  # The console opens on a chart with this much generated history.
 TOKEN_S: Final = 10.0  # for the HTTP gateway to answer
 PLAIN_LINE_S: Final = 5.0  # without a terminal: a line every so often
 
@@ -68,8 +70,10 @@ def demo(
     interrupts = Interrupts()
     try:
         say("starting three nodes and their gateways ...")
+        options = past_options(config, PAST_HOURS)
+        options["others"] = [*new_venues_others(), "itch"]
         with LocalVenue.temporary(
-            config, others=[*new_venues_others(), "itch"], is_canceled=interrupts.is_set
+            with_trader(config), is_canceled=interrupts.is_set, **options
         ) as venue:
             _print_addresses(venue, config)
             with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

@@ -55,6 +55,20 @@ def format_with_past(
     **wanted: Unpack[Options],
 ) -> DataFolder:
     """As `format_folder`, for a venue that began so many hours ago. Raises: SettingsError."""
+    wanted |= past_options(config, hours, price_paths)
+    folder = format_folder(path, with_trader(config), **wanted)
+    if price_paths:
+        path_state.save(folder.path, SavedState(moved=list(price_paths)))
+    return folder
+
+
+def past_options(
+    config: VenueConfig, hours: int, price_paths: Mapping[str, Sequence[Step]] | None = None
+) -> Options:
+    """Return the options that give a new venue a history. Raises: SettingsError.
+
+    That venue needs the configuration that `with_trader` returns.
+    """
     count = len(config.instruments)
     if hours * count > HOURS_MAX:
         raise _no_past(
@@ -63,13 +77,11 @@ def format_with_past(
             f"use at most {HOURS_MAX // count:,} hours, or configure fewer instruments",
         )
     until_ns = time.time_ns()
-    since_ns = wanted["now_ns"] = until_ns - hours * 3_600 * _NS
+    since_ns = until_ns - hours * 3_600 * _NS
     moments_ns = range(since_ns, until_ns, STEP_S * _NS)
-    wanted["past"] = lambda genesis: trade(genesis, config, moments_ns, price_paths)
-    folder = format_folder(path, with_trader(config), **wanted)
-    if price_paths:
-        path_state.save(folder.path, SavedState(moved=list(price_paths)))
-    return folder
+    return Options(
+        now_ns=since_ns, past=lambda genesis: trade(genesis, config, moments_ns, price_paths)
+    )
 
 
 def with_trader(config: VenueConfig) -> VenueConfig:

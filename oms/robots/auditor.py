@@ -69,8 +69,8 @@ class Auditor:
         """Duplicates in the log so far."""
         return sum(audit.duplicated for audit in self._running.values())
 
-    def learn(self, node_id: str) -> None:
-        """Read the robots' session ids. Raises: AuditError."""
+    def learn(self, node_id: str) -> views.Directory:
+        """Read the robots' session IDs, and return the directory. Raises: AuditError."""
         directory = self._ask(node_id, link.GetDirectory(), views.Directory)
         self.midnight_ns = directory.midnight_ns
         users = {user.user_id: user.name.strip("\0 ") for user in directory.users}
@@ -79,6 +79,7 @@ class Auditor:
             for session in directory.sessions
             if session.protocol == Protocol.OUCH
         }
+        return directory
 
     def glance(self, node_id: str) -> None:
         """Compare the new events of one node by position. Raises: NoAnswer, RequestRefused."""

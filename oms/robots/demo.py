@@ -101,7 +101,9 @@ class Demo:
         """Trade until `stop` or the plan's end, then audit. Raises: the error of a robot."""
         await self.crowd.connect(self._venue.gateway_addresses)
         leader = await self._blocking(self._venue.leader)
-        await self._blocking(lambda: self._auditor.learn(leader or self._venue.nodes[0].node_id))
+        node_id = leader or self._venue.nodes[0].node_id
+        directory = await self._blocking(lambda: self._auditor.learn(node_id))
+        self.crowd.go_on(directory.instruments)
         self.killer.midnight_ns = self._auditor.midnight_ns
         self._has_begun.set()
         reading = asyncio.create_task(self.crowd.read())

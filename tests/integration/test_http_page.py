@@ -39,6 +39,14 @@ def is_entered(page):
     return re.search(r"Order \d+", said)
 
 
+def has_past(page):
+    """Whether the chart has a candle for each minute of the last hour that belongs to today."""
+    return page.run(
+        "return import('/web/state.js').then(({state}) =>"
+        "  state.bars.length >= Math.min(55, Math.floor(Date.now() / 60000) % 1440 - 2))"
+    )
+
+
 def see_it_die(folder, link):
     """Kill the leader on the page, and send an order; the page's sentence about the kill."""
     with browser(folder) as page:
@@ -47,6 +55,7 @@ def see_it_die(folder, link):
         page.wait(lambda: page.run("return document.querySelectorAll('#tape tr').length") > 3)
         page.wait(lambda: page.run("return document.querySelector('#nodes .leads')?.innerText"))
         leader = page.text("#nodes .leads")
+        page.wait(lambda: has_past(page))
         page.press("#kill")
         page.press("#send")  # an order of one's own, on its way
         page.wait(lambda: is_entered(page))

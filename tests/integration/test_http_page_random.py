@@ -124,7 +124,7 @@ class User:
             self.page.key(ENTER)
 
     def step_row_button(self):
-        """Change, Cancel or Close. The first and the last of these can select another instrument."""
+        """Press a button in a row. Change and Close can select another instrument."""
         place = self.draw.choice(("first", "first", "last"))
         self.click(f"#mine tbody button:{place}-child:not([aria-disabled])")
         self.symbol = self.page.run("return symbol.value")

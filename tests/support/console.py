@@ -90,7 +90,7 @@ class Console:
         )
 
     def ladder(self):
-        """Each row of the book that has orders: the bid quantity, the price and the ask quantity."""
+        """The bid quantity, the price and the ask quantity of each row that has orders."""
         return self.page.run(
             "return [...document.querySelectorAll('.rung')]"
             ".map((rung) => [...rung.querySelectorAll('em, b')].map((one) => one.textContent))"
@@ -120,7 +120,7 @@ class Console:
             self.set(f"#ticket [name={name}]", value)
 
     def press(self, selector, count=1):
-        """Click, and then take the pointer away. With `count` 2, this is a double click's second."""
+        """Click, and then take the pointer away. `count` is the number in a double click."""
         x, y = self.page.center(selector)
         self.page.click_at(x, y, count)
         self.page.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=1, y=1)

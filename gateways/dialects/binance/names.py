@@ -15,7 +15,7 @@ from typing import Final
 from zlib import crc32
 
 from oms.gateways.api import contract as c
-from oms.gateways.api.order_routes import made_up_name
+from oms.gateways.api.idempotency import generated_id
 from oms.gateways.api.problems import wrong_field
 
 _LIST_MARK: Final = "~list~"
@@ -46,7 +46,7 @@ def stored_names(list_name: str, own_names: Sequence[str]) -> list[str]:
     names = list(own_names)
     rest = "" if list_name == untagged(names[0]) else list_name
     for place in reversed(range(len(names))):
-        own = names[place] or made_up_name(f"{place} {own_names[0]}".encode())
+        own = names[place] or generated_id(f"{place} {own_names[0]}".encode())
         room = _LENGTH_MAX - len(own) - len(_LIST_MARK)
         if rest and room > 0:
             names[place], rest = own + _LIST_MARK + rest[-room:], rest[:-room]

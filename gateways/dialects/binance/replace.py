@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.order_routes import made_up_name
+from oms.gateways.api.idempotency import generated_id
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import client_ids, errors, names, orders, reports
@@ -83,7 +83,7 @@ async def _reduce(request: DialectRequest) -> object:
         path = {"order_id": order.order_id}
         return await request.perform(c.Order, f"PATCH {orders.BY_ID}", path, body=body)
 
-    name = "" if new_name == old_name else new_name or made_up_name(b"")
+    name = "" if new_name == old_name else new_name or generated_id(b"")
     amended = await client_ids.submit(request, [name], send)
     return {
         "transactTime": queries.ms(amended.updated_at),
