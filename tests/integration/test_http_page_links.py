@@ -21,7 +21,9 @@ ROWS = """
         [cells[1].classList.contains("leg"), ...[1, 2, 5].map((at) => cells[at].textContent)]);
 """
 OLDER = [False, "Buy 10 OAK", "90.00", "open"]
-OWN_IN_BOOK = "return [...document.querySelectorAll('.rung i')].filter((i) => i.textContent).length"
+OWN_IN_BOOK = """
+    return [...document.querySelectorAll(".rung i")].map((one) => one.textContent).filter(Boolean);
+"""
 
 
 def send(page, **fields):
@@ -45,7 +47,7 @@ def test_a_bracket_and_a_trip(tmp_path):
             legs = [[True, "Sell 15 OAK", price, "dormant"] for price in ("100.02", "stop 97.00")]
             page.wait(lambda: page.run(ROWS) == [entry, *legs, OLDER])
             assert page.run("return ticket.elements.stop_loss.value") == ""
-            page.wait(lambda: page.run(OWN_IN_BOOK) == 1)  # Only the entry is in the book.
+            page.wait(lambda: page.run(OWN_IN_BOOK) == ["15", "10"])  # No leg is in the book.
             fill()
             released = [
                 [False, "Sell 15 OAK", "100.02", "open"],

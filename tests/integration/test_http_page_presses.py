@@ -77,17 +77,21 @@ def live(page):
 
 def every_press_of_a_price_takes_it(page):
     page.run(NOTE_PRICES)
+    page.wait(lambda: page.run("return ladder.children.length > 16 && ticket.price.value"))
+    taken = page.run("return ticket.price.value")
     for number in range(4 * len(PRESSED_MS)):
+        before = taken
         page.press(f".rung:nth-child({4 + number})", PRESSED_MS[number % len(PRESSED_MS)])
         taken, pressed = page.run(
             "return [document.querySelector('[name=price]').value, pressed.at(-1)]"
         )
-        assert taken == pressed
+        assert taken == (pressed or before)  # A fold has no price.
 
 
 def keys_enter_change_and_cancel(page):
     """And the focus stays where it was put, while rows come and go."""
     before = live(page)
+    page.run("ticket.price.value = '91.00'")  # The order must rest.
     page.key("b")
     for key in (BACKSPACE, "7", ENTER):
         page.key(key)

@@ -24,7 +24,7 @@ const hasRole = () => state.me?.roles.length > 0;
 function pageName() {
   const wanted = location.hash.slice(1);
   if (Object.hasOwn(PAGES, wanted) && (wanted !== "admin" || hasRole())) return wanted;
-  return hasRole() && !Object.keys(state.accounts).length ? "admin" : "market";
+  return hasRole() && !Object.keys(state.me.accounts).length ? "admin" : "market";
 }
 
 function paintHeader() {
@@ -36,6 +36,7 @@ function paintHeader() {
 /** Update each part of the current page that is due. */
 function paint() {
   if (document.hidden || !state.me) return;
+  if (!$(pageName()).classList.contains("is-here")) return showPage(); // The user's role has changed.
   for (const [part, interval] of [[paintHeader, 500], [paintStatusBar, 250], ...PAGES[pageName()].parts]) {
     if (performance.now() - (paintedAt.get(part) ?? -Infinity) < interval - PAINT_MS / 5) continue;
     paintedAt.set(part, performance.now());
