@@ -93,7 +93,7 @@ def test_a_key_holds_until_it_is_removed_and_its_secret_is_in_no_file(venue, ven
     for path in venue.folder.path.rglob("*"):
         assert not path.is_file() or secret.encode() not in path.read_bytes()
     venue_admin("user", "api-key", "remove", key_id)
-    assert b'"code":-2014' in becomes(venue, 401, key_id, secret)
+    assert b'"code":-2015' in becomes(venue, 401, key_id, secret)
 
 
 def test_keys_of_an_older_file_hold_until_it_is_gone(venue, venue_admin) -> None:
