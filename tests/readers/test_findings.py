@@ -161,6 +161,13 @@ FINDINGS = {
         carol sell 20 AAPL @ best self=oldest named c2
         carol repeats c2 as c3 by=rest
     """,
+    "a post-only order that a replace has ended still exists at Binance": """
+        bob sell 10 AAPL @ 10.05 #1
+        carol buy 10 AAPL @ 10.00 post=cancel named c2 by=rest
+        bob sell 4 AAPL @ 10.00 #3
+        carol replace c2 10 @ 10.05 named c4 by=rest
+        carol buy 10 AAPL @ 10.05 post=cancel named c5 by=rest
+    """,
 }
 
 

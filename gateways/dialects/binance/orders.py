@@ -92,16 +92,12 @@ async def _find(request: DialectRequest, id_parameter: str, name_parameter: str)
         raise wrong_field(id_parameter, f"or {name_parameter} is required", code="MISSING")
     if order.symbol != parameters["symbol"]:
         raise Refusal("NOT_FOUND", f"order {order.order_id} is for symbol {order.symbol}")
-    if _was_rejected(order):
+    if reports.was_rejected(order):
         raise Refusal("NOT_FOUND", f"order {order.order_id} was rejected because it would trade")
     if name and name != names.own_name(order):
         text = f"order {order.order_id} has the client order ID {names.own_name(order)}"
         raise Refusal("NOT_FOUND", text, reason="IDS_DIFFER")
     return order
-
-
-def _was_rejected(order: c.Order) -> bool:
-    return order.reason == "POST_ONLY" and not order.link_id
 
 
 async def find_open(request: DialectRequest, id_parameter: str, name_parameter: str) -> c.Order:
@@ -132,7 +128,7 @@ async def _all_orders(request: DialectRequest) -> object:
         (ms(order.created_at), int(order.order_id), order)
         async for page in queries.pages(request, c.Orders)
         for order in page.orders
-        if not _was_rejected(order)
+        if not reports.was_rejected(order)
     ]
     return await reports.orders_json(request, paging.select(request, rows, "orderId"))
 

@@ -159,6 +159,12 @@ def _working_time(order: c.Order) -> int:
     return ms(order.triggered_at or order.released_at or order.created_at)
 
 
+def was_rejected(order: c.Order) -> bool:
+    """Whether the venue canceled a post-only order on entry, which Binance does not accept."""
+    is_on_entry = order.created_at == order.updated_at
+    return order.reason == "POST_ONLY" and not order.link_id and is_on_entry
+
+
 def _status(order: c.Order, link: c.Link | None) -> str:
     if order.link_id and order.is_dormant and order.link_role == "LEG":
         return "PENDING_NEW"
@@ -166,7 +172,7 @@ def _status(order: c.Order, link: c.Link | None) -> str:
         return order.ord_status
     if order.reason == "SELF_TRADE":
         return "EXPIRED_IN_MATCH"
-    if order.reason == "POST_ONLY" and not order.link_id:
+    if was_rejected(order):
         return "REJECTED"
     is_by_owner = order.reason == "LINKED" and link is not None and _is_canceled_by_owner(link)
     return "CANCELED" if is_by_owner else "EXPIRED"

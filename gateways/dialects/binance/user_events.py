@@ -84,7 +84,9 @@ async def _is_about_to_be_rejected(request: DialectRequest, event: c.OrderEvent)
         return False
     states = await venue.orders_of(request.call.asker, venue.names.account_id(order.account))
     state = states.by_id.get(int(order.order_id))
-    return state is not None and state.reason == "POST_ONLY"
+    if state is None:
+        return False
+    return state.reason == "POST_ONLY" and state.created_ns == state.updated_ns
 
 
 def _execution_type(event: c.OrderEvent, status: str) -> str:
