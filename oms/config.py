@@ -66,8 +66,8 @@ class InstrumentConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         quantity_scale: The number of decimal places in quantities. Prices have that many fewer than
             four.
         lot_size: The step between valid quantities. Write a fraction as a string, such as "0.01".
-        price_collar_bps: The maximum distance of a limit price from the last price, in basis
-            points. 0 means no collar.
+        price_collar_bps: How far above the last price a buy order can be priced, and how far
+            below it a sell order, in basis points. 0 means no collar.
         price_collar_ticks: The price collar in ticks, as an alternative to `price_collar_bps`.
         market_collar_bps: The maximum distance from the last price at which a market order trades,
             in basis points. It is 500 unless this key or `market_collar_ticks` is set.

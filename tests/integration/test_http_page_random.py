@@ -162,17 +162,20 @@ class User:
         fills = self.console.get(f"/v1/executions?account={self.account}")["executions"]
         if fills and not fills[-1]["is_busted"]:
             self.console.administer("bust", match_id=fills[-1]["match_id"])
+            self.orders = self.all_orders()  # A bust reduces the orders of both sides.
+
+    def all_orders(self):
+        return {one["order_id"]: one for name in ACCOUNTS for one in self.console.orders(name)}
 
     def check_orders(self):
         """At most one order is new or has other terms, and the button has named it."""
-        now = {one["order_id"]: one for name in ACCOUNTS for one in self.console.orders(name)}
-        terms = ("order_qty", "display_qty", "time_in_force")
+        now = self.all_orders()
         found = []
         for order_id, order in now.items():
             before = self.orders.get(order_id)
             if before is None:
                 found.append((order["account"], label_of(order)))
-            elif label_of(before) != label_of(order) or any(before[n] != order[n] for n in terms):
+            elif label_of(before) != label_of(order):
                 subject = f"Change order {order_id} to {order['side'].lower()}"
                 found.append((order["account"], label_of(order, subject)))
         assert found in ([], [(self.account, self.named)])

@@ -227,10 +227,10 @@ def fees_positions_and_busts(console):
     console.order("BUY", 100, "100.05")
     console.press("#lists [value=fills]")
     [fill] = console.get("/v1/executions?account=A1")["executions"]
-    row = ["Bought OAK", "100", "100.05", "10.005", fill["order_id"]]
+    row = ["Bought OAK", "100", "100.05", "10.0050", fill["order_id"]]
     console.expect(lambda: [cells[1:] for cells in console.rows("#mine")], [row])
     console.page.key("3")
-    console.expect("[data-live=fees]", "10.005")
+    console.expect("[data-live=fees]", "10.0050")
     console.administer("bust", match_id=fill["match_id"])
     console.expect("[data-live=fees]", "0.00")
     console.press("#positions tbody button")
@@ -241,6 +241,49 @@ def fees_positions_and_busts(console):
         console.expect(lambda: console.rows("#tape"), [])
         console.open()
         console.press("#lists [value=fills]")
+
+
+@case
+def close_is_blocked_when_the_position_has_changed(console):
+    console.press("#lists [value=positions]")
+    console.page.wait(lambda: console.text(CHANGE) == "Close")
+    console.press(CHANGE)
+    console.order("SELL", 10, "99.95")
+    console.expect("#send", "The position has changed. Press Close again, or enter a quantity.")
+    console.press("#send")
+    console.press(CHANGE)
+    assert console.text("#send") == "Sell 999,990 OAK at market"
+    assert len(console.orders()) == 1
+
+
+@case
+def a_repeated_mass_cancel_is_not_reported_as_none(console):
+    console.order("BUY", 10, "98.00")
+    console.expect("#cancelAll", "Cancel 1 order in A1")
+    console.page.run(
+        "const real = fetch;"
+        "window.fetch = async (path, options) => {"
+        "  if (options.method === 'POST') await real(path, options);"
+        "  return real(path, options);"
+        "};"
+    )
+    console.press("#cancelAll")
+    console.expect("#said b", "No order is open any more")
+
+
+@case
+def a_market_order_is_valued_at_the_prices_of_the_book(console):
+    console.order("SELL", 500, "100.10", account="B1")
+    console.fill(ord_type="MARKET", order_qty="600")
+    console.expect("#cost", "about 60,035.00")
+    assert console.text("#forecast") == "fills at once, up to 100.10"
+    console.fill(ord_type="LIMIT", price="100.255")
+    advice = "Enter 100255, or use fewer decimal places."
+    assert console.text("#send") == f"The price 100.255 is ambiguous. {advice}"
+    console.order("BUY", 1200, "100.10")
+    begin_change(console)
+    console.fill(order_qty="900")
+    assert console.text("#send").startswith("1,000 are already filled.")
 
 
 @case

@@ -21,8 +21,8 @@ function paintDay() {
   const open = units(bars[0].open);
   const change = units(bars.at(-1).close) - open;
   const percent = rounded(decimal((change * 10n ** 8n) / open, 6), 2);
-  const text = `${change < 0n ? "" : "+"}${price(decimal(change))} (${money(percent)} %)`;
-  show("change", text, change < 0n ? "sell" : "buy");
+  const text = `${change > 0n ? "+" : ""}${price(decimal(change))} (${money(percent)} %)`;
+  show("change", text, change < 0n ? "sell" : change > 0n ? "buy" : "");
   const extreme = (name, sign) =>
     bars.map((bar) => bar[name]).reduce((best, one) => ((one - best) * sign > 0 ? one : best));
   show("high", grouped(price(extreme("high", 1))));

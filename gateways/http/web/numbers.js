@@ -43,8 +43,8 @@ export function padded(text, digits) {
 export const grouped = (text) =>
   String(text).replace(/^-?\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
 
-/** An exact amount of money, with at least two decimal places. */
-export const money = (text) => grouped(padded(text, 2));
+/** An exact amount of money, with two decimal places, or four if it has fractions of a cent. */
+export const money = (text) => grouped(padded(text, units(text) % units("0.01") ? 4 : 2));
 export const cents = (text) => money(rounded(text, 2));
 
 /** A profit or loss to the cent, as its text and its CSS class. */

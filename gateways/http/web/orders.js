@@ -60,8 +60,11 @@ const EVENTS = {
 
 async function showHistory(order, version) {
   const list = make("ol");
+  const isRejected = order.ord_status === "REJECTED";
   try {
-    const {events} = await call("GET", `/v1/orders/${order.order_id}/events`);
+    const {events} = isRejected
+      ? {events: [{event: "REJECTED", cause: order.reason, time: order.updated_at, order}]}
+      : await call("GET", `/v1/orders/${order.order_id}/events`);
     for (const event of events) {
       const item = make("li", EVENTS[event.event]?.(event) ?? inWords(event.event));
       item.append(make("span", `${event.time.slice(11, 26)}   event ${grouped(event.order.seq)}`));
@@ -73,7 +76,7 @@ async function showHistory(order, version) {
   if (version !== shownVersion) return;
   const {client_order_id: clientOrderId, link_id: linkId} = order;
   $("story").replaceChildren(
-    make("h2", `Order ${order.order_id}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`),
+    make("h2", `${isRejected ? "Rejected" : `Order ${order.order_id}`}: ${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`),
     make("p", clientOrderId ? `Client order ID ${clientOrderId}` : "No client order ID", {className: "soft"}),
     list,
     make("b", linkId ? `REST request for link ${linkId}` : "Equivalent REST request"),

@@ -20,11 +20,12 @@ export function availableShares() {
   return decimal(free > 0n ? free : 0n);
 }
 
-/** The value of an order at its limit, or else at its stop price or the best price, or null. */
+/** The value of an order at its limit or its stop price, or else at the book's prices, or null. */
 export function orderValue(order) {
-  const [best] = isBuy(order) ? state.asks : state.bids;
-  const estimate = order.price ?? order.stop_price ?? best?.[0];
-  return estimate ? product(estimate, order.order_qty) : null;
+  const named = order.price ?? order.stop_price;
+  if (named) return product(named, order.order_qty);
+  const {unfilled, worst, value} = sweep(order, isBuy(order) ? state.asks : state.bids, units(order.order_qty));
+  return worst && sum(value, product(worst, decimal(unfilled)));
 }
 
 /** `replaced` is the open order that `order` would change, if any. */
@@ -84,34 +85,37 @@ function waiting(order) {
   return isCollecting() ? "waits for the auction" : null;
 }
 
-/** The quantity that would stay unfilled, and the worst price of what would trade at once. */
+/** The quantity that would stay unfilled, and the worst price and value of what would trade at once. */
 function sweep(order, levels, quantity) {
   let unfilled = quantity;
   let worst = null;
+  let value = "0";
   for (const [levelPrice, levelQty] of levels) {
     const excess = order.price ? units(levelPrice) - units(order.price) : 0n;
     const isBeyondLimit = isBuy(order) ? excess > 0n : excess < 0n;
     if (!unfilled || isBeyondLimit || (worst && order.ord_type === "MARKET_TO_LIMIT")) break;
-    unfilled -= units(levelQty) < unfilled ? units(levelQty) : unfilled;
-    worst = grouped(price(levelPrice));
+    const taken = units(levelQty) < unfilled ? units(levelQty) : unfilled;
+    unfilled -= taken;
+    value = sum(value, product(levelPrice, decimal(taken)));
+    worst = levelPrice;
   }
-  return {unfilled, worst};
+  return {unfilled, worst, value};
 }
 
 function matching(order, replaced) {
   const [own, opposite] = isBuy(order) ? [state.bids, state.asks] : [state.asks, state.bids];
   const quantity = units(order.order_qty) - units(replaced?.cum_qty ?? "0");
-  if (quantity <= 0n) return "ends the order";
   const {unfilled, worst} = sweep(order, opposite, quantity);
   if (order.time_in_force === "FOK" && unfilled) return "canceled: cannot fill in full";
   if (order.min_qty && quantity - unfilled < units(order.min_qty)) return "the minimum cannot fill now";
   if (worst && order.post_only === "CANCEL") return "canceled: would cross";
   if (worst && order.post_only) return "repriced to avoid crossing";
-  if (!unfilled) return `fills at once near ${worst}`;
+  const reach = worst && `${isBuy(order) ? "up" : "down"} to ${grouped(price(worst))}`;
+  if (!unfilled) return `fills at once, ${reach}`;
   const cannotRest = order.ord_type === "MARKET" || order.time_in_force === "IOC";
   if (worst) {
     const filled = grouped(decimal(quantity - unfilled));
-    return `${filled} near ${worst}, the rest ${cannotRest ? "is canceled" : "stays open"}`;
+    return `${filled} fill ${reach}, the rest ${cannotRest ? "is canceled" : "stays open"}`;
   }
   if (cannotRest || !order.price) return "canceled: no liquidity";
   if (replaced && units(replaced.price) === units(order.price)) return "rests at the same price";

@@ -2,12 +2,12 @@
 // An outcome that is not known is shown as unknown until the venue has settled it.
 import {awaitDeadline, call, findOrder, isUnknown, persist, readAll} from "./api.js";
 import {counted, grouped} from "./numbers.js";
-import {averagePrice} from "./prices.js";
+import {averagePrice, price} from "./prices.js";
 import {clock, make} from "./rows.js";
 import {isOpen, isUntriggered, state, storeOrder} from "./state.js";
-import {inWords, sideClass, verb} from "./words.js";
+import {inWords, pastVerb, sideClass, verb} from "./words.js";
 
-const FIGURES = {needed: "required", had: "available", limit: "limit"};
+const FIGURES = {needed: "required", had: "available"}; // These labels fit a lack of cash or shares.
 const LATENCIES_MAX = 20;
 
 // The newest first. Each has either a `message`, or an `order` whose present state is shown.
@@ -41,7 +41,7 @@ function reportUnknown(outcome, what) {
 
 function rejection({message, code, reason, status, ...figures}) {
   const measured = Object.entries(FIGURES)
-    .filter(([name]) => figures[name])
+    .filter(([name]) => figures[name] && reason?.startsWith("INSUFFICIENT"))
     .map(([name, label]) => `${label} ${grouped(figures[name])}`);
   const sentence = message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase());
   const headline = status === 401 ? "Not sent, because your login had ended" : `Rejected. ${sentence}`;
@@ -95,7 +95,11 @@ export async function sendOrder(what, body, orderId) {
       name === "expire_at" ? Date.parse(order[name]) === Date.parse(value) : +order[name] === +value;
     return Object.entries(body).every(isApplied) ? {order, note: "found changed"} : noEffect(what);
   };
-  return Boolean((await submit(what, request, {accept: acceptOrder, resolve})).order);
+  const accept = (order, latency) => {
+    const report = acceptOrder(order, latency);
+    return orderId ? {...report, note: `change ${report.note}`} : report;
+  };
+  return Boolean((await submit(what, request, {accept, resolve})).order);
 }
 
 export function cancelOrder({order_id: orderId}) {
@@ -108,16 +112,18 @@ export function cancelOrder({order_id: orderId}) {
   return submit(what, ["DELETE", `/v1/orders/${orderId}`], {accept: acceptOrder, resolve});
 }
 
-/** Cancel the open orders of an account, in all instruments or in one. */
-export function cancelAll(what, account, symbol) {
+/** Cancel the open orders of an account, in all instruments or in one. The page has `count` of them. */
+export function cancelAll(what, account, symbol, count) {
   const scope = {account, ...(symbol && {symbol})};
   const countOpen = async () => (await persist(() => readAll("orders", {...scope, open: true}))).length;
-  const accept = ({canceled}) => ({message: [`${counted(canceled, "order")} canceled`, what]});
+  // A browser repeats a request whose connection broke, and the repeat finds nothing to cancel.
+  const accept = ({canceled}) =>
+    ({message: [canceled < count ? "No order is open any more" : `${counted(canceled, "order")} canceled`, what]});
   const resolve = async (certainAt) => {
     if (await countOpen()) await awaitDeadline(certainAt);
-    const count = await countOpen();
-    const headline = count ? `${counted(count, "order")} still open` : "No order is open any more";
-    return {message: [headline, what, count ? "warn" : ""]};
+    const left = await countOpen();
+    const headline = left ? `${counted(left, "order")} still open` : "No order is open any more";
+    return {message: [headline, what, left ? "warn" : ""]};
   };
   return submit(what, ["POST", "/v1/orders/cancel", scope], {accept, resolve});
 }
@@ -128,16 +134,20 @@ function standing(order) {
     return order.reason ? `${ended}: ${inWords(order.reason)}` : ended;
   }
   if (order.is_dormant) return `waits for its ${order.link_role === "LEG" ? "entry" : "auction"}`;
-  return isUntriggered(order) ? "waits for its stop price" : "is in the book";
+  if (isUntriggered(order)) return "waits for its stop price";
+  const isLimit = order.ord_type === "LIMIT" && order.price;
+  return isLimit ? `is in the book at ${grouped(price(order.price, order.symbol))}` : "is in the book";
 }
 
 function describeOutcome({message, order, note}) {
   if (message) return message;
   const {cum_qty: filled, order_qty: ordered, symbol} = order;
-  const detail = `Order ${order.order_id}, ${clock(order.updated_at)}, ${note}`;
+  const isBusted = (fill) => fill.is_busted && fill.order_id === order.order_id;
+  const bust = [...state.fills.values()].some(isBusted) ? ". A fill was busted" : "";
+  const detail = `Order ${order.order_id} in ${order.account}, ${clock(order.updated_at)}, ${note}${bust}`;
   const color = sideClass(order);
   if (filled === "0") return [`${verb(order)} order ${standing(order)}`, detail, color];
-  const traded = `${order.side === "BUY" ? "Bought" : "Sold"} ${grouped(filled)}`;
+  const traded = `${pastVerb(order)} ${grouped(filled)}`;
   const average = order.avg_price ? ` at ${grouped(averagePrice(order.avg_price, symbol))}` : "";
   if (filled === ordered) return [`${traded} ${symbol}${average}`, detail, color];
   return [`${traded} of ${grouped(ordered)} ${symbol}${average}, the rest ${standing(order)}`, detail, color];

@@ -83,7 +83,9 @@ export function staleSince() {
 }
 
 /** Store an order of the selected account, unless a later state of it is known. */
-export function storeOrder(order) {
+export function storeOrder(received) {
+  // A rejected order has no order ID.
+  const order = received.order_id === "0" ? {...received, order_id: `rejected ${received.seq}`} : received;
   const known = state.orders.get(order.order_id);
   if (order.account !== state.account || (known && +known.seq > +order.seq)) return order;
   state.orders.set(order.order_id, order);

@@ -5,9 +5,16 @@ import {cancelAll, cancelOrder} from "./requests.js";
 import {clock, make, put} from "./rows.js";
 import {HISTORY_MAX, instrument, isOpen, isUntriggered, may, openOrders, state} from "./state.js";
 import {beginChange, beginClose} from "./ticket.js";
-import {attributes, inWords, pricing, sideClass, verb} from "./words.js";
+import {attributes, inWords, pastVerb, pricing, sideClass, verb} from "./words.js";
 
 const TAPE_ROWS = 40;
+
+/** A time, with its date unless that is the venue's present date. */
+function dated(time) {
+  const date = time.slice(0, 10);
+  const isToday = !state.cluster || date === state.cluster.time.slice(0, 10);
+  return [isToday ? clock(time) : `${date} ${clock(time)}`, "wraps"];
+}
 
 /** Show buttons with these labels. A button that no longer applies stays, and keeps the focus. */
 const buttons = (labels, isActive) => (cell) => {
@@ -24,7 +31,8 @@ const fillProgress = (order) => (cell) => {
 };
 
 function statusOf(order) {
-  if (isOpen(order) && order.is_dormant) return "dormant";
+  const isForAuction = order.time_in_force.startsWith("AT_THE") && order.link_role !== "LEG";
+  if (isOpen(order) && order.is_dormant) return isForAuction ? inWords(order.time_in_force) : "dormant";
   return isOpen(order) && isUntriggered(order) ? "untriggered" : inWords(order.ord_status);
 }
 
@@ -34,12 +42,12 @@ function orderActions(order) {
 }
 
 export const orderColumns = {
-  Time: (order) => clock(order.created_at),
+  Time: (order) => dated(order.created_at),
   Order: (order) => [
     `${verb(order)} ${grouped(order.order_qty)} ${order.symbol}`,
     `${sideClass(order)} left${order.isBelowEntry ? " leg" : ""}`,
   ],
-  Price: (order) => pricing(order).join(", ").replace(/^at /, ""),
+  Price: (order) => [pricing(order).join(", ").replace(/^at /, ""), "wraps"],
   Filled: fillProgress,
   Average: (order) => (order.avg_price ? grouped(averagePrice(order.avg_price, order.symbol)) : ""),
   Status: (order) => [statusOf(order), isOpen(order) ? "" : "soft"],
@@ -49,15 +57,15 @@ export const orderColumns = {
 const {" ": actions, ...withoutActions} = orderColumns;
 export const detailedOrderColumns = {
   ...withoutActions,
-  Attributes: (order) => attributes(order).join(", ") || "Day",
+  Attributes: (order) => [attributes(order).join(", ") || "Day", "wraps"],
   " ": actions,
 };
 
 const unlessBusted = (fill, text, kind = "") => [text, fill.is_busted ? `${kind} busted` : kind];
 export const fillColumns = {
-  Time: (fill) => clock(fill.time),
+  Time: (fill) => dated(fill.time),
   Execution: (fill) => {
-    const action = fill.is_busted ? `Busted: ${inWords(fill.side)}` : fill.side === "BUY" ? "Bought" : "Sold";
+    const action = fill.is_busted ? `Busted: ${inWords(fill.side)}` : pastVerb(fill);
     return [`${action} ${fill.symbol}`, `${fill.is_busted ? "warn" : sideClass(fill)} left`];
   },
   Quantity: (fill) => unlessBusted(fill, grouped(fill.last_qty)),
@@ -98,7 +106,8 @@ export const tradeColumns = {
 /** The newest first. The orders of a link stay together, with the entry above its legs. */
 export function newestOrders(isWanted) {
   const newest = [...state.orders.values()].filter(isWanted);
-  newest.sort((one, other) => other.order_id - one.order_id);
+  const byTime = (one, other) => (one.created_at < other.created_at) - (one.created_at > other.created_at);
+  newest.sort((one, other) => byTime(one, other) || other.order_id - one.order_id);
   const byRole = (one, other) =>
     (one.link_role === "LEG") - (other.link_role === "LEG") || one.order_id - other.order_id;
   const indent = (order, index) => (index ? {...order, isBelowEntry: true} : order);
@@ -147,9 +156,9 @@ export function paintCancelAll(button, symbol, isOffered) {
   const {account} = state;
   const count = openOrders().filter((order) => !symbol || order.symbol === symbol).length;
   const orders = counted(count, symbol ? `${symbol} order` : "order");
-  const label = `Cancel ${count > 1 ? "all " : ""}${orders} in ${account}`;
+  const label = count ? `Cancel ${count > 1 ? "all " : ""}${orders} in ${account}` : "Cancel all";
   button.hidden = !isOffered || !may("CANCEL") || !state.hasOrders;
   button.ariaDisabled = count ? null : "true";
   put(button, label);
-  button.onclick = () => count && account === state.account && cancelAll(label, account, symbol);
+  button.onclick = () => count && account === state.account && cancelAll(label, account, symbol, count);
 }

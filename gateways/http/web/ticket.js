@@ -17,6 +17,7 @@ const REPEAT_MS = 500; // An unedited ticket that is sent again within this time
 const button = $("send");
 
 let change = null; // The order that is being changed, and the ticket's earlier contents.
+let closing = null; // The position that the ticket would close, until its side or quantity is edited.
 let needsPrice = true; // Whether the price still has to be filled in from the book.
 let isSending = false;
 let lastSent = {at: -Infinity, contents: ""};
@@ -30,6 +31,9 @@ function draft() {
   if (!state.account) return {problem: "You have no account to trade."};
   const {values, problem} = read();
   if (change) return draftChange(values, problem);
+  if (closing !== null && position().qty !== closing) {
+    return {problem: "The position has changed. Press Close again, or enter a quantity."};
+  }
   if (problem) return {problem};
   const {account, symbol} = state;
   const order = {...withoutEmpty(values), account, symbol, side: currentSide()};
@@ -47,6 +51,9 @@ function draftChange(values, problem) {
     return {problem: `${name} was changed elsewhere. Discard the change.`};
   }
   if (problem) return {problem};
+  if (units(values.order_qty) <= units(current.cum_qty) && current.cum_qty !== "0") {
+    return {problem: `${grouped(current.cum_qty)} are already filled. Enter a larger total, or cancel the order.`};
+  }
   const body = {};
   for (const [field, value] of Object.entries(values)) {
     const before = field === "min_qty" ? null : original[field]; // It applies to one entry only.
@@ -125,6 +132,7 @@ button.onpointerdown = () => {
 form.addEventListener("keydown", () => (pressedLabel = null));
 
 function load(values) {
+  closing = null;
   write(values);
   form.querySelector("details").open = false;
   paintTicket();
@@ -152,7 +160,7 @@ function showTicket() {
 
 export function beginChange(order) {
   select({symbol: order.symbol});
-  change = {order, earlier: change?.earlier ?? contents()};
+  change = {order, earlier: change?.earlier ?? (closing === null ? contents() : {})};
   needsPrice = false;
   load({
     ...order,
@@ -175,12 +183,14 @@ export function beginClose(symbol) {
   const held = units(position(symbol).qty);
   change = null;
   load({side: held > 0n ? "SELL" : "BUY", ord_type: "MARKET", order_qty: decimal(absolute(held))});
+  closing = position().qty;
   showTicket();
   notify(`Closing the position in ${symbol}`, "Check the order, and then send it");
 }
 
 export function beginOrder(side) {
   if (!change) setSide(side);
+  closing = null;
   showTicket();
   paintTicket();
 }
@@ -212,12 +222,14 @@ $("near").onclick = ({target}) => {
 for (const sideButton of sideButtons) {
   sideButton.onclick = () => {
     setSide(sideButton.value);
+    closing = null;
     paintTicket();
   };
 }
 $("discard").onclick = discardChange;
 form.addEventListener("input", ({target}) => {
   needsPrice &&= target !== fields.price;
+  if (target === fields.order_qty) closing = null;
   paintTicket();
 });
 onSelectionChange(() => {

@@ -25,7 +25,10 @@ export function readNumber(typed, {decimals, isPrice = false, isSigned = false})
 
   const parts = splitDigits(text.replace(/[\s'’]/gu, " "), isInThousands ? Infinity : decimals);
   if (!parts) return invalid;
-  if (parts.meanings) return {problem: "ambiguous", meanings: parts.meanings};
+  if (parts.meanings) {
+    const meanings = parts.meanings.map((meaning) => (isInThousands ? product(meaning, "1000") : meaning));
+    return {problem: "ambiguous", meanings};
+  }
   let value = padded(`${BigInt(parts.whole || "0")}.${parts.fraction}`, 0);
   if ((value.split(".")[1] ?? "").length > DECIMALS_MAX) return invalid;
   if (isInThousands) value = product(value, "1000");
@@ -49,8 +52,9 @@ function splitDigits(text, decimals) {
 
 /** A sentence about a number that could not be read. `label` is the field's name in lower case. */
 export function explain({problem, meanings}, typed, label, example) {
-  if (problem === "ambiguous") {
-    return `The ${label} ${typed.trim()} is ambiguous. Enter ${meanings[0]} or ${meanings[1]}.`;
-  }
-  return `Enter a ${label} such as ${grouped(example)}.`;
+  if (problem !== "ambiguous") return `Enter a ${label} such as ${grouped(example)}.`;
+  const [smaller, larger] = meanings;
+  const hasTooManyDecimals = /\.\d{3}$/.test(smaller) && typed.includes(".");
+  const advice = hasTooManyDecimals ? `Enter ${larger}, or use fewer decimal places` : `Enter ${smaller} or ${larger}`;
+  return `The ${label} ${typed.trim()} is ambiguous. ${advice}.`;
 }

@@ -5,7 +5,7 @@ import {price} from "./prices.js";
 const WORDS = {
   NEW: "open",
   PRE_OPEN: "pre-open",
-  IOC_REMAINDER: "no more liquidity",
+  IOC_REMAINDER: "not enough liquidity",
   USER: "requested by the user",
   LINKED: "caused by a linked order",
 };
@@ -20,6 +20,7 @@ const TRIGGERS = {BEST_PRICE: "triggered by the best price", IF_TOUCHED: "if tou
 export const inWords = (word) => WORDS[word] ?? (word ?? "").toLowerCase().replaceAll("_", " ");
 export const capitalized = (text) => text.replace(/^./, (first) => first.toUpperCase());
 export const verb = ({side}) => capitalized(inWords(side));
+export const pastVerb = ({side}) => ({BUY: "Bought", SELL: "Sold"})[side] ?? "Sold short";
 export const sideClass = ({side}) => (side === "BUY" ? "buy" : "sell");
 
 /** The type and the prices of an order or a request, as in ["stop 58.00", "limit 58.10"]. */

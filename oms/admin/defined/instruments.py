@@ -47,8 +47,8 @@ LotSize = Annotated[
 PriceCollarBps = Annotated[
     int,
     described(
-        "Reject limit orders priced more than this many basis points from the last price (new"
-        " instrument: 0, which means no collar).",
+        "Reject buy orders priced more than this many basis points above the last price, and sell"
+        " orders as far below it (new instrument: 0, which means no collar).",
         ge=0,
         le=_BPS_MAX,
     ),
