@@ -1018,8 +1018,9 @@ class Administrator(Performer):
                 currency units (new instrument: 0, which means none).
             tick_size: The price increment, in currency units (new instrument: 0.01).
             lot_size: The quantity increment, in shares (new instrument: 1).
-            price_collar_bps: Reject limit orders priced more than this many basis points from the
-                last price (new instrument: 0, which means no collar).
+            price_collar_bps: Reject buy orders priced more than this many basis points above the
+                last price, and sell orders as far below it (new instrument: 0, which means no
+                collar).
             price_collar_ticks: The collar for limit orders in ticks, instead of price_collar_bps.
             market_collar_bps: Let market orders trade at most this many basis points from the last
                 price (new instrument: 500).
@@ -1074,8 +1075,9 @@ class Administrator(Performer):
                 currency units (new instrument: 0, which means none).
             tick_size: The price increment, in currency units (new instrument: 0.01).
             lot_size: The quantity increment, in shares (new instrument: 1).
-            price_collar_bps: Reject limit orders priced more than this many basis points from the
-                last price (new instrument: 0, which means no collar).
+            price_collar_bps: Reject buy orders priced more than this many basis points above the
+                last price, and sell orders as far below it (new instrument: 0, which means no
+                collar).
             price_collar_ticks: The collar for limit orders in ticks, instead of price_collar_bps.
             market_collar_bps: Let market orders trade at most this many basis points from the last
                 price (new instrument: 500).
