@@ -10,6 +10,7 @@ from typing import Final
 from oms.client.orders import Order, OrderState
 from oms.client.prices import PriceUnits
 from oms.client.reject_codes import RejectCode, reject_names
+from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Side
 from oms.messages.views import AccountView
 from oms.price_paths.prices import PriceRules
@@ -21,6 +22,7 @@ TRADE_QTY: Final = 100
 _GROWTH: Final = 8  # Each further attempt to reach a price is this many times larger.
 _ATTEMPTS_MAX: Final = 100
 _FUNDS_PARTS: Final = 16  # One order may use this part of the trader's cash or shares.
+_HIDDEN: Final = Terms(is_hidden=True)
 _CAUSES: Final[dict[int, PathCause]] = {
     RejectCode.MARKET_CLOSED: PathCause.MARKET_CLOSED,
     RejectCode.HALTED: PathCause.HALTED,
@@ -66,14 +68,16 @@ class PathOrders:
     def trade_at(self, price: int, *, is_rising: bool) -> Waits:
         """Trade at exactly this price, and move the quotes around it. Raises: PathRejected.
 
-        The quotes that a stop order will need are moved first. An order then rests at the price,
-        and a fill-or-kill order takes it, after any better orders of other users. Unlike an
-        immediate-or-cancel order, that order starts no auction if a price band stops it.
+        Both sides are quoted around the price first, because the trade triggers stop orders on one
+        side and if-touched orders on the other. An order then rests at the price, and a
+        fill-or-kill order takes it. Unlike an immediate-or-cancel order, that order starts no
+        auction if a price band stops it.
         """
         resting_side, taking_side = (Side.SELL, Side.BUY) if is_rising else (Side.BUY, Side.SELL)
         self.quote(resting_side, price)
         qty = TRADE_QTY
         for _ in range(_ATTEMPTS_MAX):
+            self._advance(taking_side, price)
             resting = self._last_attempt = self._enter(resting_side, qty, price, "DAY")
             taking = self._enter(taking_side, qty, price, "FOK")
             while taking.is_open:
@@ -92,6 +96,17 @@ class PathOrders:
             f"other users' orders before the price {self._rules.to_decimal(price)} are larger than"
             f" {_ATTEMPTS_MAX} orders of {self._trader.name}",
         )
+
+    def _advance(self, side: Side, price: int) -> None:
+        """Move the quotes that are behind a new price up to it, past the orders of other users.
+
+        One large hidden order trades with those orders, which could use up the quotes. Its
+        remainder rests until the quotes are in place, and fills whatever these trades trigger.
+        """
+        best = self._rules.next_price(price, -1 if side is Side.BUY else 1)
+        clearing = self._enter(side, self._qty_max, best, "DAY", _HIDDEN)
+        self.quote(side, price)
+        self._cancel([clearing])
 
     def quote(self, side: Side, price: int) -> None:
         """Quote one side next to a price. The best price changes once, and the side stays full."""
@@ -147,9 +162,11 @@ class PathOrders:
             f" prevention, or the last price of {symbol} is outside a price band",
         )
 
-    def _enter(self, side: Side, qty: int, price: int, tif: str) -> Order:
+    def _enter(self, side: Side, qty: int, price: int, tif: str, terms: Terms = NO_TERMS) -> Order:
         qty = min(qty + -qty % self._rules.view.lot_size, self._qty_max)
-        order = self._trader.enter(self._rules.symbol, side, qty, PriceUnits(price), tif)
+        order = self._trader.enter(
+            self._rules.symbol, side, qty, PriceUnits(price), tif, terms=terms
+        )
         self._unsettled.append(order)
         return order
 

@@ -23,6 +23,7 @@ from oms.client.orders import Order
 from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.client.session import SessionState
+from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import EventKind, Side
 from oms.robots.audit import Fact, FactLog
 from oms.robots.market import Market
@@ -125,7 +126,8 @@ class Robot(ABC):
         while not stop.is_set():
             size = self.draw.randint(1, BURST_MAX)
             self.burst(size)
-            await asyncio.sleep(self.draw.expovariate(rate / size))
+            with contextlib.suppress(TimeoutError):  # At a low rate, a pause can last for minutes.
+                await asyncio.wait_for(stop.wait(), self.draw.expovariate(rate / size))
 
     def burst(self, size: int) -> None:
         """Send up to `size` orders at once, as far as the window allows."""
@@ -181,9 +183,18 @@ class Robot(ABC):
             if order.state == o.OrderState.LIVE
         }
 
-    def enter(self, symbol: str, side: Side, qty: int, price: int | None, tif: str) -> Order:
+    def enter(
+        self,
+        symbol: str,
+        side: Side,
+        qty: int,
+        price: int | None,
+        tif: str,
+        *,
+        terms: Terms = NO_TERMS,
+    ) -> Order:
         """Send a new order and note the time."""
-        order = self.client.enter(symbol, side, qty, price, tif=tif)
+        order = self.client.enter(symbol, side, qty, price, tif=tif, terms=terms)
         self.entered.append(order.urn)
         self._sent_qty[order.urn] = qty
         self._note_sent(order)

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from oms.admin.samples import demo_config
 from oms.client import orders as o
 from oms.client.aio import AsyncOrder
+from oms.client.terms import Terms
 from oms.config import InstrumentConfig
 from oms.lab.venue import open_venue
 from oms.messages.enums import EventKind, Side
@@ -35,19 +36,20 @@ class FakeClient:
         self.replaced: list[AsyncOrder] = []
 
     def enter(
-        self, symbol: str, side: Side, qty: int, price: int | None, *, tif: str
+        self, symbol: str, side: Side, qty: int, price: int | None, *, tif: str, terms: Terms
     ) -> AsyncOrder:
         """A new order, pending."""
         order = AsyncOrder(len(self.orders) + 1)
         order.symbol, order.side, order.order_qty, order.price = symbol, side, qty, price or 0
         order.leaves_qty, order.time_in_force = qty, tif
+        order.terms = terms
         self.orders.append(order)
         return order
 
     def replace(self, order: AsyncOrder, qty: int, price: int) -> AsyncOrder:
         """A replacement, pending."""
         self.replaced.append(order)
-        return self.enter(order.symbol, order.side, qty, price, tif="DAY")
+        return self.enter(order.symbol, order.side, qty, price, tif="DAY", terms=order.terms)
 
     def cancel(self, order: AsyncOrder) -> None:
         """A cancel."""
@@ -389,3 +391,18 @@ def test_prices_are_in_each_instruments_own_units() -> None:
     coin = InstrumentConfig(symbol="BTCUSD", reference_price="60000.00", quantity_scale=2)
     (quoted,) = Market([coin], random.Random(1)).instruments
     assert quoted.at(-1) == 59_999_99
+
+
+def test_a_robot_stops_in_the_middle_of_a_long_pause():
+    robot = Taker("TAKE1", surroundings())
+    client = equip(robot)
+
+    async def trade_and_stop():
+        stop = asyncio.Event()
+        trading = asyncio.create_task(robot.trade(1e-9, stop))
+        await asyncio.sleep(0)
+        assert client.orders
+        stop.set()
+        await asyncio.wait_for(trading, 30)
+
+    asyncio.run(trade_and_stop())
