@@ -21,6 +21,8 @@ from oms.price_paths.results import READ
 
 CANDLES_MAX: Final = 50_000
 FILE_BYTES_MAX: Final = 32 << 20
+_HOUR_NS: Final = 3_600 * 10**9
+_DAY_NS: Final = 24 * _HOUR_NS
 _TITLE_ROWS_MAX: Final = 30
 _DELIMITERS: Final = ",;\t|"
 # The names are in lower case and have only letters. An earlier name is preferred to a later one.
@@ -210,8 +212,20 @@ def _in_order(
                 "keep one row for each period of one instrument, and export times in full",
             )
         distances[times_ns[later] - times_ns[earlier]] += 1
+    distances = _without_clock_changes(distances)
     interval_ns = min(distances, default=0)
     if any(distance % interval_ns for distance in distances):
-        # Months and days with a change of the clocks differ in length.
+        # Months differ in length, and so do periods in which the clocks change.
         interval_ns = max(sorted(distances), key=distances.__getitem__)
     return [candles[index] for index in order], interval_ns
+
+
+def _without_clock_changes(distances: Counter[int]) -> Counter[int]:
+    """Round the distances to whole days, if daylight saving time explains all the differences."""
+    rounded: Counter[int] = Counter()
+    for distance, count in distances.items():
+        days = round(distance / _DAY_NS)
+        if not days or abs(distance - days * _DAY_NS) > _HOUR_NS:
+            return distances
+        rounded[days * _DAY_NS] += count
+    return rounded

@@ -5,14 +5,13 @@ in-process market (`oms/lab/paths.py`). Nothing here depends on the kind of venu
 """
 
 from collections.abc import Mapping, Sequence
-from functools import partial
 from pathlib import Path
 from typing import Protocol
 
 from oms.price_paths.candles import FILE_BYTES_MAX
 from oms.price_paths.messages import Start
 from oms.price_paths.results import PathStatus, failed, invalid, unknown_path
-from oms.price_paths.steps import parse_path
+from oms.price_paths.steps import Step, parse_path
 
 
 class Host(Protocol):
@@ -58,7 +57,7 @@ class PricePaths:
             PathRejected: The path cannot run. Its `cause` names the obstacle.
             PathFailed: The venue did not accept the path's first orders.
         """
-        steps = parse_path(path, read_from_disk if files is None else partial(_read_given, files))
+        steps = parse_path(path, read_from_disk) if files is None else _parse_with(path, files)
         status = self._host.start(Start(symbol, path, steps))
         if status.cause is not None:
             raise failed(status)
@@ -162,7 +161,19 @@ def read_from_disk(name: str) -> bytes:
         raise invalid(why, "check the name, and put it in double quotes if it has spaces") from None
 
 
-def _read_given(files: Mapping[str, str], name: str) -> bytes:
-    if name not in files:
-        raise invalid(f"`files` has no entry {name!r}", "add the content of that file to `files`")
-    return files[name].encode()
+def _parse_with(path: str, files: Mapping[str, str]) -> list[Step]:
+    """Parse a path that must use exactly these files. Raises: InvalidArgument."""
+    unused = set(files)
+
+    def read(name: str) -> bytes:
+        if name not in files:
+            why = f"`files` has no entry {name!r}"
+            raise invalid(why, "add the content of that file to `files`")
+        unused.discard(name)
+        return files[name].encode()
+
+    steps = parse_path(path, read)
+    if unused:
+        why = f"no step uses the entry {min(unused)!r} of `files`"
+        raise invalid(why, "remove the entry, or name it in a `candles` step")
+    return steps

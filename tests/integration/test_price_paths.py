@@ -151,6 +151,7 @@ def test_rest_starts_awaits_and_cancels_paths(coins, tmp_path):
     (tmp_path / "f.csv").write_text(file)
     for path in ("sideways", f'candles "{tmp_path}/f.csv" every 1s'):
         assert root.post(PATHS, hold | {"path": path}).problem == (400, "MALFORMED")
+    assert root.post(PATHS, hold | {"files": {"f": "unused"}}).problem == (400, "MALFORMED")
     for unknown in ("999", "first"):
         assert root.get(f"{PATHS}/{unknown}").problem == (404, "NOT_FOUND")
 

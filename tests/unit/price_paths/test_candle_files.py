@@ -80,6 +80,20 @@ def test_an_export_has_the_right_candles_and_interval(name, encoding):
     assert read_candles(text.encode(encoding), "f.csv") == (EXPECTED, interval_ns)
 
 
+@pytest.mark.parametrize(
+    ("times", "days"),
+    [
+        (["03-08 00:00-05:00", "03-09 00:00-05:00", "03-10 00:00-04:00"], 1),
+        (["11-02 00:00-04:00", "11-03 00:00-05:00"], 1),
+        (["03-07 00:00-05:00", "03-10 00:00-04:00", "03-11 00:00-04:00"], 1),
+        (["03-03 00:00-05:00", "03-10 00:00-04:00", "03-17 00:00-04:00"], 7),
+    ],
+)
+def test_daylight_saving_time_does_not_change_the_interval(times, days):
+    text = "".join(f"2025-{time},100,102,99,101\n" for time in times)
+    assert read_candles(text.encode(), "f.csv")[1] == days * DAY
+
+
 def test_a_weekend_does_not_change_the_interval():
     text = two_rows(HEADER, "2024-01-05", "2024-01-08") + f"2024-01-09,{FIRST}"
     assert read_candles(text.encode(), "f.csv")[1] == DAY

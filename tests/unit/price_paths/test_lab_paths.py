@@ -121,6 +121,73 @@ def test_a_gap_has_no_trade_or_quote_in_between(side, stop_price, end, filled_at
     assert all(min(abs(at - 10_000), abs(at - end)) <= 10 for at in [*quoted, *tape.cents()])
 
 
+def take_profit(market, side, stop_price):
+    terms = Terms(stop_price=stop_price, is_if_touched=True)
+    order = market.client().enter("OAK", side, 500, None, terms=terms)
+    order.outcome()
+    return order
+
+
+@pytest.mark.parametrize("latency_ms", [0, 60])
+@pytest.mark.parametrize("before", ["", "dry for 1s, "])
+@pytest.mark.parametrize(
+    ("side", "stop_price", "end", "filled_at"),
+    [("SELL", "105", 115, 11_499), ("BUY", "95", 85, 8_501)],
+)
+def test_a_take_profit_fills_beyond_a_gap(side, stop_price, end, filled_at, before, latency_ms):
+    market = new_market(latency_ms=latency_ms)
+    order = take_profit(market, side, stop_price)
+    market.paths.start("OAK", f"{before}gap to {end}").wait()
+    assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", filled_at * CENT)
+
+
+@pytest.mark.parametrize("qty", [1, 12_950, 50_000])
+@pytest.mark.parametrize(
+    ("side", "stop_price", "limit", "end", "filled_at"),
+    [("SELL", "105", "110", 115, 11_499), ("BUY", "95", "90", 85, 8_501)],
+)
+def test_an_order_in_the_way_triggers_a_take_profit_that_fills_beyond_the_gap(
+    side, stop_price, limit, end, filled_at, qty
+):
+    market = new_market()
+    market.client().enter("OAK", side, qty, limit).outcome()
+    order = take_profit(market, side, stop_price)
+    market.paths.start("OAK", f"gap to {end}").wait()
+    assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", filled_at * CENT)
+
+
+@pytest.mark.parametrize("path", ["to {} in 1s", "candles f every 1s"])
+@pytest.mark.parametrize(
+    ("side", "stop_price", "end", "sign"), [("SELL", 105, 110, 1), ("BUY", 95, 90, -1)]
+)
+def test_a_take_profit_fills_next_to_the_trade_that_triggers_it(side, stop_price, end, sign, path):
+    market = new_market()
+    order, tape = take_profit(market, side, str(stop_price)), Tape(market)
+    files = {"f": "1704067200,100,110,90,100"} if "candles" in path else None
+    market.paths.start("OAK", path.format(end), files=files).wait()
+    trigger = next(cents for cents in tape.cents() if sign * (cents - stop_price * 100) >= 0)
+    assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", (trigger - sign) * CENT)
+
+
+def test_a_gap_past_an_order_beyond_a_price_band_starts_an_auction_and_leaves_no_orders():
+    market = new_market()
+    market.administrator.set_bands("OAK", static=500, seconds=5)
+    order = market.client().enter("OAK", "BUY", 100, "90")
+    order.outcome()
+    with pytest.raises(PathFailed) as failure:
+        market.paths.start("OAK", "gap to 85").wait()
+    assert failure.value.cause == PathCause.AUCTION
+    market.sleep(15)
+    assert_trades_around(market, 10_000)
+    assert order.cum_qty == 0
+
+
+def test_a_file_that_no_step_uses_is_rejected():
+    files = dict.fromkeys(("used", "spare"), "1704067200,100,110,90,100")
+    with pytest.raises(InvalidArgument, match="no step uses the entry 'spare'"):
+        new_market().paths.start("OAK", "candles used every 1s", files=files)
+
+
 @pytest.mark.parametrize("path", ["gap down 15%", "down 15% in 2s"])
 def test_resting_orders_in_the_way_are_filled_at_their_own_prices(path):
     market = new_market()
