@@ -27,7 +27,7 @@ from oms.system import short_socket_path
 DIRECTORY_WITHIN_S: Final = 1.0  # to learn of a user whom another gateway has just added
 _POLL_S: Final = 0.005
 SessionOf = Callable[[], int]  # It returns the ID of the session that is logged in, or 0.
-KindOfRequest = Callable[[], str]  # It returns the `Wish.of` of the request that is being answered.
+KindOfRequest = Callable[[], str]  # It returns the kind of the request that is being answered.
 LogOut = Callable[[], bool]  # It has the contract of `Way.log_out`.
 
 

@@ -10,7 +10,7 @@ from typing import Final, NoReturn
 
 import msgspec
 
-from oms.faults.kinds import REASONS, REQUESTS, Wish
+from oms.faults.kinds import CANCEL_REPLACE, REASONS, REQUESTS, Wish, is_aimed_at
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route
 from oms.gateways.api.fault_subjects import Subject, subject_of
@@ -32,9 +32,9 @@ _PARTS_OF_OTHER_PATHS: Final = frozenset(("test", "admin"))  # Binance's test or
 
 
 def request_kind(method: str, path: str) -> str:
-    """The value of `Wish.of` for a request to any of the APIs, or an empty string if it has none.
+    """The kind of a request to any of the APIs, or an empty string if it has none.
 
-    The path can have variables or their values.
+    A kind is a value of `Wish.of`, or CANCEL_REPLACE. The path can have variables or their values.
     """
     if method in {"GET", "HEAD"}:
         return "read"
@@ -43,8 +43,10 @@ def request_kind(method: str, path: str) -> str:
         return "order"
     if not parts & _PARTS_OF_ORDER_PATHS or parts & _PARTS_OF_OTHER_PATHS:
         return ""
-    if method in {"PATCH", "PUT"} or "cancelReplace" in parts:
+    if method in {"PATCH", "PUT"}:
         return "replace"
+    if "cancelReplace" in parts:
+        return CANCEL_REPLACE
     return "cancel" if method == "DELETE" or "cancel" in parts else "order"
 
 
@@ -110,11 +112,15 @@ def takes_unknown(wishes: Wishes, session_id: int, kind: str) -> bool:
     single_faults = (
         wish.fault
         for wish in wishes.waiting_for(session_id)
-        if wish.fault in {"refuse", "unknown"} and wish.of == kind and not (wish.rate or wish.order)
+        if wish.fault in {"refuse", "unknown"}
+        and is_aimed_at(wish, kind)
+        and not (wish.rate or wish.order)
     )
     if next(single_faults, "") == "refuse":
         return False
-    taken = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("unknown", kind))
+    taken = wishes.take(
+        session_id, lambda wish: wish.fault == "unknown" and is_aimed_at(wish, kind)
+    )
     return taken is not None
 
 

@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from oms.faults.kinds import CANCEL_REPLACE, REASONS, REQUESTS, Wish, is_aimed_at
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route, Shared
 from oms.gateways.api.problems import Refusal
@@ -26,6 +27,7 @@ from oms.gateways.dialects.endpoint import ANYBODY
 from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
 from oms.gateways.http.provoked import keyless_session
 
+_MASS_CANCELS: Final = frozenset(("DELETE /api/v3/openOrders", "DELETE /v2/orders"))
 _LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
 
 
@@ -64,17 +66,25 @@ class RequestFaults:
         }
 
         def disturb(operations: Mapping[str, Operation]) -> dict[str, Operation]:
-            kinds = {name: request_kind(*name.split()) for name in operations}
             return {
-                name: self._in_operation(wishes, operations[name], kind, routes[kind == "replace"])
-                for name, kind in kinds.items()
+                name: self._in_operation(wishes, name, operation, routes)
+                for name, operation in operations.items()
             }
 
         return dialect._replace(public=disturb(dialect.public), private=disturb(dialect.private))
 
     def _in_operation(
-        self, wishes: Wishes, operation: Operation, kind: str, refusing_routes: Mapping[str, Route]
+        self,
+        wishes: Wishes,
+        name: str,
+        operation: Operation,
+        routes: Mapping[bool, Mapping[str, Route]],
     ) -> Operation:
+        """The key of `routes` is whether they serve a replace."""
+        kind = request_kind(*name.split())
+        refusing_routes = routes[kind in {"replace", CANCEL_REPLACE}]
+        is_refusable = kind in {*REQUESTS, CANCEL_REPLACE} and name not in _MASS_CANCELS
+
         async def carry_out(request: DialectRequest) -> object:
             if callable(operation.answer):
                 return await operation.answer(request)
@@ -90,11 +100,17 @@ class RequestFaults:
             self._admit(wishes, session_id, kind)
             if takes_unknown(wishes, session_id, kind):
                 await hide_outcome(call, carry_out(request))
-            routes = {
-                name: _with_lasting_refusals(route) if route.method != "GET" else route
-                for name, route in refusing_routes.items()
-            }
-            return await carry_out(request._replace(routes=routes))
+            attempts = _Attempts()
+            watched = {key: attempts.watch(route) for key, route in refusing_routes.items()}
+            try:
+                response = await carry_out(request._replace(routes=watched))
+            except Refusal:
+                if is_refusable and not attempts.count:
+                    _refuse_unsent(wishes, session_id, kind)
+                raise
+            if is_refusable and not attempts.count:
+                _refuse_unsent(wishes, session_id, kind)
+            return response
 
         return operation._replace(answer=answer)
 
@@ -109,22 +125,46 @@ class RequestFaults:
                 raise Refusal(wish.reason, INJECTED)
 
 
-def _with_lasting_refusals(route: Route) -> Route:
-    """The route for one request of a client, in which a second attempt meets the same fault.
+def _refuse_unsent(wishes: Wishes, session_id: int, kind: str) -> None:
+    """Apply a reason of the gateway to a request that a dialect has ended itself. Raises: Refusal.
 
-    A dialect answers some rejections with another attempt, which would hide an injected one.
+    Such a request, for example one with a duplicate ID, has met no route and has had no effect.
     """
-    injected: dict[object, Refusal] = {}
 
-    async def handle(call: Call) -> Answer:
-        subject = getattr(call.body, "symbol", None), *call.path.values()
-        if subject in injected:
-            raise injected[subject]
-        try:
-            return await route.handle(call)
-        except Refusal as refusal:
-            if refusal.detail == INJECTED:
-                injected[subject] = refusal
-            raise
+    def is_meant(wish: Wish) -> bool:
+        is_of_gateway = wish.fault == "refuse" and wish.reason not in REASONS
+        return is_of_gateway and wish.order is None and is_aimed_at(wish, kind)
 
-    return msgspec.structs.replace(route, handle=handle)
+    if (wish := wishes.take(session_id, is_meant)) is not None:
+        raise Refusal(wish.reason, INJECTED)
+
+
+class _Attempts:
+    """The changes that a dialect attempts for one request of a client.
+
+    A dialect answers some rejections with another attempt, which would hide an injected one. A
+    second attempt therefore meets the same fault.
+    """
+
+    def __init__(self) -> None:
+        self.count = 0
+        self._injected: dict[object, Refusal] = {}
+
+    def watch(self, route: Route) -> Route:
+        if route.method == "GET":
+            return route
+
+        async def handle(call: Call) -> Answer:
+            self.count += 1
+            symbol = getattr(call.body, "symbol", None)
+            subject = route.method, route.path, symbol, *call.path.values()
+            if subject in self._injected:
+                raise self._injected[subject]
+            try:
+                return await route.handle(call)
+            except Refusal as refusal:
+                if refusal.detail == INJECTED:
+                    self._injected[subject] = refusal
+                raise
+
+        return msgspec.structs.replace(route, handle=handle)

@@ -14,6 +14,7 @@ from oms.messages.reasons import OUCH_REJECT_CODE
 
 MS_MAX: Final = 600_000
 SECOND_MS: Final = 1_000  # The default duration of a delay.
+CANCEL_REPLACE: Final = "cancel-replace"  # This kind of request is a replace and a new order.
 WAITING_MAX: Final = 1_000  # The faults that can wait for one user or session at one gateway.
 REASONS: Final = {reason.name: int(reason) for reason in OUCH_REJECT_CODE}
 SEED_MAX: Final = (1 << 63) - 1
@@ -153,6 +154,13 @@ FAULTS: Final = {
     ),
     "none": Fault("now", "all pending faults were canceled"),
 }
+
+
+def is_aimed_at(wish: Wish, request_kind: str) -> bool:
+    """Whether a fault's `of` includes a kind of request."""
+    if request_kind == CANCEL_REPLACE:
+        return wish.of in {"", "order", "replace"}
+    return wish.of in {"", request_kind}
 
 
 def waits_for(wish: Wish) -> Trigger:

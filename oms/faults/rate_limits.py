@@ -7,7 +7,7 @@ long as any of its responses asks is therefore served, and one that retries earl
 from collections.abc import Callable, Collection
 from typing import Final, NamedTuple
 
-from oms.faults.kinds import Wish
+from oms.faults.kinds import Wish, is_aimed_at
 
 _NS: Final = 1_000_000_000
 _NS_PER_MS: Final = 1_000_000
@@ -40,7 +40,7 @@ class RateLimits:
         applying = [
             limit
             for limit in self.active
-            if limit.wish.user in names and limit.wish.of in {"", kind}
+            if limit.wish.user in names and is_aimed_at(limit.wish, kind)
         ]
         return max(applying, key=lambda limit: limit.until_ns, default=None)
 

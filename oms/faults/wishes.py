@@ -25,6 +25,7 @@ from oms.faults.kinds import (
     Reply,
     Wish,
     describe,
+    is_aimed_at,
     read_wish,
     waits_for,
 )
@@ -204,11 +205,11 @@ class Wishes:
     def pass_on(self, session_id: int, data: bytes, request_kind: str = "") -> Passed:
         """Apply the next fault to whole messages. The caller must pass `Passed.rest` in again.
 
-        `request_kind` is the value of `Wish.of` for the request that they answer, if it is known.
+        `request_kind` is the kind of the request that they answer, if it is known.
         """
 
         def is_meant(wish: Wish) -> bool:
-            return waits_for(wish) == "response" and wish.of in {"", request_kind}
+            return waits_for(wish) == "response" and is_aimed_at(wish, request_kind)
 
         if not any(is_meant(one.wish) for one in self._of_session(session_id)):
             return Passed(data)
@@ -219,7 +220,7 @@ class Wishes:
         """The Retry-After with which the caller must reject a request, or 0 if it is allowed."""
 
         def is_meant(wish: Wish) -> bool:
-            return wish.fault == "rate-limit" and wish.of in {"", request_kind}
+            return wish.fault == "rate-limit" and is_aimed_at(wish, request_kind)
 
         limit = self._rate_limits.find(self._logins.names_of(session_id), request_kind, now_ns)
         if limit is not None:

@@ -51,11 +51,14 @@ def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
         gateway, effect = inject(folder, wish, at)
     except NotInjected as error:
         raise refused(wish, error.why, error.do, error.kind) from None
-    return f"{wish.user.upper()} at {gateway}: {effect}"
+    place = f" at {gateway}" if gateway else ""
+    return f"{wish.user.upper()}{place}: {effect}"
 
 
 def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[str, str]:
     """Inject a fault, and return the gateway and the effect. Raises: NotInjected.
+
+    The gateway is an empty string if "none" has applied to all of them.
 
     `carrier` is a gateway at which the same user is waiting for the response to this very request.
     """
@@ -80,7 +83,7 @@ def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[
         if reply.why_not:
             files.remove(wish)
             raise _not_injected(reply)
-    return found[0], effect
+    return at if wish.fault == "none" else found[0], effect
 
 
 def waiting(folder: DataFolder) -> list[str]:

@@ -161,6 +161,36 @@ def test_a_rejected_order_makes_a_cancel_replace_fail_halfway(venue, person):
         assert client.look()["status"] == "CANCELED"
 
 
+@pytest.mark.parametrize("fault", ["lost", "unknown", "rate-limit"])
+def test_a_cancel_replace_is_also_an_order(venue, person, fault):
+    options, status = ON_REQUESTS[fault]
+    with contextlib.closing(Binance(person)) as client:
+        assert client.enter() == "ok"
+        venue.provoke(person.user, fault, of="order", at="h1", **options)
+        client.replace()
+        assert (client.status, venue.fault_count(person.user, fault)) == (status, 1)
+        assert client.look()["status"] == ("NEW" if fault == "rate-limit" else "CANCELED")
+
+
+def test_a_reason_of_the_gateway_also_rejects_what_the_dialect_would_reject(venue, person):
+    with contextlib.closing(Binance(person)) as client:
+        name = next(NAMES)
+        assert client.enter(newClientOrderId=name) == "ok"
+        venue.provoke(person.user, "refuse", reason="TOO_MANY_REQUESTS", at="h1")
+        for expected in (-1003, -2010):
+            client.enter(newClientOrderId=name)
+            assert client.body["code"] == expected
+        assert client.cancel() == "ok"
+        venue.provoke(person.user, "refuse", reason="UNAVAILABLE", of="cancel", at="h1")
+        assert client._ask_signed("DELETE", "openOrders")[0] == 400
+        client.cancel()
+        assert client.status == 503
+        venue.provoke(person.user, "refuse", reason="HALTED", of="cancel", at="h1")
+        client.cancel()
+        assert (client.body["code"], venue.fault_count(person.user, "refuse")) == (-2011, 2)
+        venue.provoke(person.user, "none")
+
+
 @pytest.mark.parametrize("reason", ["INSUFFICIENT_CASH", "CLIENT_ORDER_ID_USED"])
 def test_a_dialect_does_not_hide_a_rejection_by_a_second_attempt(
     venue, person, venue_client, reason
@@ -345,7 +375,8 @@ def test_the_command_injects_and_counts_a_fault_at_a_rate(venue, keyless):
         " response\n"
     )
     assert [keyless.ask("GET", "/binance/api/v3/ping")[0] for _ in range(2)] == [0, 0]
-    assert oms_provoke("none").returncode == 0
+    assert oms_provoke("none").stdout == "ANONYMOUS: all pending faults were canceled\n"
+    assert oms_provoke("none", "--at", "h1").stdout.startswith("ANONYMOUS at h1: ")
     assert keyless.ask("GET", "/binance/api/v3/ping")[0] == 200
     assert oms_provoke("lost", "--count").stdout == "2\n"
     assert oms_provoke("lost", "--count", "--rate", "1").returncode != 0

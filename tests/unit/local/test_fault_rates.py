@@ -156,7 +156,7 @@ def test_every_request_that_changes_an_order_has_a_kind():
         ("POST /v1/test/counterparty/cancel", ""),
         ("POST /binance/api/v3/orderList/oco", "order"),
         ("DELETE /binance/api/v3/openOrders", "cancel"),
-        ("POST /binance/api/v3/order/cancelReplace", "replace"),
+        ("POST /binance/api/v3/order/cancelReplace", "cancel-replace"),
         ("PUT /binance/api/v3/order/amend/keepPriority", "replace"),
         ("GET /binance/api/v3/order", "read"),
         ("PATCH /alpaca/v2/orders/5", "replace"),
