@@ -20,6 +20,7 @@ from oms.messages.reasons import RejectReason
 from oms.messages.record_fields import CommandText, command_fields, is_batch
 
 _GENESIS: Final = int(CommandKind.GENESIS)  # the first of the administrators' kinds
+_TRADERS_KINDS: Final = bytes(range(_GENESIS))
 NOT_APPLIED: Final = "NOT_APPLIED"  # Another command of the same act was rejected.
 _IN_ORDER: Final = "SELECT command, fields FROM admin ORDER BY log_index, place"
 
@@ -53,6 +54,8 @@ class Administration:
         self._acts.clear()
         self._unsigned.clear()
         made: list[Command] = []
+        if not batch[BATCH_HEADER_BYTES::COMMAND_BYTES].lstrip(_TRADERS_KINDS):
+            return made
         if not is_batch(batch):  # the engine ignores it
             return made
         for command, not_after_ns in _admin_commands(batch):

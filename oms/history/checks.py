@@ -9,7 +9,7 @@ import msgspec
 
 from oms.history import links
 from oms.history.splits import totals_of_split_orders
-from oms.history.store import sum_of_row
+from oms.history.store import sum_of_rows
 
 _NAMED: Final = """
 LEFT JOIN accounts USING (account_id) LEFT JOIN currencies USING (currency_id)
@@ -130,7 +130,7 @@ def damaged(db: sqlite3.Connection) -> list[str]:
             is_right = db.execute(f"PRAGMA integrity_check({name})").fetchone()[0] == "ok"
             for (written,) in db.execute("SELECT sum FROM sums WHERE name = ?", (name,)).fetchall():
                 rows = db.execute(f"SELECT * FROM {name}")
-                is_right = is_right and written == sum(sum_of_row(*row) for row in rows)
+                is_right = is_right and written == sum_of_rows(rows)
         except sqlite3.DatabaseError:
             is_right = False
         if not is_right:

@@ -57,12 +57,14 @@ def open_store(path: Path) -> Store:
     return Store(path)
 
 
-def open_projector(store: Store, cluster_id: str, entries: Entries) -> Projector:
+def open_projector(
+    store: Store, cluster_id: str, entries: Entries, *, has_fast_path: bool = True
+) -> Projector:
     """Continue where the tables end. Raises: SettingsError if the log is not theirs."""
     progress = _checked_progress(store, cluster_id, entries)
     engine = Engine()
     if progress is None:
-        return Projector(engine, store, cluster_id)
+        return Projector(engine, store, cluster_id, has_fast_path=has_fast_path)
     if state := store.state():
         engine.restore(state)
     state_seq, done = engine.event_seq, store.state_index
@@ -77,7 +79,7 @@ def open_projector(store: Store, cluster_id: str, entries: Entries) -> Projector
             engine.skip_to(done)
     if f"{engine.digest():016x}" != progress.digest:
         raise _other_log(store, "replaying the log produces a different state from the stored one")
-    return Projector(engine, store, cluster_id, state_seq=state_seq)
+    return Projector(engine, store, cluster_id, state_seq=state_seq, has_fast_path=has_fast_path)
 
 
 def _checked_progress(store: Store, cluster_id: str, entries: Entries) -> Progress | None:

@@ -13,9 +13,9 @@ from operator import itemgetter
 from typing import Final
 
 from oms.history.names import NO_SCALES
-from oms.history.order_rows import EVENT, FILL, ORDER, EventRow, Kinds, OrderRow
+from oms.history.order_rows import ENTRY, EVENT, FILL, ORDER, EventRow, Kinds, OrderRow
 from oms.history.standings import factors_of
-from oms.history.store import Row, Rows
+from oms.history.store import Row, Rows, write_rows
 from oms.messages import words
 from oms.messages.order import OrderState, StoredOrder, read_standing, settle
 
@@ -35,7 +35,7 @@ SELECT trading_date, max(seq) FROM (
 ) GROUP BY trading_date ORDER BY trading_date = 0, trading_date
 """
 _ENTRIES: Final = """
-INSERT INTO entries SELECT min(event_seq), log_index, time_ns FROM older.order_events
+SELECT min(event_seq), log_index, time_ns FROM older.order_events
 GROUP BY log_index ORDER BY log_index
 """
 _EVENTS: Final = """
@@ -79,7 +79,9 @@ def copy_tables(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[
         end = _FOR_EVER if day == len(dates) else max(last_seq, seq)
         db.execute("INSERT INTO days VALUES (?, ?, ?, ?)", (day, date, seq, end))
         days[date], seq = day, end + 1
-    db.execute(_ENTRIES)
+    entries = db.execute(_ENTRIES)
+    while some := entries.fetchmany(AT_ONCE):
+        write_rows(db, ENTRY, some)
     db.execute("CREATE TEMP TABLE numbered (log_index INTEGER PRIMARY KEY, entry_seq INTEGER)")
     db.execute("INSERT INTO numbered SELECT log_index, event_seq FROM entries")
     rows: Rows = defaultdict(list)
@@ -100,7 +102,7 @@ def copy_tables(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[
 
 def _write_and_clear(db: sqlite3.Connection, rows: Rows) -> None:
     for statement, some in rows.items():
-        db.executemany(statement, some)
+        write_rows(db, statement, some)
         some.clear()
 
 

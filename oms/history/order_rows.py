@@ -19,6 +19,7 @@ from oms.messages.order import (
     CANCELED,
     EXECUTED,
     REFUSALS,
+    REPLACED,
     RESTATED,
     Orders,
     OrderState,
@@ -113,7 +114,10 @@ class OrderRow(msgspec.Struct, gc=False):
         )  # fmt: skip
 
 
-ORDER: Final = into("order_rows", 22)
+ORDER: Final = once_into("order_rows", 22)
+CHANGED_ORDER: Final = into("order_rows", 22)
+KIND_COLUMN: Final = 9  # of an order's row
+ENTRY: Final = once_into("entries", 3)
 EVENT: Final = once_into("event_rows", 11)
 FILL: Final = once_into("fill_rows", 21)
 _KIND: Final = once_into("kinds", 11)
@@ -148,6 +152,7 @@ class Kinds:
         self._last = last
         self._rows = rows
         self._numbers: dict[tuple[object, ...], int] = {}
+        self.of_plain_orders: dict[object, int] = {}  # The same numbers, by the fast path's keys.
 
     def of_order(self, order: OrderState, rest: bytes, *, has_entry: bool, has_end: bool) -> int:
         """`rest`: its encoded state; the flags: whether entry and end follow from the row."""
@@ -168,6 +173,7 @@ class Kinds:
     def _add_kind(self, key: tuple[object, ...], *columns: int | str | bytes) -> int:
         if len(self._numbers) >= KINDS_MAX:  # later ones are written once more
             self._numbers.clear()
+            self.of_plain_orders.clear()
         self._last += 1
         self._numbers[key] = self._last
         self._rows[_KIND].append((self._last, *columns))
@@ -188,8 +194,9 @@ class OrderRows:
     def __iter__(self) -> Iterator[OrderRow]:
         return iter(self._rows.values())
 
-    def start_day(self) -> None:
-        self._orders.start_day()
+    def dictionaries(self) -> tuple[object, object, object]:
+        """For the fast path: the states by order_id and by the session's number, and the rows."""
+        return self._orders.by_id, self._orders.by_ref, self._rows
 
     def live(self, first_seq: int) -> OrderRow | None:
         """Find a live order by its first event, as its other numbers may have changed."""
@@ -218,6 +225,9 @@ class OrderRows:
             row.canceled += event.qty * row.factors[1]
         elif kind == RESTATED:
             row.queued_as = event.public_id or event.order_id
+        elif kind == REPLACED:
+            # Forget the former order_id at once, because a bust finds its order through the fill.
+            self._orders.start_day()
         if has_ended:
             del self._rows[order.first_seq], self._orders.by_id[order.order_id]
         return event, row

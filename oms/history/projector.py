@@ -19,6 +19,8 @@ from oms.history.fees import SET_FEES, FeeAccounts
 from oms.history.holdings import POSTINGS, SPLIT, Holdings
 from oms.history.names import NO_SCALES, Names
 from oms.history.order_rows import (
+    CHANGED_ORDER,
+    ENTRY,
     EVENT,
     FILL,
     LOAD,
@@ -30,6 +32,7 @@ from oms.history.order_rows import (
     e4,
     load,
 )
+from oms.history.plain_orders import PlainOrders
 from oms.history.splits import Ratio
 from oms.history.store import Progress, Row, Rows, Store, hash_of, into, once_into
 from oms.messages import words
@@ -41,7 +44,7 @@ from oms.messages.refusals import refusal_at
 from oms.messages.terms import in_words
 from oms.messages.trips import is_canceled_by_trip
 
-EVENTS_MAX: Final = 20_000  # after which a transaction ends
+EVENTS_MAX: Final = 50_000  # after which a transaction ends
 STATE_EVERY_EVENTS: Final = 1_000_000  # the most that a start has to replay
 _K = EventKind
 # Plain numbers instead of enum members: a day has millions of these comparisons.
@@ -61,6 +64,7 @@ _OTHERS: Final = frozenset(
         _K.RESTORED,
     )
 )  # fmt: skip
+_WANTED: Final = _ORDER_EVENTS | _ANSWERS | _OTHERS | {_ANSWERED}
 _HAS_TERMS: Final = int(EventFlag.HAS_TERMS)
 _INSTRUMENT_ID: Final = pick("instrument_id")
 _BUY: Final = int(Side.BUY)
@@ -69,7 +73,6 @@ _APPLIED: Final = "APPLIED"
 
 
 _DAY: Final = into("days", 4)
-_ENTRY: Final = once_into("entries", 3)
 _ADMIN: Final = once_into("admin", 7)
 _LOGIN: Final = "INSERT OR IGNORE INTO logins VALUES (?, ?, ?, ?, ?)"  # the event may be repeated
 _LOGOUT: Final = "UPDATE logins SET out_ns = ? WHERE session_id = ? AND conn_epoch = ?"
@@ -92,12 +95,14 @@ _U64: Final = (1 << 64) - 1
 
 class Projector:
     """Applies log entries in order. `engine`: in the state of the store's progress; `state_seq`:
-    the last event included in the stored engine state.
+    the last event included in the stored engine state. Without `has_fast_path`, the general path
+    applies every event, which gives the same rows.
     """
 
     def __init__(
-        self, engine: Engine, store: Store, cluster_id: str, *, state_seq: int = 0
-    ) -> None:
+        self, engine: Engine, store: Store, cluster_id: str, *, state_seq: int = 0,
+        has_fast_path: bool = True,
+    ) -> None:  # fmt: skip
         self.engine = engine
         self.store = store
         self.progress = store.progress()
@@ -122,6 +127,12 @@ class Projector:
         self._halves: dict[int, int] = {}  # by trade: its first fill, until the second one comes
         self._admin = Administration(commands_left(store))
         self._fee_accounts = FeeAccounts(engine)
+        self.plain = PlainOrders(
+            self._orders, self._changed, self._fills, self._halves, self._rows, self._kinds,
+            self._holdings, _WANTED,
+        )  # fmt: skip
+        self._take = self.plain.take if has_fast_path else _take_nothing
+        self._update_fast_path()
         self._is_split = False  # this entry has split shares
         self._entry: bytes | None = None  # the last one; None: none since the start
         self._entry_seq = self._time_ns = 0  # its first event, and its time
@@ -157,26 +168,40 @@ class Projector:
             self._names = Names(self.engine.directory())
             self._holdings.take_factors(self._names.factors)
             self._are_names_new = True
-        for place, kind in enumerate(kinds):
-            if kind in words.ORDER_EVENTS:
-                self._apply_order_event(kind, data, place * EVENT_BYTES)
-            elif kind in _ANSWERS:
-                self._apply_admin_answer(unpack_event(data, place * EVENT_BYTES))
-            elif kind in _OTHERS:
-                self._apply_venue_event(unpack_event(data, place * EVENT_BYTES))
-            elif kind == _ANSWERED and self._admin.has_acts:
-                for left in self._admin.left_by_act(unpack_event(data, place * EVENT_BYTES)):
-                    self._write_command(*left)
+            self._update_fast_path()
+        offset = self._take(data, 0, self._entry_seq)
+        while offset >= 0:
+            self._apply_event(data, offset)
+            offset = self._take(data, offset + EVENT_BYTES, self._entry_seq)
         if not _ORDER_EVENTS.isdisjoint(kinds):
-            self._rows[_ENTRY].append((self._entry_seq, log_index, self._time_ns))
+            self._rows[ENTRY].append((self._entry_seq, log_index, self._time_ns))
         for command in made:
             self._write_command(command, _APPLIED)
         if made:
             self._fee_accounts = FeeAccounts(self.engine)
+            self._update_fast_path()
         if made or self._is_split:  # after all other movements of the entry
             for account in self._names.directory.accounts:
                 self._holdings.write_difference(account.account_id, "DEPOSIT" if made else SPLIT)
             self._is_split = False
+
+    def _apply_event(self, data: bytes, offset: int) -> None:
+        """The general path, which defines what each event means for the tables."""
+        kind = data[offset]
+        if kind in _ORDER_EVENTS:
+            self._apply_order_event(kind, data, offset)
+        elif kind in _ANSWERS:
+            self._apply_admin_answer(unpack_event(data, offset))
+            self._update_fast_path()
+        elif kind in _OTHERS:
+            self._apply_venue_event(unpack_event(data, offset))
+            self._update_fast_path()
+        elif kind == _ANSWERED and self._admin.has_acts:
+            for left in self._admin.left_by_act(unpack_event(data, offset)):
+                self._write_command(*left)
+
+    def _update_fast_path(self) -> None:
+        self.plain.use(self._names, self._fee_accounts, self._day)
 
     # ---- orders
 
@@ -265,6 +290,7 @@ class Projector:
         side = match_id, account_id, event.side == _BUY
         fill = self._fills.get(side) or self.store.db.execute(_FILL_OF, side).fetchone()
         fill_seq, first_seq, payee = fill
+        self.plain.release(first_seq)
         row = self._changed.get(first_seq) or self._orders.live(first_seq)
         if row is None:
             query = f"{LOAD} WHERE o.first_seq = ?"
@@ -297,7 +323,6 @@ class Projector:
         elif kind == _K.RESTORED:
             self._write_command(self._admin.restore(), _APPLIED)
         elif kind == _K.DAY_STARTED:
-            self._orders.start_day()
             self._trading_date = event.order_id
             self._write_day(_FOR_EVER)
         elif kind == _K.DAY_ENDED:
@@ -332,6 +357,7 @@ class Projector:
     def _split_orders(self, fields: Mapping[str, object]) -> None:
         """Convert the rows of the orders that a split has left open."""
         ratio = msgspec.convert([fields["new_shares"], fields["old_shares"]], Ratio)
+        self.plain.release_all()
         for row in self._orders:
             if row.order.instrument_id == fields["instrument_id"]:
                 row.split(ratio)
@@ -374,8 +400,12 @@ class Projector:
             entry_hash,
         )
         events, kinds = self._rows[EVENT], self._kinds
-        orders = [row.columns(kinds, events) for row in self._changed.values()]
-        rows: list[tuple[str, list[Row]]] = [(ORDER, orders)]
+        stored_seq = 0 if self.progress is None else self.progress.event_seq
+        stored: list[Row] = []
+        new: list[Row] = []
+        for first_seq, row in self._changed.items():
+            (new if first_seq > stored_seq else stored).append(row.columns(kinds, events))
+        rows = [(CHANGED_ORDER, stored), (ORDER, new)]
         rows += sorted(self._rows.items(), key=lambda item: _SEQUENCE.index(item[0][:6]))
         if self._are_names_new:
             rows += self._names.rows()
@@ -388,6 +418,11 @@ class Projector:
         self._changed.clear()
         self._fills.clear()
         self._rows.clear()
+
+
+def _take_nothing(data: bytes, offset: int, _entry_seq: int, /) -> int:
+    """Stands in for `PlainOrders.take`, and leaves every event to the general path."""
+    return offset if offset < len(data) else -1
 
 
 def _in_smallest_units(event: Event, row: OrderRow) -> tuple[int, int]:

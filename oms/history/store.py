@@ -7,8 +7,11 @@ once. Must never hold a transaction open while it waits for anything.
 
 import contextlib
 import fcntl
+import functools
 import itertools
+import operator
 import os
+import re
 import sqlite3
 import time
 from collections import defaultdict
@@ -50,6 +53,11 @@ CREATE TEMP TRIGGER {0}_{1} AFTER {1} ON main.{0} BEGIN
   UPDATE sums SET sum = sum {2} WHERE name = '{0}'; END
 """
 _ROWS: Final = ("new", "old")  # of a trigger
+# `write_rows` adds the checksums of these tables' new rows, which is much faster than a trigger.
+_LARGE_TABLES: Final = frozenset(("order_rows", "fill_rows", "event_rows", "entries"))
+_INSERTION: Final = re.compile(r"(?:INSERT OR FAIL|REPLACE) INTO (\w+) VALUES (\(.*\))")
+_ADD_TO_SUM: Final = "UPDATE sums SET sum = sum + ? WHERE name = ?"
+ROWS_PER_STATEMENT: Final = 64
 _ENCODER: Final = msgspec.msgpack.Encoder()
 
 Row = tuple[int | str | bytes | None, ...]
@@ -90,8 +98,33 @@ def into(table: str, count: int) -> str:
 
 
 def once_into(table: str, count: int) -> str:
-    """The statement that inserts rows with so many columns; none may exist yet."""
-    return f"INSERT INTO {table} VALUES ({', '.join('?' * count)})"  # noqa: S608
+    """The statement that inserts rows with so many columns; none may exist yet.
+
+    With OR FAIL, SQLite keeps no journal for the statement. The caller rolls back the transaction.
+    """
+    return f"INSERT OR FAIL INTO {table} VALUES ({', '.join('?' * count)})"  # noqa: S608
+
+
+def write_rows(db: sqlite3.Connection, statement: str, rows: list[Row]) -> None:
+    """Execute a statement for each row, within the caller's transaction.
+
+    This is the only way to insert into one of the large tables that keeps its checksum right.
+    """
+    insertion = _INSERTION.fullmatch(statement)
+    if insertion is None or insertion[1] not in _LARGE_TABLES or not rows:
+        db.executemany(statement, rows)
+        return
+    table, values = insertion.groups()
+    wide = statement + f", {values}" * (ROWS_PER_STATEMENT - 1)
+    total = 0
+    for start in range(0, len(rows), ROWS_PER_STATEMENT):
+        some = rows[start : start + ROWS_PER_STATEMENT]
+        total += sum_of_rows(some)
+        if len(some) == ROWS_PER_STATEMENT:
+            db.execute(wide, functools.reduce(operator.iadd, some, []))
+        else:
+            db.executemany(statement, some)
+    db.execute(_ADD_TO_SUM, (total, table))
 
 
 def hash_of(entry: bytes) -> str:
@@ -170,7 +203,7 @@ class Store:
                 why = "another process is writing it"
                 raise _unusable(self.path, why, "stop that process, and try again")  # noqa: TRY301
             for statement, values in rows:
-                db.executemany(statement, values)
+                write_rows(db, statement, values)
             fields = msgspec.structs.astuple(now)
             db.execute(into("progress", len(fields) + 1), (1, *fields))
             db.execute("COMMIT")
@@ -240,7 +273,10 @@ def summed(db: sqlite3.Connection) -> list[str]:
 
 
 def keep_sums(db: sqlite3.Connection) -> None:
-    """Update a table's checksum with every write of this connection, in the same transaction."""
+    """Update a table's checksum with every write of this connection, in the same transaction.
+
+    Insertions into the large tables are left to `write_rows`.
+    """
     db.create_function("sum_of_row", -1, sum_of_row, deterministic=True)
     db.execute("PRAGMA recursive_triggers = ON")  # a row that is replaced counts as deleted
     for table in summed(db):
@@ -249,12 +285,18 @@ def keep_sums(db: sqlite3.Connection) -> None:
         for event, change in (
             ("INSERT", f"+ {new}"), ("DELETE", f"- {old}"), ("UPDATE", f"+ {new} - {old}"),
         ):  # fmt: skip
-            db.execute(_KEEP_SUM.format(table, event, change))
+            if event != "INSERT" or table not in _LARGE_TABLES:
+                db.execute(_KEEP_SUM.format(table, event, change))
 
 
 def sum_of_row(*values: int | str | bytes | None) -> int:
     """A row's part of its table's checksum; the sum of 2^31 rows still fits a column."""
     return crc32(_ENCODER.encode(values))
+
+
+def sum_of_rows(rows: Iterable[Row]) -> int:
+    """The sum of `sum_of_row` over the rows, without a call of a Python function for each."""
+    return sum(map(crc32, map(_ENCODER.encode, rows)))
 
 
 def layout_of(path: Path) -> int:

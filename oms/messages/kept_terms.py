@@ -19,7 +19,7 @@ from oms.messages.enums import TimeInForce
 from oms.messages.event_records import OrderTerms
 from oms.messages.terms import NO_TERMS, STAYING, TERMS, asked_by
 
-_BEGINS: Final = b"API "
+BEGINS: Final = b"API "
 _BEFORE_NOTE: Final = b" +"
 _LAST: Final = frozenset((int(TimeInForce.GTC), int(TimeInForce.GTD), int(TimeInForce.GTT)))
 _GTT: Final = int(TimeInForce.GTT)
@@ -56,7 +56,7 @@ def text_of(
     if request.time_in_force == _GTT and log_ns is not None:
         terms["expire_ns"] += log_ns()
     numbers = (_checksum_of_id(called), int(request.display == _HIDES), *terms.values())
-    text = _BEGINS + b" ".join(b"%d" % number for number in numbers)
+    text = BEGINS + b" ".join(b"%d" % number for number in numbers)
     return text + _BEFORE_NOTE + b"%d" % int.from_bytes(note.encode()) if note else text
 
 
@@ -64,10 +64,10 @@ def read(text: bytes, name: str) -> KeptTerms | None:
     """The terms in a text; None: it has none, or another protocol has changed the order since,
     which gave it another id than the present `name`.
     """
-    if not text.startswith(_BEGINS):
+    if not text.startswith(BEGINS):
         return None
     text, _, note = text.partition(_BEFORE_NOTE)
-    mark, is_hidden, *terms = (int(number) for number in text.removeprefix(_BEGINS).split())
+    mark, is_hidden, *terms = (int(number) for number in text.removeprefix(BEGINS).split())
     if mark != _checksum_of_id(name):
         return None
     names = (term.name for term in TERMS)  # an older gateway wrote fewer
@@ -83,7 +83,7 @@ def _read_note(digits: bytes) -> str:
 
 def is_of_others(text: bytes) -> bool:
     """Whether the text is another protocol's, which a change must leave as it is."""
-    return bool(text) and not text.startswith(_BEGINS)
+    return bool(text) and not text.startswith(BEGINS)
 
 
 def _checksum_of_id(name: str) -> int:

@@ -194,14 +194,14 @@ class Orders:
     def __init__(self, by_id: MutableMapping[int, OrderState]) -> None:
         self.by_id = by_id
         # Live ones, by session_id and user_ref_num: some replaces give an order another order_id.
-        self._by_ref: dict[tuple[int, int], OrderState] = {}
+        self.by_ref: dict[tuple[int, int], OrderState] = {}
         # By order_ids under which they traded before a replace: a busted trade has that one.
         self._before: dict[int, OrderState] = {}
 
     def add(self, order: OrderState) -> None:
         """Add an order whose earlier events are not applied here."""
         self.by_id[order.order_id] = order
-        self._by_ref[order.session_id, order.user_ref_num] = order
+        self.by_ref[order.session_id, order.user_ref_num] = order
 
     def apply(self, data: bytes, offset: int) -> Happened:
         """Apply the next event of an order; `data` has the records before it, too."""
@@ -217,10 +217,10 @@ class Orders:
         ref = order.session_id, order.user_ref_num
         change(order, event, name, data, offset)
         has_ended = order.status in OVER and not was_over
-        if (has_ended or event.kind == REPLACED) and self._by_ref.get(ref) is order:
-            del self._by_ref[ref]
+        if (has_ended or event.kind == REPLACED) and self.by_ref.get(ref) is order:
+            del self.by_ref[ref]
         if event.kind in ENTERS and not has_ended:
-            self._by_ref[order.session_id, order.user_ref_num] = order
+            self.by_ref[order.session_id, order.user_ref_num] = order
         is_renamed = name is not None and order.client_order_id != was_called
         return Happened(event, order, has_ended, is_renamed)
 
@@ -232,12 +232,12 @@ class Orders:
         """The order of an event with a new order_id: a new one, or one that was replaced."""
         old = None
         if event.kind == REPLACED:
-            old = self._by_ref.get((event.session_id, event.orig_user_ref_num))
+            old = self.by_ref.get((event.session_id, event.orig_user_ref_num))
         if old is None:
             order = new_state(event)
             if event.kind not in ENTERS and event.leaves_qty and event.user_ref_num:
                 # Its entry was not seen, but a later replace must find it.
-                self._by_ref[event.session_id, event.user_ref_num] = order
+                self.by_ref[event.session_id, event.user_ref_num] = order
         else:
             self.by_id.pop(old.order_id, None)
             if old.traded:

@@ -1,0 +1,48 @@
+"""The projector's fast path, for plain limit and market orders, in C."""
+
+from collections.abc import Container
+
+from oms.history.fees import FeeAccounts
+from oms.history.holdings import Holdings
+from oms.history.names import Names
+from oms.history.order_rows import Kinds, OrderRow, OrderRows
+from oms.history.store import Rows
+
+class PlainOrders:
+    """Applies the acceptances, replaces, fills and cancels of orders without special terms.
+
+    It shares the projector's state. Its own orders in `orders` and `changed` have only the method
+    `columns` of an `OrderRow`, until they are released to the general path.
+    """
+
+    @property
+    def taken(self) -> int:
+        """The number of events that it has applied."""
+
+    def __init__(
+        self,
+        orders: OrderRows,
+        changed: dict[int, OrderRow],
+        fills: dict[tuple[int, int, bool], tuple[int, int, int]],
+        halves: dict[int, int],
+        rows: Rows,
+        kinds: Kinds,
+        holdings: Holdings,
+        wanted: Container[int],
+    ) -> None:
+        """`wanted` has the kinds of events that either path needs. All others are skipped."""
+
+    def use(self, names: Names, fee_accounts: FeeAccounts, day: int) -> None:
+        """Call this before the first event, and whenever one of the three may have changed."""
+
+    def take(self, data: bytes, offset: int, entry_seq: int) -> int:
+        """Apply an entry's events from `offset` on, up to the first one for the general path.
+
+        Returns that event's offset, after releasing its order, or -1 at the end of the entry.
+        """
+
+    def release(self, first_seq: int) -> None:
+        """Convert this order to an `OrderRow`, if it is a plain one."""
+
+    def release_all(self) -> None:
+        """Convert all live orders."""
