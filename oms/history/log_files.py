@@ -1,10 +1,12 @@
 """Reads a log from a file of `oms log export --raw`, piece by piece, for `oms report --file`."""
 
+import mmap
 import struct
 from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO, Final
 
+from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
@@ -13,6 +15,7 @@ from oms.messages.records import BATCH_HEADER, BATCH_MARKER
 
 _INDEX: Final = struct.Struct("<Q")
 _INDEX_AT: Final = 16
+_FOR_EVER_NS: Final = (1 << 63) - 1
 
 
 def numbered(log_index: int, batch: bytes) -> bytes:
@@ -43,6 +46,32 @@ class LogFile:
                         yield log_index, batch
         except OSError as error:
             raise self._no_log(error.strerror or str(error)) from error
+
+    @property
+    def size(self) -> int:
+        """The file's length in bytes."""
+        return self._path.stat().st_size
+
+    def play(self, engine: Engine, start: int, end: int, events: bytearray | None = None) -> bytes:
+        """Apply the entries that begin in a range of bytes, and append their event records.
+
+        `start` must be the beginning of an entry. Returns the entries. Raises: SettingsError.
+        """
+        offset = start - start % mmap.ALLOCATIONGRANULARITY
+        try:
+            with self._path.open("rb") as file:
+                # Each call has its own mapping, so the pages that were read do not stay in memory.
+                data = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ, offset=offset)
+            tape = Tape(data, at=start - offset)
+            tape.end = end - offset
+            engine.play(tape, _FOR_EVER_NS, 0, None, events)
+        except OSError as error:
+            raise self._no_log(error.strerror or str(error)) from error
+        except ValueError:
+            for _ in self.entries():  # This raises an error that names the damaged entry.
+                pass
+            raise
+        return data[start - offset : tape.at]
 
     def _read_batches(self, file: BinaryIO) -> Iterator[bytes]:
         count = 0

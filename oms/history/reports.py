@@ -90,6 +90,9 @@ FILLS: Final = Report(
     audience=Audience.ACCOUNTS, key_length=1, is_by_event=True,
 )  # fmt: skip
 
+# The average price divides these. It divides before it multiplies, so that no product overflows.
+_KEPT: Final = "(o.filled_e4 - o.busted_e4)"
+_KEPT_VALUE: Final = "iif(o.busted_e4, kept_value_e4(o.standing, o.value_e4), o.value_e4)"
 ORDERS: Final = Report(
     {
         "trading_date": Holds.DATE, "entered": Holds.TIME, "changed": Holds.TIME, "account": _T,
@@ -102,10 +105,10 @@ ORDERS: Final = Report(
     SELECT o.trading_date, o.entered_ns, o.changed_ns, a.account, s.user_name, i.symbol, o.side,
       o.ord_type, o.time_in_force, o.price_e4, o.ordered_e4, o.filled_e4, o.canceled_e4, o.open_e4,
       o.busted_e4,
-      CASE WHEN o.filled_e4 > o.busted_e4 THEN (
-        iif(o.busted_e4, kept_value_e4(o.standing, o.value_e4), o.value_e4) * 20000
-        + o.filled_e4 - o.busted_e4
-      ) / (2 * (o.filled_e4 - o.busted_e4)) END,
+      CASE WHEN {_KEPT} > 0 THEN
+        {_KEPT_VALUE} / {_KEPT} * 10000
+        + ({_KEPT_VALUE} % {_KEPT} * 20000 + {_KEPT}) / (2 * {_KEPT})
+      END,
       o.value_e4, o.fee_e4, o.status, o.reason, o.order_id, o.client_order_id,
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
@@ -406,22 +409,30 @@ def order_selection(name: str) -> Selection:
 
 
 def period(db: sqlite3.Connection, report: Report, first: int, last: int) -> tuple[int, int]:
-    """Complete a range of dates in which 0 is an end that was not given.
-
-    The default is the present trading day or the last one, and for processes the last day with log
-    lines. With only its end given, a range begins at the first day.
-    """
+    """Complete a range of dates with the report's default date; see `complete_period`."""
     if first and last:
         return first, last
+    return complete_period(first, last, default_date(db, report))
+
+
+def default_date(db: sqlite3.Connection, report: Report) -> int:
+    """The present trading day or the last one, and for processes the last day with log lines."""
     query = (
         "SELECT strftime('%Y%m%d', max(time_ns) / 1000000000, 'unixepoch') FROM process_log"
         if report is PROCESSES
         else "SELECT coalesce(nullif(trading_date, 0), (SELECT max(trading_date) FROM balances))"
         " FROM progress"
     )
-    latest = int((db.execute(query).fetchone() or (0,))[0] or 0)
-    first = first or (1 if last else latest)
-    return first, last or max(first, latest)
+    return int((db.execute(query).fetchone() or (0,))[0] or 0)
+
+
+def complete_period(first: int, last: int, default: int) -> tuple[int, int]:
+    """Complete a range of dates in which 0 is an end that was not given.
+
+    With only its end given, a range begins at the first day.
+    """
+    first = first or (1 if last else default)
+    return first, last or max(first, default)
 
 
 def _kept_value_e4(standing: bytes, value_e4: int) -> int:

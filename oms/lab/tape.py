@@ -1,6 +1,6 @@
 """Converts a recording to what the compiled loop plays (`Engine.play`). Pure."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -10,6 +10,7 @@ from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.lab.steps import ACCOUNT_ID, SESSION_ID
 from oms.messages.enums import OUCH_POLICY, CommandKind, EventKind, OrdType, Side, TimeInForce
+from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION, LAYOUTS
 from oms.replay.flow import follow_orders
@@ -17,14 +18,6 @@ from oms.replay.lobster import Kind, Messages
 from oms.replay.packets import Integers
 
 Rows = npt.NDArray[np.void]
-
-
-def _numpy_layout(places: Mapping[str, tuple[int, str]], size: int) -> np.dtype[np.void]:
-    """A numpy type from the fields' offsets and codes of `struct`."""
-    codes = [f"S{code[:-1]}" if code[-1] == "s" else f"<{code}" for _, code in places.values()]
-    offsets = [at for at, _ in places.values()]
-    return np.dtype({"names": [*places], "formats": codes, "offsets": offsets, "itemsize": size})
-
 
 INSTRUMENT_ID: Final = 1
 NIGHT_NS: Final = 21_600_000_000_000  # a longer gap ends the day
@@ -41,13 +34,13 @@ _SAID: Final = (  # by an execution
     "kind", "side", "reason", "session_id", "timestamp_ns", "instrument_id", "user_ref_num",
     "account_id", "price", "qty", "match_id", "fee",
 )  # fmt: skip
-_EVENT: Final = _numpy_layout({name: PLACES[name] for name in _SAID}, EVENT_BYTES)
+_EVENT: Final = numpy_layout({name: PLACES[name] for name in _SAID}, EVENT_BYTES)
 _HEAD: Final = {"marker": (0, "B"), "version": (1, "B"), "count": (2, "H"), "time": (8, "q")}
 _ORDER: Final = {
     name: (BATCH_HEADER_BYTES + at, code)
     for name, (at, code) in LAYOUTS[CommandKind.NEW_ORDER].items()
 }
-_ENTRY: Final = _numpy_layout(_HEAD | _ORDER, BATCH_HEADER_BYTES + COMMAND_BYTES)
+_ENTRY: Final = numpy_layout(_HEAD | _ORDER, BATCH_HEADER_BYTES + COMMAND_BYTES)
 
 
 def tape_of(messages: Messages, midnight_ns: int) -> tuple[Rows, Rows]:

@@ -4,6 +4,7 @@ Called by the node, which searches whole days. Apart from event_records.py becau
 longer to import than most programs that read an event.
 """
 
+from collections.abc import Mapping
 from typing import Final
 
 import numpy as np
@@ -11,12 +12,12 @@ import numpy as np
 from oms.bounds import EVENT_BYTES
 from oms.messages.event_records import PLACES, Event
 
-_codes = [PLACES[name][1] for name in Event._fields]
-EVENT_DTYPE: Final = np.dtype(
-    {
-        "names": list(Event._fields),
-        "formats": ["S" + code[:-1] if code[-1] == "s" else "<" + code for code in _codes],
-        "offsets": [PLACES[name][0] for name in Event._fields],
-        "itemsize": EVENT_BYTES,
-    }
-)
+
+def numpy_layout(places: Mapping[str, tuple[int, str]], size: int) -> np.dtype[np.void]:
+    """A numpy type from the fields' offsets and codes of `struct`."""
+    codes = [f"S{code[:-1]}" if code[-1] == "s" else f"<{code}" for _, code in places.values()]
+    offsets = [at for at, _ in places.values()]
+    return np.dtype({"names": [*places], "formats": codes, "offsets": offsets, "itemsize": size})
+
+
+EVENT_DTYPE: Final = numpy_layout({name: PLACES[name] for name in Event._fields}, EVENT_BYTES)

@@ -8,10 +8,12 @@ import typer
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
+from oms.cli.progress import progress
+from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output
 from oms.cli.report.places import Data, File, ReportPaths, no_day
 from oms.cli.report.reports import Day
-from oms.cli.report.tables import log_of
+from oms.cli.report.tables import entries_with_progress, log_of
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.node.symbols import Symbols
@@ -36,10 +38,14 @@ def itch(
 def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
     """Write that day, or the last one. Raises: SettingsError."""
     wanted, days = trading_date(date) if date else 0, list[int]()
-    with log_of(places) as log:
+    with (
+        interruptible(NOTHING_WRITTEN),
+        log_of(places) as log,
+        progress("replay", "entries") as on_progress,
+    ):
         engine, stream = Engine(), None
         symbols = Symbols(engine).symbol
-        for log_index, entry in log.entries(1):
+        for log_index, entry in entries_with_progress(log, on_progress)(1):
             if not engine.apply(log_index, entry):
                 continue
             events = engine.events()

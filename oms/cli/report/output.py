@@ -7,12 +7,12 @@ left; texts of users are no formula in a spreadsheet and no command to a termina
 import contextlib
 import csv
 import io
+import os
 import sys
 from collections.abc import Iterator
-from datetime import date
 from itertools import islice
 from pathlib import Path
-from typing import Final, TextIO
+from typing import BinaryIO, Final, TextIO
 
 import msgspec
 
@@ -27,6 +27,7 @@ ROWS_AT_ONCE: Final = 65_536  # in a batch of Parquet
 _PLACES_MIN: Final = 2  # decimals of a column that has any
 _EMPTY: Final = frozenset(("", "0"))
 _DAY, _MILLISECOND = 10, 23  # their ends in a time's text
+_OPEN_FILES: Final = Path("/proc/self/fd")
 
 Rows = Iterator[tuple[Value, ...]]
 
@@ -92,33 +93,22 @@ def _align_point(amount: str, places: int) -> str:
     return f"{whole}.{rest:0<{max(places, _PLACES_MIN)}}"
 
 
-def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
-    """Decimals stay exact, times are in nanoseconds, dates have their own type."""
+def require_pyarrow() -> None:
+    """Raises: SettingsError if Parquet files cannot be written."""
     try:
-        import pyarrow as pa
-        from pyarrow.parquet import ParquetWriter
+        import pyarrow.parquet  # noqa: F401
     except ImportError as error:
         do = "run `pip install pyarrow`, or use --format csv"
         raise wrong("the Parquet format requires pyarrow, which is not installed", do) from error
-    kinds = {
-        Holds.WORD: pa.string(), Holds.TEXT: pa.string(), Holds.NUMBER: pa.int64(),
-        Holds.AMOUNT: pa.decimal128(19, 4), Holds.TIME: pa.timestamp("ns", "UTC"),
-        Holds.DATE: pa.date32(),
-    }  # fmt: skip
 
-    def column(kind: Holds, values: tuple[Value, ...]) -> pa.Array:
-        if kind is Holds.AMOUNT:  # decimal128 has the same bytes as whole numbers of 0.0001
-            whole = pa.array(values, pa.int64()).cast(pa.decimal128(19, 0))
-            return pa.Array.from_buffers(kinds[kind], len(values), whole.buffers())
-        if kind is Holds.DATE:
-            return pa.array([value and date.fromisoformat(str(value)) for value in values])
-        return pa.array(values, kinds[kind])
 
-    schema = pa.schema([(name, kinds[kind]) for name, kind in asked.columns.items()])
-    with ParquetWriter(file.buffer, schema) as writer:
+def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
+    require_pyarrow()
+    from oms.history.parquet import column_of, parquet_writer
+
+    with parquet_writer(file.buffer, asked) as write:
         while rows := list(islice(found, ROWS_AT_ONCE)):
-            columns = map(column, asked.columns.values(), zip(*rows, strict=True))
-            writer.write_batch(pa.record_batch(list(columns), schema=schema))
+            write(list(map(column_of, asked.columns.values(), zip(*rows, strict=True))))
 
 
 FORMS: Final = {
@@ -133,7 +123,7 @@ def output(out: Path | None) -> Iterator[TextIO]:
         yield sys.stdout
         return
     try:
-        with new_file(out) as file:
+        with _unnamed_until_complete(out) as file:
             text = io.TextIOWrapper(file, encoding="utf-8", newline="")
             yield text
             text.detach()  # This flushes the text, and leaves the file open.
@@ -142,3 +132,25 @@ def output(out: Path | None) -> Iterator[TextIO]:
         raise wrong(f"{out} already exists", do) from error
     except OSError as error:
         raise wrong(f"{out}: {error.strerror or error}", "name another file with --out") from error
+
+
+@contextlib.contextmanager
+def _unnamed_until_complete(out: Path) -> Iterator[BinaryIO]:
+    """Like `new_file`, but not even a killed process leaves a temporary file.
+
+    That requires Linux and a file system that has unnamed files. Raises: OSError.
+    """
+    descriptor = None
+    if hasattr(os, "O_TMPFILE") and _OPEN_FILES.is_dir() and not os.path.lexists(out):
+        with contextlib.suppress(OSError):
+            descriptor = os.open(out.parent, os.O_TMPFILE | os.O_WRONLY, 0o666)
+    if descriptor is None:
+        with new_file(out) as file:
+            yield file
+        return
+    with os.fdopen(descriptor, "wb") as file:
+        yield file
+        file.flush()
+        os.fsync(descriptor)
+        # Python follows the symbolic link only with `src_dir_fd`, which is otherwise unused.
+        os.link(_OPEN_FILES / str(descriptor), out, src_dir_fd=descriptor)

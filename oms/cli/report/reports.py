@@ -11,20 +11,18 @@ from typing import Annotated, Final, NamedTuple
 
 import typer
 
-from oms.admin.suggestions import there_are
-from oms.cli.dates import trading_date
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
+from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
 from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.reports import REPORTS, Selection, order_selection, period, rows
-from oms.history.safe_text import date_text
+from oms.history.reports import REPORTS, order_selection, rows
 from oms.history.store import Store, is_older
-from oms.messages.second_symbol import second_id
 
 FAULTS_SHOWN: Final = 5
-_NAMED: Final = {"account": "account", "instrument": "symbol"}  # option: its column
+# These reports need no database to be written from a log file to Parquet.
+EXPORTED: Final = ("fills", "trades", "orders")
 _ENDINGS: Final = dict.fromkeys((".json", ".jsonl", ".ndjson"), "json") | dict.fromkeys(
     (".parquet", ".pq"), "parquet"
 )
@@ -139,8 +137,15 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
 
 def _write_report(name: str, asked: Asked, order: str = "") -> None:
     form, places = form_for(asked.form, asked.out), ReportPaths(asked.data, asked.store, asked.file)
+    filters = Filters(asked.date, asked.from_, asked.to, asked.account, asked.symbol)
+    if name in EXPORTED and form == "parquet" and asked.out and asked.file and not asked.store:
+        from oms.cli.report.export import export_parquet
+
+        export_parquet(name, asked.file, filters, asked.out)
+        return
     with output(asked.out) as file, _open_tables(places) as store:
-        wanted = order_selection(order) if name == "order" else _selection(store, name, asked)
+        catalog = catalog_of(store.db, REPORTS[name])
+        wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
         with contextlib.closing(rows(store.db, REPORTS[name], wanted)) as found:
             first = next(found, None)
             if first is None and name == "order":
@@ -148,7 +153,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
                     f"there is no order {order}", "list the orders with `oms report orders`"
                 )
             if first is None:
-                say(f"{name}: no rows{_period_for_empty(store, wanted)}")
+                say(f"{name}: no rows{period_note(wanted, covered_dates(store.db))}")
             there = chain(() if first is None else (first,), found)
             FORMS[form](file, REPORTS[name], there)
 
@@ -177,25 +182,6 @@ def form_for(form: str | None, out: Path | None) -> str:
     return _ENDINGS.get(ending, "csv")
 
 
-def _period_for_empty(store: Store, wanted: Selection) -> str:
-    """For an empty report: its days, and those of the tables if they do not cover them."""
-    first, last = store.db.execute(
-        "SELECT min(trading_date), max(trading_date) FROM ("
-        " SELECT trading_date FROM balances UNION ALL SELECT trading_date FROM progress"
-        ") WHERE trading_date > 0"
-    ).fetchone()
-    if not first or not wanted.from_date:
-        return ""
-    asked = _period(wanted.from_date, wanted.to_date)
-    if first <= wanted.from_date and wanted.to_date <= last:
-        return f" for {asked}"
-    return f" for {asked}; the reporting database covers {_period(first, last)}"
-
-
-def _period(first: int, last: int) -> str:
-    return date_text(first) if first == last else f"{date_text(first)} to {date_text(last)}"
-
-
 @contextlib.contextmanager
 def _open_tables(places: ReportPaths) -> Iterator[Store]:
     try:
@@ -214,45 +200,3 @@ def _current_tables(places: ReportPaths) -> Store:
     from oms.cli.report.tables import up_to_date
 
     return up_to_date(places)
-
-
-def _selection(store: Store, name: str, asked: Asked) -> Selection:
-    """Look up the numbers of the given names. Raises: SettingsError, with existing names."""
-    if asked.date is not None and (asked.from_ or asked.to):
-        raise wrong(
-            "--date cannot be combined with --from or --to",
-            "use --date for one day, or --from and --to for a range",
-        )
-    begin, end = asked.date or asked.from_, asked.date or asked.to
-    given = (trading_date(text) if text else 0 for text in (begin, end))
-    first, to = period(store.db, REPORTS[name], *given)
-    if first > to:
-        raise wrong(
-            f"--from {date_text(first)} is later than --to {date_text(to)}", "swap the two dates"
-        )
-    account_id = _number_of(store, "account", asked.account)
-    if name == "statement" and not account_id:
-        raise wrong(
-            "a statement requires an account",
-            f"add --account NAME; {_known_names(store, 'account')}",
-        )
-    return Selection(first, to, account_id, _number_of(store, "instrument", asked.symbol))
-
-
-def _number_of(store: Store, kind: str, name: str | None) -> int:
-    if name is None:
-        return 0
-    column = _NAMED[kind]
-    query = f"SELECT {kind}_id FROM {kind}s WHERE {column} = ?"  # noqa: S608 - two words of ours
-    found = store.db.execute(query, (name,)).fetchone()
-    if found is not None:
-        return int(found[0])
-    users = (user for (user,) in store.db.execute("SELECT user_name FROM sessions"))
-    if kind == "instrument" and (instrument_id := second_id(name, users)):
-        return instrument_id
-    raise wrong(f"there is no {kind} {name!r}", _known_names(store, kind, name))
-
-
-def _known_names(store: Store, kind: str, wanted: str = "") -> str:
-    query = f"SELECT {_NAMED[kind]} FROM {kind}s"  # noqa: S608 - two words of ours
-    return there_are([name for (name,) in store.db.execute(query)], wanted)

@@ -8,20 +8,27 @@ from pathlib import Path
 
 import typer
 
-from oms.cli.progress import progress
+from oms.cli.progress import OnProgress, progress
+from oms.cli.report.interrupts import interruptible
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.report.source import VenueLog
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.errors import StorageError
-from oms.history import following, process_logs
+from oms.history import following, process_logs, rebuilding
 from oms.history.log_files import LogFile
-from oms.history.store import Store, beside, exclusive, put_in_place
+from oms.history.store import Store, exclusive, put_in_place
 
+PROGRESS_BYTES = 1 << 20  # A replay reports its progress after so many bytes of entries.
 _Log = VenueLog | LogFile
 _NOT_WRITTEN = (PermissionError, FileExistsError, NotADirectoryError, sqlite3.OperationalError)
 
 _WAITS = "waiting for another process that is writing the reporting database"
+_REPORT_RESUMES = (
+    "the reporting database is intact, and the next run resumes where this one stopped"
+)
+_REBUILD_RESUMES = "the next `oms report rebuild` resumes where this one stopped"
+_MIGRATION_REPEATS = "the reporting database is intact, and the next run repeats its migration"
 app = typer.Typer()
 
 
@@ -29,9 +36,9 @@ def up_to_date(places: ReportPaths) -> Store:
     """Open the tables, brought up to the log if one is given. Raises: SettingsError."""
     path = path_of(places)
     if places.data is None and places.file is None:
-        with _locked(places, path):
+        with interruptible(_MIGRATION_REPEATS), _locked(places, path):
             return following.open_store(path)
-    with log_of(places) as log, _locked(places, path):
+    with interruptible(_REPORT_RESUMES), log_of(places) as log, _locked(places, path):
         store = following.open_store(path)
         try:
             _follow_log(store, log, places)
@@ -46,8 +53,10 @@ def rebuild(data: Data = None, store: Where = None, file: File = None) -> None:
     """Rebuild the reporting database from the log."""
     places = ReportPaths(data, store, file)
     path = path_of(places)
-    with log_of(places) as log, _locked(places, path):
-        made = beside(path)
+    with interruptible(_REBUILD_RESUMES), log_of(places) as log, _locked(places, path):
+        made = rebuilding.open_unfinished(path, log.cluster_id, log.entries)
+        if (reached := made.progress()) is not None:
+            say(f"resuming the interrupted rebuild after log index {reached.log_index:,}")
         try:
             _follow_log(made, log, places)
             done = made.progress()
@@ -87,6 +96,21 @@ def _locked(places: ReportPaths, path: Path) -> Iterator[None]:
                 "check the directory's permissions and free space, or choose another with --store",
                 StorageError,
             ) from error
+
+
+def entries_with_progress(log: _Log, on_progress: OnProgress) -> following.Entries:
+    """Return `log.entries`, changed to report how far it has read."""
+
+    def entries(from_index: int) -> Iterator[following.Entry]:
+        unreported = 0
+        for entry in log.entries(from_index):
+            yield entry
+            unreported += len(entry[1])
+            if unreported >= PROGRESS_BYTES:
+                on_progress(entry[0], max(entry[0], log.last_index))
+                unreported = 0
+
+    return entries
 
 
 def _follow_log(store: Store, log: _Log, places: ReportPaths) -> None:

@@ -1,0 +1,37 @@
+"""Writes the fills, trades or orders of a log file to Parquet, without a reporting database."""
+
+from pathlib import Path
+
+from oms.cli.progress import progress
+from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
+from oms.cli.report.output import output, require_pyarrow
+from oms.cli.report.selection import Catalog, Filters, period_note, selection
+from oms.cli.texts import say
+from oms.history.export.reading import read_log
+from oms.history.log_files import LogFile
+from oms.history.reports import REPORTS
+
+
+def export_parquet(name: str, log: Path, filters: Filters, out: Path) -> None:
+    """Write the report `name`. Temporary files go beside `out`. Raises: SettingsError."""
+    require_pyarrow()
+    from oms.history.export.columns import Columns
+    from oms.history.parquet import parquet_writer
+
+    with interruptible(NOTHING_WRITTEN), output(out) as file:
+        with progress("reading the log", "bytes") as on_progress:
+            history = read_log(LogFile(log), out.parent, on_progress)
+        with history:
+            users = list(history.users.values())
+            catalog = Catalog(history.accounts, history.symbols, users, history.default_date)
+            wanted, row_count = selection(catalog, name, filters), 0
+            with (
+                progress(f"writing {name}", "blocks") as on_progress,
+                parquet_writer(file.buffer, REPORTS[name]) as write,
+            ):
+                for columns in Columns(history, wanted, on_progress).of_report(name):
+                    write(columns)
+                    row_count += len(columns[0])
+    if not row_count:
+        dates = [date for date in history.dates if date]
+        say(f"{name}: no rows{period_note(wanted, dates, 'log')}")

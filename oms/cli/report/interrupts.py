@@ -1,0 +1,40 @@
+"""Ends a report cleanly at Ctrl-C or SIGTERM, and says what the next run will do."""
+
+import contextlib
+import signal
+import threading
+from collections.abc import Iterator
+from typing import Final
+
+import typer
+
+from oms.cli.texts import say
+
+NOTHING_WRITTEN: Final = "no report was written"
+_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
+_EXIT_BY_SIGNAL: Final = 128  # A shell adds the signal's number to this code.
+
+
+@contextlib.contextmanager
+def interruptible(outcome: str) -> Iterator[None]:
+    """At either signal, unwind the block, print `outcome` and exit. Raises: typer.Exit."""
+    received: list[int] = []
+
+    def interrupt(number: int, _frame: object) -> None:
+        received.append(number)
+        raise KeyboardInterrupt
+
+    is_main = threading.current_thread() is threading.main_thread()
+    handled = [one for one in _SIGNALS if is_main and signal.getsignal(one) != signal.SIG_IGN]
+    previous = {one: signal.signal(one, interrupt) for one in handled}
+    try:
+        yield
+    except BaseException:  # SQLite turns an interrupt in a Python function into its own error.
+        if not received:
+            raise
+    finally:
+        for number, handler in previous.items():
+            signal.signal(number, handler)
+    if received:
+        say(f"interrupted; {outcome}")
+        raise typer.Exit(_EXIT_BY_SIGNAL + received[0])

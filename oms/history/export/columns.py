@@ -1,0 +1,222 @@
+"""Selects the rows of a report from a log's orders and fills, and converts them to its columns.
+
+Each report here has the values and the row order of its query in `reports.py`.
+"""
+
+from collections.abc import Callable, Iterator
+from typing import Final
+
+import numpy as np
+import pyarrow as pa
+
+from oms.history.cells import Holds
+from oms.history.export.arrays import (
+    Integers,
+    Lookup,
+    Mask,
+    amounts,
+    numbers,
+    optional_amounts,
+    texts,
+    times,
+)
+from oms.history.export.reading import History, OnProgress
+from oms.history.export.rows import CODES, FILL, FROM_ORDER, JOINED_FILL, REASONS
+from oms.history.export.spill import Rows, Spill
+from oms.history.parquet import column_of
+from oms.history.reports import REPORTS, Selection
+from oms.messages import words
+from oms.messages.enums import OrdType, Side
+from oms.messages.links import Membership
+
+Batch = dict[str, pa.Array]  # Some rows of a report, by the names of its columns.
+
+_SIDES: Final = Lookup([words.SIDES[code] for code in CODES])
+_ORD_TYPES: Final = Lookup([words.ORD_TYPES[code] for code in CODES])
+_TIMES_IN_FORCE: Final = Lookup([words.TIMES_IN_FORCE[code] for code in CODES])
+_STATUSES: Final = Lookup([words.STATUSES[code] for code in CODES])
+_LIQUIDITIES: Final = Lookup([words.LIQUIDITIES[code] for code in CODES])
+_LINK_ROLES: Final = Lookup([Membership(0, bits).role for bits in CODES])
+_REASONS: Final = Lookup(REASONS)
+_BUSTED: Final = Lookup(["", "BUSTED"])
+_TRAILING: Final = (OrdType.TRAILING_STOP, OrdType.TRAILING_STOP_LIMIT)
+_UNITS: Final = 10_000  # An amount of 1 has so many.
+
+
+class Columns:
+    """Computes the selected rows of one report, block by block."""
+
+    def __init__(self, history: History, wanted: Selection, on_progress: OnProgress) -> None:
+        self._history = history
+        self._wanted = wanted
+        self._on_progress = on_progress
+        dates = np.array(history.dates)
+        self._is_wanted_day = (wanted.from_date <= dates) & (dates <= wanted.to_date)
+        self._dates = column_of(Holds.DATE, history.dates)
+        self._accounts, self._users = Lookup(history.accounts), Lookup(history.users)
+        self._symbols, self._currencies = Lookup(history.symbols), Lookup(history.currencies)
+        self._busted_fills = np.array(history.busted_fills, np.int64)
+
+    def of_report(self, name: str) -> Iterator[list[pa.Array]]:
+        """Yield the columns of `fills`, `trades` or `orders`, for some rows at a time."""
+        batches = {"fills": self._fills, "trades": self._trades, "orders": self._orders}[name]
+        for batch in batches():
+            yield [batch[column] for column in REPORTS[name].columns]
+
+    # ---- selecting and joining
+
+    def _is_wanted(self, rows: Rows) -> Mask:
+        is_wanted = self._is_wanted_in_market(rows)
+        if self._wanted.account_id:
+            is_wanted &= rows["account_id"] == self._wanted.account_id
+        return is_wanted
+
+    def _is_wanted_in_market(self, rows: Rows) -> Mask:
+        is_wanted: Mask = self._is_wanted_day[rows["day"]]
+        if self._wanted.instrument_id:
+            is_wanted &= rows["instrument_id"] == self._wanted.instrument_id
+        return is_wanted
+
+    def _blocks(self, spill: Spill) -> Iterator[int]:
+        """The blocks of the step that writes the report, which takes most of the time."""
+        blocks = spill.blocks
+        for done, block in enumerate(blocks, 1):
+            yield block
+            self._on_progress(done, len(blocks))
+
+    def _fills_by_order(self, is_wanted: Callable[[Rows], Mask]) -> Spill:
+        """The wanted fills, in the same blocks as their orders."""
+        spill = self._history.new_spill(FILL, "first_seq")
+        for block in self._history.fills.blocks:
+            fills = self._history.fills.read(block)
+            spill.add(fills.compress(is_wanted(fills)))
+        return spill
+
+    def _joined_fills(self, is_wanted: Callable[[Rows], Mask], key: str) -> Iterator[Rows]:
+        """The wanted fills with the final IDs of their orders, sorted by `key` and by event."""
+        by_order, spill = self._fills_by_order(is_wanted), self._history.new_spill(JOINED_FILL, key)
+        for block in by_order.blocks:
+            fills, orders = by_order.read(block), self._history.orders.read(block)
+            valid = _valid_rows(orders)
+            owners = valid[np.searchsorted(orders["first_seq"][valid], fills["first_seq"])]
+            joined = np.zeros(len(fills), JOINED_FILL)
+            for name in FILL.names or ():
+                joined[name] = fills[name]
+            for name in FROM_ORDER:
+                joined[name] = orders[name][owners]
+            spill.add(joined)
+        for block in self._blocks(spill):
+            fills = spill.read(block)
+            yield fills.take(np.lexsort((fills["event_seq"], fills[key])))
+
+    # ---- the reports
+
+    def _fills(self) -> Iterator[Batch]:
+        for fills in self._joined_fills(self._is_wanted, "event_seq"):
+            yield self._trade_columns(fills) | {
+                "account": self._accounts(fills["account_id"]),
+                "user": self._users(fills["session_id"]),
+                "side": _SIDES(fills["side"]),
+                "fee": amounts(fills["fee"]),
+                "liquidity": _LIQUIDITIES(fills["liquidity"]),
+                "order_id": numbers(fills["order_id"]),
+                "client_order_id": texts(fills["client_order_id"]),
+            }
+
+    def _trades(self) -> Iterator[Batch]:
+        for fills in self._joined_fills(self._is_wanted_in_market, "match_id"):
+            seconds = np.flatnonzero(np.diff(fills["match_id"]) == 0) + 1
+            accounts, order_ids = fills["account_id"], fills["order_id"]
+            if account_id := self._wanted.account_id:
+                is_own = accounts == account_id
+                seconds = seconds[is_own[seconds] | is_own[seconds - 1]]
+            if not len(seconds):
+                continue
+            is_buy = fills["side"][seconds] == Side.BUY.value
+            buys, sells = seconds - ~is_buy, seconds - is_buy
+            yield self._trade_columns(fills.take(seconds)) | {
+                "buyer": self._accounts(accounts[buys]),
+                "seller": self._accounts(accounts[sells]),
+                "buy_order_id": numbers(order_ids[buys]),
+                "sell_order_id": numbers(order_ids[sells]),
+            }
+
+    def _trade_columns(self, fills: Rows) -> Batch:
+        """The columns that a fill has in common with its trade."""
+        return {
+            "trading_date": self._dates.take(fills["day"]),
+            "time": times(fills["time_ns"]),
+            "symbol": self._symbols(fills["instrument_id"]),
+            "quantity": amounts(fills["qty"]),
+            "price": amounts(fills["price"]),
+            "value": amounts(fills["value"]),
+            "currency": self._currencies(fills["instrument_id"]),
+            "match_id": numbers(fills["match_id"]),
+            "busted": _BUSTED(np.isin(fills["event_seq"], self._busted_fills)),
+        }
+
+    def _orders(self) -> Iterator[Batch]:
+        fills = self._fills_by_order(self._is_wanted)
+        for block in self._blocks(self._history.orders):
+            orders = self._history.orders.read(block)
+            is_wanted = self._is_wanted(orders)
+            if not is_wanted.all():  # An order of an earlier day is listed if it has traded.
+                is_wanted |= np.isin(orders["first_seq"], fills.read(block)["first_seq"])
+            valid = _valid_rows(orders)
+            if len(chosen := valid[is_wanted[valid]]):
+                yield self._order_columns(orders.take(chosen))
+
+    def _order_columns(self, orders: Rows) -> Batch:
+        filled, canceled, leaves, busted, value, stop_price, entry_stop_price = (
+            orders[name].copy()
+            for name in (
+                "filled", "canceled", "open", "busted", "value", "stop_price", "entry_stop_price",
+            )
+        )  # fmt: skip
+        is_trailing = np.isin(orders["ord_type"], _TRAILING)
+        entry_stop_price = np.where(entry_stop_price, entry_stop_price, stop_price)
+        return {
+            "trading_date": self._dates.take(orders["day"]),
+            "entered": times(orders["entered_ns"]),
+            "changed": times(orders["changed_ns"]),
+            "account": self._accounts(orders["account_id"]),
+            "user": self._users(orders["session_id"]),
+            "symbol": self._symbols(orders["instrument_id"]),
+            "side": _SIDES(orders["side"]),
+            "ord_type": _ORD_TYPES(orders["ord_type"]),
+            "time_in_force": _TIMES_IN_FORCE(orders["time_in_force"]),
+            "price": optional_amounts(orders["price"]),
+            "ordered": amounts(filled + canceled + leaves),
+            "filled": amounts(filled),
+            "canceled": amounts(canceled),
+            "open": amounts(leaves),
+            "busted": amounts(busted),
+            "average_price": _average(
+                np.where(busted, orders["kept_value"], value), filled - busted
+            ),
+            "value": amounts(value),
+            "fee": amounts(orders["fee"]),
+            "status": _STATUSES(orders["status"]),
+            "reason": _REASONS(orders["reason"]),
+            "order_id": numbers(orders["order_id"]),
+            "client_order_id": texts(orders["client_order_id"]),
+            "stop_price": optional_amounts(np.where(is_trailing & (leaves != 0), 0, stop_price)),
+            "shown": optional_amounts(orders["shown"]),
+            "entry_stop_price": optional_amounts(np.where(is_trailing, entry_stop_price, 0)),
+            "link_id": numbers(orders["link_id"], orders["link_id"] != 0),
+            "link_role": _LINK_ROLES(orders["link_bits"]),
+        }
+
+
+def _valid_rows(orders: Rows) -> Integers:
+    """The position of the last row of each order, sorted by first_seq."""
+    first_seqs = orders["first_seq"].copy()
+    positions = np.argsort(first_seqs, kind="stable")
+    return positions[np.append(np.diff(first_seqs[positions]) != 0, values=True)]
+
+
+def _average(value: Integers, quantity: Integers) -> pa.Array:
+    """Divide and round half up. The average of an order without fills is empty."""
+    divisor = np.maximum(quantity, 1)
+    whole, rest = np.divmod(value, divisor)
+    return amounts(whole * _UNITS + (rest * 2 * _UNITS + divisor) // (2 * divisor), quantity > 0)

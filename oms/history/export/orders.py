@@ -1,0 +1,291 @@
+"""Turns the events of a piece into rows of orders and fills, without a Python step for each event.
+
+An ordinary order is a limit or market order that is only accepted, replaced, executed and canceled.
+Its row consists of sums over its events, and of fields of its latest ones. `general.py` gets the
+events of all other orders.
+
+A version of an order is its row from an earlier piece, or the event that accepts or replaces it. An
+owner is an order's position in the piece's table, which has the live orders and then the new ones.
+"""
+
+from typing import Final
+
+import numpy as np
+import numpy.typing as npt
+
+from oms.bounds import EVENT_BYTES
+from oms.history.export.general import GeneralOrders
+from oms.history.export.pieces import Piece
+from oms.history.export.rows import FILL, FIRST_CANCEL_REASON, ORDER, factors
+from oms.history.export.spill import Rows, Spill
+from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
+from oms.messages.event_dtype import numpy_layout
+from oms.messages.event_records import PLACES
+from oms.messages.order import BUSTED, CANCELED, EXECUTED, EXPIRED, OVER, REPLACED, RESTATED
+
+Places = npt.NDArray[np.intp]
+Mask = npt.NDArray[np.bool_]
+
+# The fields of all kinds of records. IDs fit into signed numbers, which numpy can mix with others.
+RECORD: Final = numpy_layout(
+    {name: (at, code.replace("Q", "q")) for name, (at, code) in PLACES.items()}, EVENT_BYTES
+)
+_ACCEPTED: Final = int(EventKind.ORDER_ACCEPTED)
+_REJECTED: Final = int(EventKind.ORDER_REJECTED)
+_HAS_NAME: Final = int(EventFlag.HAS_NAME)
+_NOBODY: Final = -1
+
+
+def _lookup(*codes: int) -> Mask:
+    """A table that tells for each value of a byte whether it is one of the codes."""
+    return np.isin(np.arange(256), codes)
+
+
+_CHANGES_ROW: Final = _lookup(_ACCEPTED, REPLACED, CANCELED, EXECUTED, RESTATED, BUSTED, _REJECTED)
+_IS_UNUSUAL: Final = _lookup(RESTATED, BUSTED, _REJECTED)
+_IS_ORDINARY_TYPE: Final = _lookup(OrdType.LIMIT, OrdType.MARKET)
+_IS_EXPIRY: Final = _lookup(*EXPIRED)
+_IS_OVER: Final = _lookup(*OVER)
+
+
+class _Events:
+    """The events of a piece that can change an order's row, in the log's order."""
+
+    def __init__(self, piece: Piece, day: int) -> None:
+        self.records = np.frombuffer(piece.events, RECORD)
+        kinds = self.records["kind"].copy()
+        self.places = np.flatnonzero(_CHANGES_ROW[kinds])
+        self.kinds = kinds[self.places]
+        self.day_starts = np.flatnonzero(kinds == EventKind.DAY_STARTED.value)
+        self.day_ends = np.flatnonzero(kinds == EventKind.DAY_ENDED.value)
+        self.days = day + np.searchsorted(self.day_ends, self.places)
+        self.entries = np.flatnonzero((self.kinds == _ACCEPTED) | (self.kinds == REPLACED))
+
+    def field(self, name: str, chosen: Places | slice = slice(None)) -> npt.NDArray[np.int64]:
+        """A field of the chosen events."""
+        return self.records[name][self.places[chosen]].astype(np.int64, copy=False)
+
+    def of_kind(self, kind: int) -> Places:
+        return np.flatnonzero(self.kinds == kind)
+
+
+class Orders:
+    """Follows all orders of a log, and writes the rows of fills and of ended orders to spills.
+
+    An order that has ended is written again after a bust. Its last row is the valid one.
+    """
+
+    def __init__(self, ended: Spill, fills: Spill) -> None:
+        self.live: Rows = np.empty(0, ORDER)
+        self.dates = [0]  # The trading date of each day. It is 0 until the day has started.
+        self.busted_fills: list[int] = []  # Their event_seq.
+        self._ended = ended
+        self._fills = fills
+        self._general = GeneralOrders()
+
+    def apply(self, piece: Piece) -> None:
+        events = _Events(piece, len(self.dates) - 1)
+        self._note_dates(events)
+        if not len(events.places):
+            return
+        table = _with_new_orders(self.live, events, piece)
+        owners = _owners(self.live, events)
+        self._fills.add(_fill_rows(table, events, owners))
+        busts = self._busted_orders(events)
+        busted = np.array(sorted(set(busts.values())), np.int64)
+
+        is_general = table["is_general"].astype(bool) | np.isin(table["first_seq"], busted)
+        is_unusual = _unusual_events(table, events, owners)
+        is_general[owners[is_unusual & (owners != _NOBODY)]] = True
+        goes_general = np.append(is_general, values=True)[owners]  # _NOBODY selects the last item.
+        _sum_up(table, events, np.flatnonzero(~goes_general), owners)
+
+        is_moved = np.isin(table["first_seq"], busted)
+        is_moved[owners[goes_general & (owners != _NOBODY)]] = True
+        if goes_general.any():
+            ended = np.setdiff1d(busted, table["first_seq"]).tolist()
+            earlier = _joined(
+                self.live.compress(is_moved[: len(self.live)]),
+                *(self._ended.with_key(first_seq)[-1:].copy() for first_seq in ended),
+            )
+            places, days = events.places[goes_general].tolist(), events.days[goes_general].tolist()
+            moved = self._general.apply(piece, earlier, zip(places, days, strict=True), busts)
+            table = _joined(table.compress(~is_moved), moved)
+        is_over = _IS_OVER[table["status"]]
+        self._ended.add(table.compress(is_over))
+        self.live = table.compress(~is_over)
+
+    def _note_dates(self, events: _Events) -> None:
+        days = len(self.dates) - 1 + np.searchsorted(events.day_ends, events.day_starts)
+        self.dates += [0] * len(events.day_ends)
+        for day, date in zip(days, events.records["trading_date"][events.day_starts], strict=True):
+            self.dates[day] = int(date)
+
+    def _busted_orders(self, events: _Events) -> dict[int, int]:
+        """Mark the busted fills. Returns their orders' first_seq, by the place of the bust."""
+        orders = {}
+        for place in events.places[events.of_kind(BUSTED)].tolist():
+            event = events.records[place]
+            fills = self._fills.with_key(int(event["match_id"]))
+            (fill,) = fills.compress((fills["side"] == Side.BUY) == (event["side"] == Side.BUY))
+            self.busted_fills.append(int(fill["event_seq"]))
+            orders[place] = int(fill["first_seq"])
+        return orders
+
+
+def _joined(*tables: Rows) -> Rows:
+    """Concatenate orders as bytes, which is much faster than field by field."""
+    return np.concatenate([table.view(np.uint8) for table in tables]).view(ORDER)
+
+
+def _with_new_orders(live: Rows, events: _Events, piece: Piece) -> Rows:
+    """Append a row for each accepted order, with the fields that a replace does not change."""
+    accepted = events.of_kind(_ACCEPTED)
+    table = np.zeros(len(live) + len(accepted), ORDER)
+    table[: len(live)].view(np.uint8)[:] = live.view(np.uint8)
+    new = table[len(live) :]
+    records = events.records.take(events.places[accepted])
+    for name in ("account_id", "instrument_id", "side"):
+        new[name] = records[name]
+    new["first_seq"], new["entered_ns"] = records["event_seq"], records["timestamp_ns"]
+    new["is_named"] = records["flags"] & _HAS_NAME != 0
+    new["day"] = events.days[accepted]
+    if len(accepted):
+        instruments = sorted(piece.scales)
+        scales = np.array([piece.scales[one] for one in instruments], np.uint8)
+        new["price_scale"], new["quantity_scale"] = scales[
+            np.searchsorted(instruments, records["instrument_id"])
+        ].T
+    return table
+
+
+def _owners(live: Rows, events: _Events) -> Places:
+    """The owner of each event. That of a rejection, or of a bust, can be _NOBODY."""
+    is_first = np.append(np.ones(len(live), bool), events.kinds[events.entries] == _ACCEPTED)
+    if not len(is_first):
+        return np.full(len(events.places), _NOBODY)
+    ids = np.append(live["order_id"], events.field("order_id", events.entries))
+    by_id = np.argsort(ids, kind="stable")
+    event_ids = events.field("order_id")
+    # For each event, this is the first version that has its order_id.
+    versions = by_id[np.searchsorted(ids[by_id], event_ids).clip(max=len(ids) - 1)]
+
+    roots = np.arange(len(ids))
+    replaces = np.flatnonzero(~is_first)
+    if len(replaces):
+        same_id = versions[events.entries[replaces - len(live)]]
+        roots[replaces] = np.where(same_id < replaces, same_id, _replaced(live, events, replaces))
+        while not np.array_equal(further := roots[roots], roots):
+            roots = further
+    owners = np.where(is_first, np.cumsum(is_first) - 1, _NOBODY)[roots]
+    return np.where(ids[versions] == event_ids, owners[versions], _NOBODY)
+
+
+def _replaced(live: Rows, events: _Events, replaces: Places) -> Places:
+    """For each replace, the latest earlier version that has the number to which it refers."""
+    sessions = np.append(live["session_id"], events.field("session_id", events.entries))
+    numbers = np.append(live["user_ref_num"], events.field("user_ref_num", events.entries))
+    meant = events.field("orig_user_ref_num", events.entries[replaces - len(live)])
+    keys = np.append(sessions << 32 | numbers, sessions[replaces] << 32 | meant)
+    _, ranks = np.unique(keys, return_inverse=True)
+    count = len(sessions)
+    # An order of today can have the number of an older one, so the live orders go by their IDs.
+    by_age = np.append(np.argsort(live["order_id"]), np.arange(len(live), count))
+    ordered = np.sort(ranks[by_age] * count + np.arange(count))
+    before = np.searchsorted(ordered, ranks[count:] * count + replaces) - 1
+    found_ranks, ages = np.divmod(ordered[before], count)
+    return np.where((before >= 0) & (found_ranks == ranks[count:]), by_age[ages], replaces)
+
+
+def _fill_rows(table: Rows, events: _Events, owners: Places) -> Rows:
+    executed = events.of_kind(EXECUTED)
+    executed = executed[owners[executed] != _NOBODY]
+    records, orders = events.records.take(events.places[executed]), owners[executed]
+    fills = np.zeros(len(executed), FILL)
+    for name in ("event_seq", "match_id", "fee", "account_id", "instrument_id", "side"):
+        fills[name] = records[name]
+    fills["time_ns"], fills["liquidity"] = records["timestamp_ns"], records["reason"]
+    fills["first_seq"], fills["day"] = table["first_seq"][orders], events.days[executed]
+    fills["price"] = records["price"] * factors(table["price_scale"][orders])
+    fills["qty"] = records["qty"] * factors(table["quantity_scale"][orders])
+    fills["value"] = records["price"] * records["qty"]
+    return fills
+
+
+def _unusual_events(table: Rows, events: _Events, owners: Places) -> Mask:
+    """Mark the events that take an order to the general code."""
+    records, places = events.records, events.places[events.entries]
+    flags = records["flags"][places]
+    has_name = flags & _HAS_NAME != 0
+    is_unusual = ~_IS_ORDINARY_TYPE[records["ord_type"][places]]
+    is_unusual |= flags & EventFlag.LIVE.value == 0
+    is_unusual |= has_name != table["is_named"][owners[events.entries]]
+
+    with_terms = np.flatnonzero(flags & EventFlag.HAS_TERMS.value)
+    for term in ("stop_price", "trail", "display_qty", "link_bits"):
+        is_unusual[with_terms] |= records[term][places[with_terms] - 1] != 0
+
+    names = _name_places(records, places[has_name])
+    has_own_id = records["role"][names] == NameRole.OWN.value
+    is_unusual[has_name] |= ~has_own_id | (records["client_order_id"][names] == b"")
+
+    marks = _IS_UNUSUAL[events.kinds]
+    marks[events.entries] = is_unusual
+    return marks
+
+
+def _name_places(records: Rows, places: Places) -> Places:
+    """The first of the records before an event has its order's client order ID."""
+    return places - records["lead_count"][places]
+
+
+def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> None:
+    """Apply the chosen events, which are all those of some ordinary orders, to the table."""
+    kinds, owners = events.kinds[chosen], owners[chosen]
+    unit = factors(table["quantity_scale"])
+
+    def add(name: str, orders: Places, amounts: npt.NDArray[np.int64]) -> None:
+        sums = table[name].copy()  # numpy is fast only with a contiguous array.
+        np.add.at(sums, orders, amounts)
+        table[name] = sums
+
+    def latest(among: Mask | slice) -> tuple[Places, Rows, Places]:
+        """The orders that have such events, and the record and place of the last one of each."""
+        last = np.full(len(table), _NOBODY)
+        np.maximum.at(last, owners[among], events.places[chosen[among]])
+        orders = np.flatnonzero(last != _NOBODY)
+        return orders, events.records.take(last[orders]), last[orders]
+
+    executed, orders = chosen[kinds == EXECUTED], owners[kinds == EXECUTED]
+    quantities = events.field("qty", executed)
+    add("filled", orders, quantities * unit[orders])
+    add("value", orders, quantities * events.field("price", executed))
+    add("fee", orders, events.field("fee", executed))
+    canceled, orders = chosen[kinds == CANCELED], owners[kinds == CANCELED]
+    add("canceled", orders, events.field("qty", canceled) * unit[orders])
+
+    orders, records, places = latest((kinds == _ACCEPTED) | (kinds == REPLACED))
+    for name in ("order_id", "session_id", "user_ref_num", "ord_type", "time_in_force"):
+        table[name][orders] = records[name]
+    limits = np.where(records["ord_type"] == OrdType.LIMIT.value, records["price"], 0)
+    table["price"][orders] = limits * factors(table["price_scale"][orders])
+    table["client_order_id"][orders] = records["cl_ord_id"]
+    named = np.flatnonzero(records["flags"] & _HAS_NAME)
+    names = _name_places(events.records, places[named])
+    table["client_order_id"][orders[named]] = events.records["client_order_id"][names]
+
+    orders, records, _ = latest(slice(None))
+    kinds, reasons = records["kind"].copy(), records["reason"].astype(np.uint16)
+    is_entry = (kinds == _ACCEPTED) | (kinds == REPLACED)
+    leaves = np.where(is_entry, records["qty"], records["leaves_qty"])
+    is_canceled = (kinds == CANCELED) & (leaves == 0)
+    statuses = {
+        OrdStatus.EXPIRED: is_canceled & _IS_EXPIRY[reasons],
+        OrdStatus.CANCELED: is_canceled,
+        OrdStatus.FILLED: leaves == 0,
+        OrdStatus.PARTIALLY_FILLED: table["filled"][orders] > 0,
+    }
+    table["status"][orders] = np.select([*statuses.values()], [*statuses], OrdStatus.NEW)
+    table["reason"][orders] = np.where(is_canceled, reasons + FIRST_CANCEL_REASON, 0)
+    table["open"][orders] = leaves * unit[orders]
+    table["changed_ns"][orders] = records["timestamp_ns"]

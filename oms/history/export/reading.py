@@ -1,0 +1,74 @@
+"""Reads a whole log file into temporary files of orders and fills."""
+
+import contextlib
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+import numpy as np
+
+from oms.history.export.orders import Orders
+from oms.history.export.pieces import Replay
+from oms.history.export.rows import FILL, ORDER
+from oms.history.export.spill import Spill
+from oms.history.log_files import LogFile
+from oms.history.names import Names
+from oms.history.store import Row
+
+BLOCK_EVENTS: Final = 1 << 17  # The orders or fills of so many events are in memory together.
+BLOCK_TRADES: Final = 1 << 15
+# Each piece copies the live orders, so a piece has at least so many bytes of the log for each one.
+BYTES_PER_LIVE_ORDER: Final = 128
+
+OnProgress = Callable[[int, int], None]  # It gets the amount that is done, and the total.
+
+
+class History(contextlib.ExitStack):
+    """The orders and fills of a log, and the names at its end. Closing it removes its files."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__()
+        self._folder = folder
+        self.orders = self.new_spill(ORDER, "first_seq")
+        self.fills = self.new_spill(FILL, "match_id")
+        self.busted_fills: list[int] = []
+        self.dates: list[int] = []  # By day. The last one is 0 if no day is open.
+        self.accounts: dict[int, str] = {}
+        self.users: dict[int, str] = {}  # By session_id.
+        self.symbols: dict[int, str] = {}
+        self.currencies: dict[int, str] = {}  # By instrument_id.
+
+    def new_spill(self, dtype: np.dtype[np.void], key: str) -> Spill:
+        """A temporary file whose key is either `match_id` or the number of an event."""
+        spill = Spill(self._folder, dtype, key, BLOCK_TRADES if key == "match_id" else BLOCK_EVENTS)
+        self.callback(spill.close)
+        return spill
+
+    @property
+    def default_date(self) -> int:
+        """The present trading day, or the last one."""
+        return self.dates[-1] or max(self.dates)
+
+
+def read_log(log: LogFile, folder: Path, on_progress: OnProgress) -> History:
+    """Replay a log, with temporary files in `folder`. Raises: SettingsError, OSError."""
+    history = History(folder)
+    with contextlib.ExitStack() as on_failure:
+        on_failure.push(history)
+        replay, orders, size = Replay(log), Orders(history.orders, history.fills), log.size
+        while replay.position < size:
+            for piece in replay.advance(len(orders.live) * BYTES_PER_LIVE_ORDER):
+                orders.apply(piece)
+            on_progress(replay.position, max(replay.position, size))
+        history.orders.add(orders.live)
+        history.dates, history.busted_fills = orders.dates, orders.busted_fills
+        names = Names(replay.engine.directory())
+        instruments, accounts, sessions, _ = (rows for _, rows in names.rows())
+        history.accounts, history.users = _by_id(accounts, 1), _by_id(sessions, 1)
+        history.symbols, history.currencies = _by_id(instruments, 1), _by_id(instruments, 2)
+        on_failure.pop_all()
+    return history
+
+
+def _by_id(rows: list[Row], column: int) -> dict[int, str]:
+    return {row[0]: str(row[column]) for row in rows if isinstance(row[0], int)}

@@ -1,0 +1,102 @@
+"""The rows of orders and fills as numpy records, and their conversion to and from `OrderRow`.
+
+Amounts are in units of 0.0001, and 0 stands for an empty value. `day` counts the ended days before
+an event. This module is pure.
+"""
+
+from typing import Final
+
+import numpy as np
+import numpy.typing as npt
+
+from oms.history.order_rows import OrderRow, e4
+from oms.history.standings import factors_of
+from oms.messages import words
+from oms.messages.order import OrderState
+from oms.messages.terms import NO_TERMS
+
+CODES: Final = range(256)
+# An order's `reason` is a position in this list.
+REASONS: Final = (
+    "",
+    *(words.CANCELS[code] for code in CODES),
+    *(words.REPORTED_REFUSALS[code] for code in CODES),
+)
+FIRST_CANCEL_REASON: Final = 1
+_REASON_NUMBERS: Final = {reason: number for number, reason in enumerate(REASONS)}
+_FACTORS: Final = np.array([factors_of((digits, digits))[0] for digits in range(5)])
+
+
+def _fields(code: str, *names: str) -> list[tuple[str, str]]:
+    return [(name, code) for name in names]
+
+
+ORDER: Final = np.dtype(
+    [
+        *_fields(
+            "i8", "first_seq", "order_id", "entered_ns", "changed_ns", "price", "filled",
+            "canceled", "open", "busted", "value", "kept_value", "fee", "stop_price", "shown",
+            "entry_stop_price", "link_id",
+        ),
+        *_fields("u4", "session_id", "user_ref_num", "account_id", "instrument_id", "day"),
+        ("reason", "u2"),
+        *_fields(
+            "u1", "side", "ord_type", "time_in_force", "status", "link_bits", "price_scale",
+            "quantity_scale", "is_named", "is_general",
+        ),
+        ("client_order_id", "S64"),
+    ],
+    align=True,
+)  # fmt: skip
+# The fields of a fill that have the final values of its order. They are filled in at the end.
+FROM_ORDER: Final = ("order_id", "session_id", "client_order_id")
+_OF_FILL: Final = [
+    *_fields("i8", "event_seq", "first_seq", "match_id", "time_ns", "price", "qty", "value", "fee"),
+    *_fields("u4", "account_id", "instrument_id", "day"),
+    *_fields("u1", "side", "liquidity"),
+]
+FILL: Final = np.dtype(_OF_FILL, align=True)
+JOINED_FILL: Final = np.dtype([*_OF_FILL, *((one, ORDER[one]) for one in FROM_ORDER)], align=True)
+
+
+def factors(scales: npt.NDArray[np.uint8]) -> npt.NDArray[np.int64]:
+    """The factors that convert amounts with so many decimals to units of 0.0001."""
+    return _FACTORS[scales]
+
+
+def record_of(row: OrderRow) -> tuple[int | bytes, ...]:
+    """The fields of ORDER for an order of the general code."""
+    order, (price, quantity) = row.order, row.factors
+    return (
+        order.first_seq, order.order_id, order.created_ns, order.updated_ns, e4(order.limit, price),
+        row.filled, row.canceled, order.leaves * quantity, row.busted, row.value,
+        order.value if row.busted else 0, row.fee, e4(order.terms.stop_price, price),
+        e4(order.terms.display_qty, quantity), e4(order.entry_stop_price, price),
+        order.link_id if order.link_bits else 0, order.session_id, order.user_ref_num,
+        order.account_id, order.instrument_id, row.day, _REASON_NUMBERS[order.reason], order.side,
+        order.ord_type, order.time_in_force, order.status, order.link_bits, *row.scales,
+        order.is_named, True, order.client_order_id.encode("latin-1"),
+    )  # fmt: skip
+
+
+def row_of(record: np.void) -> OrderRow:
+    """Restore an ordinary order, or any order that has ended, as far as the reports need it."""
+    (
+        first_seq, order_id, entered_ns, changed_ns, limit, filled, canceled, leaves, busted, value,
+        kept_value, fee, stop_price, shown, entry_stop_price, link_id, session_id, user_ref_num,
+        account_id, instrument_id, day, reason, side, ord_type, time_in_force, status, link_bits,
+        price_scale, quantity_scale, is_named, _, name,
+    ) = record.item()  # fmt: skip
+    scales = price_scale, quantity_scale
+    price, quantity = factors_of(scales)
+    traded = (filled - busted) // quantity
+    order = OrderState(
+        order_id, session_id, user_ref_num, account_id, instrument_id, side, ord_type,
+        time_in_force, price=limit // price, order_qty=traded + leaves // quantity, traded=traded,
+        value=kept_value if busted else value, leaves=leaves // quantity, status=status,
+        reason=REASONS[reason], client_order_id=words.text(name), is_named=bool(is_named),
+        created_ns=entered_ns, updated_ns=changed_ns, first_seq=first_seq, has_terms=True,
+        terms=NO_TERMS._replace(stop_price=stop_price // price, display_qty=shown // quantity),
+        entry_stop_price=entry_stop_price // price, link_id=link_id, link_bits=link_bits,
+    )  # fmt: skip
+    return OrderRow(order, scales, (price, quantity), day, filled, canceled, busted, value, fee)
