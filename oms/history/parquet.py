@@ -22,6 +22,8 @@ TYPES: Final = {
     Holds.TIME: pa.timestamp("ns", "UTC"),
     Holds.DATE: pa.date32(),
 }
+# Readers can skip row groups by the statistics of these columns. The others fit a dictionary.
+_RISING: Final = frozenset((Holds.DATE, Holds.TIME, Holds.NUMBER))
 
 
 def column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
@@ -30,11 +32,11 @@ def column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
         whole = pa.array(values, pa.int64()).cast(pa.decimal128(19, 0))
         return pa.Array.from_buffers(TYPES[kind], len(values), whole.buffers())
     if kind is Holds.DATE:
-        return pa.array(map(_date_of, values), TYPES[kind])
+        return pa.array(map(date_of, values), TYPES[kind])
     return pa.array(values, TYPES[kind])
 
 
-def _date_of(value: Value) -> date | None:
+def date_of(value: Value) -> date | None:
     """The engine accepts any rising number as a trading date. One that is no date is empty."""
     try:
         return date.fromisoformat(str(value))
@@ -46,5 +48,7 @@ def _date_of(value: Value) -> date | None:
 def parquet_writer(file: BinaryIO, report: Report) -> Iterator[Callable[[list[pa.Array]], None]]:
     """Yield a function that appends rows, which it takes as one array for each column."""
     schema = pa.schema([(name, TYPES[kind]) for name, kind in report.columns.items()])
-    with ParquetWriter(file, schema) as writer:
+    rising = [name for name, kind in report.columns.items() if kind in _RISING]
+    repeating = [name for name in report.columns if name not in {*rising, "client_order_id"}]
+    with ParquetWriter(file, schema, use_dictionary=repeating, write_statistics=rising) as writer:
         yield lambda columns: writer.write_batch(pa.record_batch(columns, schema=schema))

@@ -7,22 +7,22 @@ import pyarrow.parquet as pq
 import pytest
 from typer.testing import CliRunner
 
-from oms._core.engine import Engine
-from oms.bounds import BATCH_HEADER_BYTES
 from oms.cli.main import app
 from oms.config import SettingsError
 from oms.history.export import pieces, reading
 from oms.history.log_files import numbered
 from oms.history.safe_text import date_text
 from oms.history.store import FILE, Store
-from oms.messages.enums import CommandKind
 from oms.messages.record_fields import is_batch
-from tests.properties.test_history import random_log
+from oms.reference.engine import Engine
+from tests.properties.generator import Generator
+from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run
 
 NAMES = ("fills", "trades", "orders")
 ALL_DAYS = ("--to", "2999-12-31")
-TRIES = 4
+TRIES = 3
+LOG_BYTES = 300_000
 
 
 def report(*words):
@@ -65,13 +65,14 @@ def use_small_pieces(monkeypatch, piece_bytes, block_keys):
 
 def exportable_log(seed):
     """A random log without the malformed entries, and those before the venue's creation."""
-    entries = [numbered(0, entry) for entry in random_log(seed) if is_batch(entry)]
-    engine = Engine()
-    for log_index, entry in enumerate(entries, 1):
-        engine.apply(log_index, entry)
-        if engine.event_seq and entry[BATCH_HEADER_BYTES] == CommandKind.GENESIS:
-            return entries[log_index - 1 :]
-    raise AssertionError("the log creates no venue")
+    generator, oracle, entries, size = Generator(random.Random(seed)), Engine(), [], 0
+    while size < LOG_BYTES:
+        entry = pack(generator.next_step(oracle._venue), oracle._venue)
+        oracle.apply(oracle.applied_index + 1, entry)
+        if is_batch(entry) and oracle._venue.numbers.rule_version:
+            entries.append(numbered(0, entry))
+            size += len(entry)
+    return entries
 
 
 def check_random_log(seed, folder, monkeypatch):
@@ -105,3 +106,93 @@ def check_random_log(seed, folder, monkeypatch):
 def test_random_logs(number, tmp_path, monkeypatch):
     print(f"QUORATE_SEED={seed_of_this_run()} number {number}")
     check_random_log(f"{seed_of_this_run()}.{number}", tmp_path, monkeypatch)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", range(TRIES, 100))
+def test_many_random_logs(number, tmp_path, monkeypatch):
+    test_random_logs(number, tmp_path, monkeypatch)
+
+
+@pytest.fixture
+def general_events(monkeypatch):
+    """The places of the events that the export passes to the general code."""
+    places, apply = [], GeneralOrders.apply
+
+    def counting(self, piece, earlier, events, busts):
+        events = list(events)
+        places.extend(events)
+        return apply(self, piece, earlier, events, busts)
+
+    monkeypatch.setattr(GeneralOrders, "apply", counting)
+    return places
+
+
+def test_the_demo_and_a_backtest_take_the_fast_path(tmp_path, monkeypatch, general_events):
+    demo, backtest = tmp_path / "demo" / "day.log", tmp_path / "backtest" / "day.log"
+    for log in (demo, backtest):
+        log.parent.mkdir()
+    market = Market(robots=100)
+    market.sleep(5)
+    market.save(demo)
+    day = Market.day(lobster_file(tmp_path, random_flow(5)))
+    client, symbol = day.client(), day.config.instruments[0].symbol
+    client.enter(symbol, "BUY", 10, None).wait()
+    day.run(3_600)
+    day.save(backtest)
+    use_small_pieces(monkeypatch, 20_000, 100)
+    for log in (demo, backtest):
+        assert min(compare(log)) > 10
+    assert general_events == []
+
+
+def test_a_program_with_replaces_and_rejections(tmp_path, monkeypatch, general_events):
+    print(f"QUORATE_SEED={seed_of_this_run()}")
+    market = Market()
+    lab_program.play(market.client, market.config, seed_of_this_run(), 300)
+    market.save(tmp_path / "day.log")
+    use_small_pieces(monkeypatch, 5_000, 16)
+    assert compare(tmp_path / "day.log")[-1] > 100
+    assert general_events
+
+
+@pytest.mark.parametrize("piece_bytes", [1, 1 << 20])
+def test_later_events_change_earlier_rows(tmp_path, monkeypatch, piece_bytes):
+    """A replace, a bust and a split each change rows that an earlier piece has made."""
+    days = DaysByHand("2026-03-02 14:00:00")
+    ref = days.order("NRTH", BUY, 19, "10.00", name="caf\xe9")
+    days.order("STH", SELL, 15, "10.00")
+    days.replace("NRTH", ref, 19, "10.01")
+    days.order("STH", SELL, 4, "10.01")
+    days.bust(1)
+    days.cancel("NRTH", days.order("NRTH", BUY, 30, "9.00"), 20)
+    days.set_phase(Phase.HALTED)
+    days.split(2, 1)
+    log = days.write(tmp_path / "day.log")
+    use_small_pieces(monkeypatch, piece_bytes, 1)
+    assert compare(log) == [4, 2, 4]
+    report("orders", "--file", log, "--out", tmp_path / "orders.parquet")
+    orders = pq.read_table(tmp_path / "orders.parquet", columns=["busted", "canceled", "open"])
+    assert orders.to_pydict() == {
+        "busted": [15, 15, 0, 0],
+        "canceled": [0, 0, 0, 20],
+        "open": [0, 0, 0, 40],
+    }
+
+
+def test_errors_and_empty_reports(tmp_path):
+    days = DaysByHand("2026-03-02 14:00:00")
+    days.order("NRTH", BUY, 19, "10.00")
+    log, out = days.write(tmp_path / "day.log"), tmp_path / "out.parquet"
+    assert compare(log, "--date", "2026-03-03") == [0, 0, 0]
+    with pytest.raises(SettingsError, match="there is no account 'NORTH'"):
+        report("fills", "--file", log, "--out", out, "--account", "NORTH")
+    whole = log.read_bytes()
+    log.write_bytes(whole[:-1])
+    with pytest.raises(SettingsError, match="ends in the middle of entry"):
+        report("fills", "--file", log, "--out", out)
+    assert {path.name for path in tmp_path.iterdir()} == {"day.log", "store"}
+    log.write_bytes(whole)
+    assert report("fills", "--file", log, "--out", out).stderr == "fills: no rows for 2026-03-02\n"
+    with pytest.raises(SettingsError, match="already exists"):
+        report("fills", "--file", log, "--out", out)

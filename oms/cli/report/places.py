@@ -45,7 +45,8 @@ def path_of(places: ReportPaths) -> Path:
     if places.data is not None:
         return tables_of(places.data)
     if places.file is not None:
-        raise wrong("--file requires a directory for the reporting database", "add --store DIR")
+        do = "add --store DIR, or write fills, trades or orders with --out FILE.parquet"
+        raise wrong("--file requires a directory for the reporting database", do)
     raise wrong("no venue was specified", "add --data DIR, or --file FILE with --store DIR")
 
 

@@ -9,12 +9,12 @@ from typing import Final
 import numpy as np
 import pyarrow as pa
 
-from oms.history.cells import Holds
 from oms.history.export.arrays import (
     Integers,
     Lookup,
     Mask,
     amounts,
+    dates,
     numbers,
     optional_amounts,
     texts,
@@ -23,7 +23,6 @@ from oms.history.export.arrays import (
 from oms.history.export.reading import History, OnProgress
 from oms.history.export.rows import CODES, FILL, FROM_ORDER, JOINED_FILL, REASONS
 from oms.history.export.spill import Rows, Spill
-from oms.history.parquet import column_of
 from oms.history.reports import REPORTS, Selection
 from oms.messages import words
 from oms.messages.enums import OrdType, Side
@@ -50,9 +49,8 @@ class Columns:
         self._history = history
         self._wanted = wanted
         self._on_progress = on_progress
-        dates = np.array(history.dates)
-        self._is_wanted_day = (wanted.from_date <= dates) & (dates <= wanted.to_date)
-        self._dates = column_of(Holds.DATE, history.dates)
+        by_day = np.array(history.dates)
+        self._is_wanted_day = (wanted.from_date <= by_day) & (by_day <= wanted.to_date)
         self._accounts, self._users = Lookup(history.accounts), Lookup(history.users)
         self._symbols, self._currencies = Lookup(history.symbols), Lookup(history.currencies)
         self._busted_fills = np.array(history.busted_fills, np.int64)
@@ -144,7 +142,7 @@ class Columns:
     def _trade_columns(self, fills: Rows) -> Batch:
         """The columns that a fill has in common with its trade."""
         return {
-            "trading_date": self._dates.take(fills["day"]),
+            "trading_date": dates(self._history.dates, fills["day"]),
             "time": times(fills["time_ns"]),
             "symbol": self._symbols(fills["instrument_id"]),
             "quantity": amounts(fills["qty"]),
@@ -176,7 +174,7 @@ class Columns:
         is_trailing = np.isin(orders["ord_type"], _TRAILING)
         entry_stop_price = np.where(entry_stop_price, entry_stop_price, stop_price)
         return {
-            "trading_date": self._dates.take(orders["day"]),
+            "trading_date": dates(self._history.dates, orders["day"]),
             "entered": times(orders["entered_ns"]),
             "changed": times(orders["changed_ns"]),
             "account": self._accounts(orders["account_id"]),
