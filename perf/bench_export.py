@@ -1,7 +1,7 @@
-"""How fast `oms report` writes a log file's fills, trades and orders to Parquet, without a database.
+"""How fast `oms report` writes a log file's fills, trades and orders to Parquet.
 
-Run by hand. The log is the synthetic flow of `oms replay`, or the file given with --log. Each figure
-is the CPU time or the peak memory of a whole process, including its start.
+Run by hand. The log is the synthetic flow of `oms replay`, or the file given with --log. Each
+figure is the CPU time or the peak memory of a whole process, including its start.
 """
 
 import argparse
@@ -53,7 +53,7 @@ def measure(log: Path, folder: Path) -> Figures:
     from pyarrow.parquet import read_metadata  # noqa: PLC0415 - it would add to the peak memory
 
     orders = read_metadata(files["orders"]).num_rows
-    figures: Figures = {"orders": orders}
+    figures: dict[str, object] = {"orders": orders}
     for name, (cpu_s, peak_mib) in used.items():
         figures[f"{name} to Parquet: CPU s"] = round(cpu_s, 2)
         figures[f"{name} to Parquet: orders/s"] = round(orders / cpu_s)

@@ -7,17 +7,24 @@ import pyarrow.parquet as pq
 import pytest
 from typer.testing import CliRunner
 
+from oms.bounds import BATCH_HEADER_BYTES
 from oms.cli.main import app
 from oms.config import SettingsError
 from oms.history.export import pieces, reading
+from oms.history.export.general import GeneralOrders
 from oms.history.log_files import numbered
 from oms.history.safe_text import date_text
 from oms.history.store import FILE, Store
+from oms.lab import Market
+from oms.messages.enums import CommandKind, Phase
 from oms.messages.record_fields import is_batch
 from oms.reference.engine import Engine
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
+from tests.support import lab_program
 from tests.support.seeds import seed_of_this_run
+from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
+from tests.unit.lab.strategy_days import lobster_file, random_flow
 
 NAMES = ("fills", "trades", "orders")
 ALL_DAYS = ("--to", "2999-12-31")
@@ -69,7 +76,7 @@ def exportable_log(seed):
     while size < LOG_BYTES:
         entry = pack(generator.next_step(oracle._venue), oracle._venue)
         oracle.apply(oracle.applied_index + 1, entry)
-        if is_batch(entry) and oracle._venue.numbers.rule_version:
+        if is_batch(entry) and (entries or CommandKind.GENESIS in entry[BATCH_HEADER_BYTES:][:1]):
             entries.append(numbered(0, entry))
             size += len(entry)
     return entries

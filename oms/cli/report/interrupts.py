@@ -1,4 +1,4 @@
-"""Ends a report cleanly at Ctrl-C or SIGTERM, and says what the next run will do."""
+"""Ends a report cleanly at Ctrl-C or SIGTERM, and prints what the next run will do."""
 
 import contextlib
 import signal

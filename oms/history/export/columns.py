@@ -210,7 +210,8 @@ def _valid_rows(orders: Rows) -> Integers:
     """The position of the last row of each order, sorted by first_seq."""
     first_seqs = orders["first_seq"].copy()
     positions = np.argsort(first_seqs, kind="stable")
-    return positions[np.append(np.diff(first_seqs[positions]) != 0, values=True)]
+    is_last: Mask = np.append(np.diff(first_seqs[positions]) != 0, values=True)
+    return positions[is_last]
 
 
 def _average(value: Integers, quantity: Integers) -> pa.Array:

@@ -38,7 +38,7 @@ class GeneralOrders:
         and the day of each event, and `busts` has the order's first_seq by the place of a bust.
         """
         rows = {
-            first_seq: self._live.pop(first_seq, None) or row_of(record)
+            first_seq: self._live.pop(first_seq) if first_seq in self._live else row_of(record)
             for first_seq, record in zip(earlier["first_seq"].tolist(), earlier, strict=True)
         }
         orders = OrderRows([row for row in rows.values() if not row.order.is_over])

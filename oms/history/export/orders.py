@@ -61,7 +61,7 @@ class _Events:
         self.days = day + np.searchsorted(self.day_ends, self.places)
         self.entries = np.flatnonzero((self.kinds == _ACCEPTED) | (self.kinds == REPLACED))
 
-    def field(self, name: str, chosen: Places | slice = slice(None)) -> npt.NDArray[np.int64]:
+    def field(self, name: str, chosen: Places) -> npt.NDArray[np.int64]:
         """A field of the chosen events."""
         return self.records[name][self.places[chosen]].astype(np.int64, copy=False)
 
@@ -166,7 +166,7 @@ def _owners(live: Rows, events: _Events) -> Places:
         return np.full(len(events.places), _NOBODY)
     ids = np.append(live["order_id"], events.field("order_id", events.entries))
     by_id = np.argsort(ids, kind="stable")
-    event_ids = events.field("order_id")
+    event_ids = events.records["order_id"][events.places]
     # For each event, this is the first version that has its order_id.
     versions = by_id[np.searchsorted(ids[by_id], event_ids).clip(max=len(ids) - 1)]
 
@@ -229,14 +229,15 @@ def _unusual_events(table: Rows, events: _Events, owners: Places) -> Mask:
     has_own_id = records["role"][names] == NameRole.OWN.value
     is_unusual[has_name] |= ~has_own_id | (records["client_order_id"][names] == b"")
 
-    marks = _IS_UNUSUAL[events.kinds]
+    marks: Mask = _IS_UNUSUAL[events.kinds]
     marks[events.entries] = is_unusual
     return marks
 
 
 def _name_places(records: Rows, places: Places) -> Places:
     """The first of the records before an event has its order's client order ID."""
-    return places - records["lead_count"][places]
+    first: Places = places - records["lead_count"][places]
+    return first
 
 
 def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> None:
@@ -249,7 +250,7 @@ def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> Non
         np.add.at(sums, orders, amounts)
         table[name] = sums
 
-    def latest(among: Mask | slice) -> tuple[Places, Rows, Places]:
+    def latest(among: Mask) -> tuple[Places, Rows, Places]:
         """The orders that have such events, and the record and place of the last one of each."""
         last = np.full(len(table), _NOBODY)
         np.maximum.at(last, owners[among], events.places[chosen[among]])
@@ -274,7 +275,7 @@ def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> Non
     names = _name_places(events.records, places[named])
     table["client_order_id"][orders[named]] = events.records["client_order_id"][names]
 
-    orders, records, _ = latest(slice(None))
+    orders, records, _ = latest(np.ones(len(chosen), bool))
     kinds, reasons = records["kind"].copy(), records["reason"].astype(np.uint16)
     is_entry = (kinds == _ACCEPTED) | (kinds == REPLACED)
     leaves = np.where(is_entry, records["qty"], records["leaves_qty"])

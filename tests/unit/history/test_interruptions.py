@@ -160,7 +160,7 @@ def test_progress_without_a_terminal_is_plain_lines_on_standard_error(log, tmp_p
         ("fills", "--store", tmp_path / "fills"),
         ("check", "--store", tmp_path / "check"),
         ("rebuild", "--store", tmp_path / "rebuild"),
-        ("book", "--symbol", DaysByHand("2026-03-02 14:00:00").config.instruments[0].symbol),
+        ("book", "--symbol", "ALDER"),
         ("itch", "--out", tmp_path / "day.itch"),
     ):
         done = report(*words, "--file", log)
