@@ -7,7 +7,7 @@ import pyarrow.parquet as pq
 import pytest
 from typer.testing import CliRunner
 
-from oms.bounds import BATCH_HEADER_BYTES
+from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.cli.main import app
 from oms.config import SettingsError
 from oms.history.export import pieces, reading
@@ -18,6 +18,7 @@ from oms.history.store import FILE, Store
 from oms.lab import Market
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.record_fields import is_batch
+from oms.messages.records import BATCH_HEADER
 from oms.reference.engine import Engine
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
@@ -71,15 +72,20 @@ def use_small_pieces(monkeypatch, piece_bytes, block_keys):
 
 
 def exportable_log(seed):
-    """A random log without the malformed entries, and those before the venue's creation."""
+    """A random log without the malformed entries, and the commands before the venue's creation."""
     generator, oracle, entries, size = Generator(random.Random(seed)), Engine(), [], 0
     while size < LOG_BYTES:
         entry = pack(generator.next_step(oracle._venue), oracle._venue)
         oracle.apply(oracle.applied_index + 1, entry)
-        if is_batch(entry) and (entries or CommandKind.GENESIS in entry[BATCH_HEADER_BYTES:][:1]):
+        size += len(entry)
+        if is_batch(entry):
             entries.append(numbered(0, entry))
-            size += len(entry)
-    return entries
+    while CommandKind.GENESIS not in (kinds := entries[0][BATCH_HEADER_BYTES::COMMAND_BYTES]):
+        del entries[0]
+    skipped, header = kinds.index(CommandKind.GENESIS), [*BATCH_HEADER.unpack_from(entries[0])]
+    header[2] -= skipped
+    commands = entries[0][BATCH_HEADER_BYTES + skipped * COMMAND_BYTES :]
+    return [BATCH_HEADER.pack(*header) + commands, *entries[1:]]
 
 
 def check_random_log(seed, folder, monkeypatch):

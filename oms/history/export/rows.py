@@ -87,14 +87,14 @@ def row_of(record: np.void) -> OrderRow:
         account_id, instrument_id, day, reason, side, ord_type, time_in_force, status, link_bits,
         price_scale, quantity_scale, is_named, _, _,
     ) = record.item()  # fmt: skip
-    scales = price_scale, quantity_scale
+    scales, name = (price_scale, quantity_scale), words.text(record["client_order_id"])
     price, quantity = factors_of(scales)
     traded = (filled - busted) // quantity
     order = OrderState(
         order_id, session_id, user_ref_num, account_id, instrument_id, side, ord_type,
         time_in_force, price=limit // price, order_qty=traded + leaves // quantity, traded=traded,
         value=kept_value if busted else value, leaves=leaves // quantity, status=status,
-        reason=REASONS[reason], client_order_id=words.text(record["client_order_id"]), is_named=bool(is_named),
+        reason=REASONS[reason], client_order_id=name, is_named=bool(is_named),
         created_ns=entered_ns, updated_ns=changed_ns, first_seq=first_seq, has_terms=True,
         terms=NO_TERMS._replace(stop_price=stop_price // price, display_qty=shown // quantity),
         entry_stop_price=entry_stop_price // price, link_id=link_id, link_bits=link_bits,

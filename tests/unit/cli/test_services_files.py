@@ -69,7 +69,7 @@ def test_what_is_written_half_way_is_the_services(
     monkeypatch.setattr(snapshot_shelf, "restore", write)
     monkeypatch.setattr(skip_orders, "add", write)
     monkeypatch.setattr(skip, "_check_majority_has", lambda *_: None)
-    monkeypatch.setattr(tables, "beside", write)
+    monkeypatch.setattr(tables.rebuilding, "beside", write)
     with pytest.raises(HalfWayError):
         verb(data)
     assert "half" in owned[-1]
