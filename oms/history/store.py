@@ -37,7 +37,8 @@ JOURNAL_BYTES_MAX: Final = 64 << 20  # of SQLite; a reader may keep it from bein
 BUSY_S: Final = 30.0
 WAIT_S: Final = 1.0  # for another writer, before `on_wait` is called
 WAIT_PAUSE_S: Final = 0.005
-_CACHE_KIB: Final = 64 << 10
+_READER_CACHE_KIB: Final = 64 << 10
+_WRITER_CACHE_KIB: Final = 16 << 10  # A writer mostly appends, so it needs few pages at a time.
 _KEEP_LINES: Final = """
 INSERT OR REPLACE INTO process_log (process, file, ends_at, time_ns, level, event, fields)
 SELECT process, file, ends_at, time_ns, level, event, fields FROM older.process_log
@@ -163,7 +164,8 @@ class Store:
             _refuse_foreign(self.db, path)
             self.db.execute("PRAGMA journal_mode = WAL")
             self.db.execute("PRAGMA synchronous = NORMAL")
-            self.db.execute(f"PRAGMA cache_size = -{_CACHE_KIB}")
+            cache_kib = _READER_CACHE_KIB if is_read_only else _WRITER_CACHE_KIB
+            self.db.execute(f"PRAGMA cache_size = -{cache_kib}")
             self.db.execute(f"PRAGMA journal_size_limit = {JOURNAL_BYTES_MAX}")
             if not self.db.execute("SELECT count(*) FROM sqlite_master").fetchone()[0]:
                 script = files("oms.history").joinpath("schema.sql").read_text("utf-8")

@@ -15,12 +15,13 @@ from oms.history.following import open_projector
 from oms.history.links import add_functions
 from oms.history.store import Store
 from oms.messages import words
-from oms.messages.enums import EventFlag
+from oms.messages.enums import EventFlag, Phase
 from oms.messages.event_records import unpack_events
 from perf import order_flow
 from tests.properties.generator import Generator
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
+from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 NOW_NS = 1_772_461_800_000_000_000
 ENTRIES = 600
@@ -128,3 +129,18 @@ def test_the_fast_path_takes_every_event_of_an_ordinary_flow(kinds_max, tmp_path
     entries = [*order_flow.opening_entries(NOW_NS), *order_flow.order_entries(1, 4_000, NOW_NS, 20)]
     taken = compare(tmp_path, entries, "flow", restart_share=0)
     assert taken.total() == 4_000 + order_flow.play(entries).executions
+
+
+def test_plain_orders_are_handed_over_for_a_bust_and_a_split(tmp_path):
+    days = DaysByHand("2026-03-02T09:00:00", maker="0.1", taker="0.2")
+    ref = days.order("NRTH", BUY, 90, "9.90")
+    days.order("STH", SELL, 30, "9.90")
+    days.replace("NRTH", ref, 80, "9.80")
+    days.order("STH", SELL, 10, "9.80")
+    days.bust(1)
+    days.cancel("EAST", days.order("EAST", BUY, 100, "9.50"), 60)
+    days.order("EAST", BUY, 10, "9.00", instrument_id=2)  # The split does not concern it.
+    days.set_phase(Phase.HALTED)
+    days.split(2, 1)
+    taken = compare(tmp_path, days.entries, "by hand", restart_share=0)
+    assert [taken[what, False] for what in COMMON] == [5, 1, 4, 1]
