@@ -21,6 +21,9 @@ from oms.messages.order import EXPIRED, OVER, OrderState
 from oms.messages.reasons import CancelReason
 from oms.messages.terms import NO_TERMS
 
+cdef extern from "Python.h":
+    void PyObject_GC_UnTrack(void* tracked)
+
 cdef uint8_t ACCEPTED = EventKind.ORDER_ACCEPTED, REPLACED = EventKind.ORDER_REPLACED
 cdef uint8_t EXECUTED = EventKind.ORDER_EXECUTED, CANCELED = EventKind.ORDER_CANCELED
 cdef uint8_t NEW = OrdStatus.NEW, PARTIALLY_FILLED = OrdStatus.PARTIALLY_FILLED
@@ -99,7 +102,7 @@ cdef class PlainOrder:
         ):
             events.append(self.end_row())
             self.has_end = False
-        return (
+        return untracked((
             self.first_seq, self.order_id, self.place, self.day, self.account_id,
             self.instrument_id, self.ref[0], self.ref[1], self.client_order_id,
             self.kind(kinds, ordered), <object> price if price else None, self.traded * factor,
@@ -107,7 +110,7 @@ cdef class PlainOrder:
             <object> self.entered_seq if self.entered_seq else None, self.event_seq,
             self.last_place, self.fee_account_id,
             0 if self.queued_as == <uint64_t> self.order_id else self.queued_as,
-        )
+        ))
 
     cdef object kind(self, kinds, int64_t ordered):
         """The general path finds the kind of the first order with each set of shared values."""
@@ -354,16 +357,16 @@ cdef class PlainOrders:
             self.halves[match_id] = seq
         self.fills[match_id, account_id, event.side == BUY] = seq, order.first_seq, payee
         kind = self.kinds.of_fill(event.side, event.reason, is_asked_for=line.is_asked_for)
-        self.rows[FILL].append((
+        self.rows[FILL].append(untracked((
             seq, order.last_place, match_id, seq - first if first else 0, order.first_seq, self.day,
             account_id, event.instrument_id, currency_id, kind, line.price, line.quantity, value,
             line.leaves, fee, payee, movement, cash, shares, paid, None,
-        ))
+        )))
         return 0
 
     cdef int enter(self, const EventRecord* event, PlainOrder order, order_id) except -1:
         """Give an order the terms and numbers of its acceptance or of a replace."""
-        order.order_id, order.ref = order_id, (event.session_id, event.user_ref_num)
+        order.order_id, order.ref = order_id, untracked((event.session_id, event.user_ref_num))
         order.ord_type, order.time_in_force = event.ord_type, event.time_in_force
         order.price, order.leaves = event.price, event.qty
         order.order_qty = order.traded + event.qty
@@ -479,6 +482,12 @@ cdef bint has_text(const OrderNameEvent* record) noexcept:
         if record.client_order_id[word]:
             return True
     return False
+
+
+cdef inline tuple untracked(tuple values):
+    """Hide a tuple of numbers and texts from the cycle collector, which would scan it in vain."""
+    PyObject_GC_UnTrack(<void*> values)
+    return values
 
 
 cdef str text_of(const char* field, Py_ssize_t size):
