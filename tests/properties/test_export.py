@@ -209,3 +209,15 @@ def test_errors_and_empty_reports(tmp_path):
     assert report("fills", "--file", log, "--out", out).stderr == "fills: no rows for 2026-03-02\n"
     with pytest.raises(SettingsError, match="already exists"):
         report("fills", "--file", log, "--out", out)
+
+
+def test_the_average_price_of_a_very_large_order_is_exact(tmp_path):
+    """Its value times 20,000 exceeds 2^63, where SQLite changes to floating point."""
+    days = DaysByHand("2026-03-02 14:00:00")
+    days.order("NRTH", BUY, 3, "10.00")
+    days.order("STH", SELL, 3, "10.00")
+    report("rebuild", "--file", days.write(tmp_path / "day.log"), "--store", tmp_path)
+    with closing(Store(tmp_path / FILE)) as store:
+        store.db.execute("UPDATE order_rows SET value_e4 = ?", (2 * 10**17,))
+    lines = report("orders", "--store", tmp_path, "--format", "json").stdout
+    assert lines.count('"average_price":"6666666666666.6667"') == 2
