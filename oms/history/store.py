@@ -55,7 +55,10 @@ CREATE TEMP TRIGGER {0}_{1} AFTER {1} ON main.{0} BEGIN
 """
 _ROWS: Final = ("new", "old")  # of a trigger
 # `write_rows` adds the checksums of these tables' new rows, which is much faster than a trigger.
-_LARGE_TABLES: Final = frozenset(("order_rows", "fill_rows", "event_rows", "entries"))
+# Each table has the places of its columns that are often NULL.
+_LARGE_TABLES: Final = {"order_rows": (17,), "fill_rows": (20,), "event_rows": (), "entries": ()}
+# SQLite stores NaN as NULL. Python binds it much faster than None, for which it seeks an adapter.
+_NULL: Final = float("nan")
 _INSERTION: Final = re.compile(r"(?:INSERT OR FAIL|REPLACE) INTO (\w+) VALUES (\(.*\))")
 _ADD_TO_SUM: Final = "UPDATE sums SET sum = sum + ? WHERE name = ?"
 ROWS_PER_STATEMENT: Final = 64
@@ -122,10 +125,19 @@ def write_rows(db: sqlite3.Connection, statement: str, rows: list[Row]) -> None:
         some = rows[start : start + ROWS_PER_STATEMENT]
         total += sum_of_rows(some)
         if len(some) == ROWS_PER_STATEMENT:
-            db.execute(wide, functools.reduce(operator.iadd, some, []))
+            db.execute(wide, _parameters(some, _LARGE_TABLES[table]))
         else:
             db.executemany(statement, some)
     db.execute(_ADD_TO_SUM, (total, table))
+
+
+def _parameters(rows: list[Row], often_null: tuple[int, ...]) -> list[object]:
+    """The values of all rows in one list."""
+    values: list[object] = functools.reduce(operator.iadd, rows, [])
+    for place in often_null:
+        column = slice(place, None, len(rows[0]))
+        values[column] = [_NULL if value is None else value for value in values[column]]
+    return values
 
 
 def hash_of(entry: bytes) -> str:
