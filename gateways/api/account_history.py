@@ -85,9 +85,10 @@ class AccountHistory:
             )
         return happened
 
-    def turnovers(self, until_seq: int) -> dict[int, Turnover]:
-        """Today's sums up to an event that has been applied, by instrument ID."""
+    def turnovers(self, until_seq: int, reset_ns: int = 0) -> dict[int, Turnover]:
+        """Today's sums since the last reset, up to an applied event, by instrument ID."""
         self._follow_day()
+        self._follow_reset(reset_ns)
         found = dict(self._turnovers)
         for event in reversed(self._recent_fills):
             if event.event_seq <= until_seq:
@@ -119,6 +120,16 @@ class AccountHistory:
         self._replacements[order_id].popleft()
         if not self._replacements[order_id]:
             del self._replacements[order_id]
+
+    def _follow_reset(self, reset_ns: int) -> None:
+        """Start new sums with the fills after a reset, if the sums contain earlier ones."""
+        if not self._recent_fills or self._recent_fills[0].timestamp_ns > reset_ns:
+            return
+        later = [event for event in self._recent_fills if event.timestamp_ns > reset_ns]
+        self._turnovers.clear()
+        self._recent_fills.clear()
+        for event in later:
+            self._count(event)
 
     def _follow_day(self) -> None:
         """Start new sums if a trading day has begun, and forget what is older than the last one."""

@@ -14,6 +14,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.link.commands import VenueLink
 from oms.messages import link as node
+from oms.messages.views import AccountView
 
 NODE_ANSWERS_S: Final = 2.0  # beyond: UNAVAILABLE
 
@@ -34,12 +35,21 @@ class Questions:
         self._reader.know_day(found.day_seq)
         return found
 
+    async def account(self, account_id: int, min_seq: int = 0) -> tuple[AccountView, int]:
+        """An account, and exactly the last event that it includes. Raises: Refusal.
+
+        This event can be newer than those that the gateway has received.
+        """
+        found, known_seq = await self.ask(node.GetAccount(account_id), AccountView, min_seq)
+        return found, max(found.event_seq, known_seq)  # A node of an older release reports 0.
+
     async def ask(
         self, request: node.Request, answer: type[_T], min_seq: int = 0,
         seq_of: Callable[[_T, int], int] = lambda _, event_seq: event_seq,
     ) -> tuple[_T, int]:  # fmt: skip
         """The answer of a node that has applied all events known here and `min_seq`, and the last
-        event that it had applied. `seq_of` finds the last event in an answer. Raises: Refusal.
+        event that it was known to have when it was asked. The answer can include later events.
+        `seq_of` finds the last event in an answer. Raises: Refusal.
         """
         wanted = max(min_seq, self._reader.event_seq)
         loop = asyncio.get_running_loop()

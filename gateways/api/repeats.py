@@ -21,9 +21,14 @@ REPEATED_WITHIN_S: Final = 600
 
 
 class Repeats:
-    """See the module's header. `log_ns` is the log's time, `day_seq` the day's first event."""
+    """`log_ns` is the log's time, `day_seq` the day's first event, and `reset_ns` the time of the
+    last reset.
+    """
 
-    def __init__(self, log_ns: Callable[[], int], day_seq: Callable[[], int]) -> None:
+    def __init__(
+        self, log_ns: Callable[[], int], day_seq: Callable[[], int], reset_ns: Callable[[], int]
+    ) -> None:
+        self._reset_ns = reset_ns
         self._log_ns = log_ns
         self._day_seq = day_seq
         self._day_began_ns = log_ns()  # unknown at the start: it may have been just now
@@ -84,5 +89,6 @@ class Repeats:
     ) -> OrderState | None:
         """The order after a request with that id; None if that was today: the log knows those."""
         then = states.request_of(session_ids, name)
-        is_todays = then is not None and then.event_seq >= self._day_seq() > 0
-        return None if is_todays else then
+        if then is None or then.event_seq >= self._day_seq() > 0:
+            return None
+        return then if then.updated_ns > self._reset_ns() else None  # A reset frees every ID.

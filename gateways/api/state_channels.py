@@ -91,6 +91,7 @@ async def _indicative(venue: Venue, symbol: str) -> m.Indicative | None:
 
 async def _see_account(venue: Venue, name: str) -> tuple[object, msgspec.Struct]:
     found = await venue.account(venue.names.account_id(name), 0)
+    await venue.wait_for_seq(int(found.seq))  # The events that changed the account are sent first.
     return replace(found, seq=""), m.AccountNow(f"account:{name}", found)
 
 

@@ -72,6 +72,8 @@ class Venue:
     ) -> None:  # fmt: skip
         self.past_days = PastDays(tables, lambda: self.seq)
         self.timetable: Callable[[], Timetable | None] = lambda: None  # reads the venue's
+        # It reads the log's time of a test venue's last reset, which is 0 if there was none.
+        self.reset_ns: Callable[[], int] = lambda: 0
         self.reader = EventReader()
         self.requests = Requests(link, self.reader, clock, log)
         self.logged_in = GatewayLogins(self.reader)
@@ -85,7 +87,11 @@ class Venue:
             self.reader, self.requests, self.questions, self._live_orders, lambda: self.names, log
         )
         self.history = TradeHistory(self.reader, self.past_days, self.instrument, self.market)
-        self.repeats = Repeats(self.requests.log_ns, lambda: self.reader.day_seq)
+        self.repeats = Repeats(
+            self.requests.log_ns,
+            lambda: self.reader.day_seq,
+            lambda: self.reset_ns(),  # noqa: PLW0108 - the function is replaced later
+        )
         self.reader.handlers[int(EventKind.DAY_STARTED)] = self._day_started
         self.reader.event_seq = link.events.event_seq
         self.books = Books(link.events, self.questions, log)
@@ -407,8 +413,7 @@ class Venue:
         return await self._channels.account(asker, self.account_id(asker, account))
 
     async def account(self, account_id: int, min_seq: int) -> c.Account:
-        request = GetAccount(account_id)
-        found, seq = await self.questions.ask(request, AccountView, min_seq)
+        found, seq = await self.questions.account(account_id, min_seq)
         return describe.account(found, self.names, seq)
 
     def account_id(self, asker: Asker, name: str | None, *, reads: bool = True) -> int:

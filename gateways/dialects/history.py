@@ -142,12 +142,12 @@ async def quoted_at(request: DialectRequest, symbol: str) -> int:
 async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
     """The price of the last trade before this trading day, in today's shares.
 
-    Returns None if there was no such trade, or if it takes a reporting database to find it or to
-    adjust it for splits and the gateway has none.
+    Returns None if there was no such trade since the last reset, or if it takes a reporting
+    database to find it or to adjust it for splits and the gateway has none.
     """
     venue = request.call.venue
     trade = await venue.history.last_trade_before_today(symbol)
-    if trade is None:
+    if trade is None or trade.time_ns <= venue.reset_ns():
         return None
     try:
         splits = await venue.history.splits(symbol)

@@ -14,7 +14,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.faults import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import read_time
+from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.words import NS_PER_MS
 
@@ -61,7 +61,9 @@ def amount(request: DialectRequest, name: str) -> Decimal:
 
 
 async def pages(request: DialectRequest, kind: type[_P], **query: object) -> AsyncIterator[_P]:
-    """All pages of a list, of the request's symbol if it has one."""
+    """All pages of a list, of the request's symbol if it has one. It starts at the last reset."""
+    if not query.get("open") and (reset_ns := request.call.venue.reset_ns()):
+        query["since"] = write_time(reset_ns + 1)
     if "symbol" in request.parameters:
         query["symbol"] = request.parameters["symbol"]
     cursor: str | None = "0"
@@ -70,6 +72,13 @@ async def pages(request: DialectRequest, kind: type[_P], **query: object) -> Asy
         page = await request.perform(kind, _PAGES[kind], query=said)
         yield page
         cursor = page.next
+
+
+def check_not_reset(request: DialectRequest, order: c.Order) -> None:
+    """Treat an order from before the last reset as unknown. Raises: Refusal."""
+    reset_ns = 0 if Decimal(order.leaves_qty) else request.call.venue.reset_ns()
+    if reset_ns and (read_time(order.created_at) or 0) <= reset_ns:
+        raise Refusal("NOT_FOUND", f"order {order.order_id} was entered before the last reset")
 
 
 async def open_orders(request: DialectRequest) -> list[c.Order]:

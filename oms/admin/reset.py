@@ -115,8 +115,8 @@ def await_logouts(asks: Asks, connected: Callable[[], Collection[int]]) -> None:
         time.sleep(_LOGOUT_POLL_S)
 
 
-def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
-    """Reset the venue; returns when nothing differs any more. Raises: SettingsError."""
+def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
+    """Reset the venue until nothing differs, and return the log's time. Raises: SettingsError."""
     session = AdminSession(asks)
     directory = session.read(link.GetDirectory(linearizable=True), views.Directory)
     for limits in _reset_order_counts(beginning.commands):
@@ -143,6 +143,7 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> None:
     if directory.rule_version >= ac.RULES_OF_LAST_PRICE:
         # This also clears daily usage and trips. It comes last, after the reports of the cancels.
         session.execute(ac.ForgetNames(*_UNSIGNED, restarts_numbers=1))
+    return session.log_time_ns()
 
 
 def _next_commands(

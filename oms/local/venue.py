@@ -259,13 +259,14 @@ class LocalVenue(VenueFaults, VenueState):
         self.kill(ROBOTS, signal.SIGCONT)  # A test may have suspended them.
         with path_host.suspended(self.folder):
             has_robots = self.kill(ROBOTS, signal.SIGSTOP)
+            end_ns = 0
             try:
                 reset.await_logouts(self.requests(), lambda: provoke.fix_sessions(self.folder))
                 with counterparty_host.locked(self.folder.reset):
-                    reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
+                    end_ns = reset.reset(self.requests(), beginning, self.folder.venue.time_zone)
             finally:
                 self.kill(ROBOTS, signal.SIGCONT)
-                reset_mark.advance(self.folder.path)  # Even an incomplete reset has effects.
+                reset_mark.advance(self.folder.path, end_ns)  # An incomplete reset has effects too.
         if has_robots:
             self._wait_market(time.monotonic() + START_TIMEOUT_S)
 

@@ -325,6 +325,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
         is_overdrawn: Whether fees or a bust have taken the cash of a currency below its hold.
         balances: The cash in every currency, as a list of `BalanceView` ordered by currency number.
         day_limits: The daily limits and their usage, as a `DayLimitsView`.
+        event_seq: The sequence number of the last event that this state includes.
     """
 
     account_id: int
@@ -344,6 +345,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     is_overdrawn: bool = False
     balances: list[BalanceView] = []
     day_limits: DayLimitsView = DayLimitsView()
+    event_seq: int = 0
 
     def __repr__(self) -> str:
         return struct_text(self)

@@ -105,7 +105,9 @@ class Queries:
                 return self.replay_topic(topic, from_topic_seq, FRAMES_MAX)
             case link.GetAccount(account_id):
                 account = _require(self.engine.account(account_id), f"account {account_id}")
-                return msgspec.structs.replace(account, applied_index=self.applied_index)
+                return msgspec.structs.replace(
+                    account, applied_index=self.applied_index, event_seq=self.event_seq
+                )
             case link.GetOpenOrders():
                 return self._open_orders(request)
             case link.GetBook(instrument_id, depth):

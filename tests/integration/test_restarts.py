@@ -64,7 +64,8 @@ def state_of(venue):
         parts: list[object] = [timeless(ask(node_id, link.GetTotals(), views.Totals, ASK_S))]
         for firm in directory.accounts:
             request = link.GetAccount(firm.account_id)
-            parts.append(timeless(ask(node_id, request, views.AccountView, ASK_S)))
+            account = timeless(ask(node_id, request, views.AccountView, ASK_S))
+            parts.append(msgspec.structs.replace(account, event_seq=0))
         for session in directory.sessions:
             orders = ask(node_id, link.GetOpenOrders(session.session_id), link.Orders, ASK_S)
             parts.append((orders.orders, session.out_seq, session.last_user_ref_num))

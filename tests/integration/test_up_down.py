@@ -111,6 +111,7 @@ def show_account(data):
     text = oms(*words, "--data", str(data)).stdout
     found: dict[str, int] = json.loads(text)
     assert found.pop("applied_index") > 0  # a start moves it: a new leader's own entry
+    assert found.pop("event_seq") > 0
     return found
 
 

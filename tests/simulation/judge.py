@@ -251,7 +251,8 @@ def _answer(engine: Engine, request: link.Read) -> Answer | None:
         case link.GetBook(instrument_id, depth):
             return engine.book(instrument_id, depth)
         case link.GetAccount(account_id):
-            return engine.account(account_id)
+            account = engine.account(account_id)
+            return account and msgspec.structs.replace(account, event_seq=engine.event_seq)
         case link.GetOpenOrders(session_id):
             return link.Orders(0, engine.session_orders(session_id))
         case _:

@@ -23,9 +23,9 @@ async def _describe_account(request: DialectRequest) -> object:
     short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
     cash, free_cash = money(account.cash), money(max(account.cash - account.hold, 0))
     last_equity = cash - money(sum(one.today.cash_change for one in counted))
-    for one in counted:
-        if one.opening_qty:
-            last_equity += one.opening_qty * await holdings.previous_close(request, one.instrument)
+    opening = [one for one in counted if one.opening_qty]
+    for one, price in zip(opening, await holdings.previous_closes(request, opening), strict=True):
+        last_equity += one.opening_qty * price
     amounts = {
         "cash": cash,
         "buying_power": free_cash,

@@ -110,6 +110,8 @@ def _read_query(request: DialectRequest) -> _Query:
     if date_ns is not None:
         midnight_ns = date_ns - date_ns % _DAY_NS
         after_ns, until_ns, size_max = midnight_ns - 1, midnight_ns + _DAY_NS, _UNBOUNDED
+    if reset_ns := request.call.venue.reset_ns():
+        after_ns = max(after_ns or 0, reset_ns)
     page_size = number(request.parameters, "page_size", size_max)
     if not 0 < page_size <= size_max:
         raise wrong_field(

@@ -128,8 +128,20 @@ def status_of(order: c.Order, link: c.Link | None) -> str:
     """Of two legs, Alpaca sends only the limit order to the market, and holds the stop order."""
     if order.is_dormant:
         return "held" if order.link_role == "LEG" else "accepted"
+    if _has_expired_with_link(order, link):
+        return "expired"
     is_waiting = order.ord_status == "NEW" and order.stop_price and not order.is_triggered
     return "held" if is_waiting and is_one_of_two_legs(order, link) else order.ord_status.lower()
+
+
+def _has_expired_with_link(order: c.Order, link: c.Link | None) -> bool:
+    """When one order of a link expires, the venue cancels the others in the same moment."""
+    if link is None or order.reason != "LINKED":
+        return False
+    return any(
+        one.ord_status == "EXPIRED" and one.updated_at == order.updated_at
+        for one in linked.orders_of(link)
+    )
 
 
 def is_one_of_two_legs(order: c.Order, link: c.Link | None) -> bool:

@@ -125,8 +125,10 @@ async def _enter_once(request: DialectRequest, body: JsonObject, order_class: st
         if refusal.code != "CLIENT_ORDER_ID_USED":
             raise
         # The market or the position may have changed since, and with them the request's terms.
-        if refusal.order is not None and _differs_only_by_market(body, refusal.order):
-            return await _order_json(request, refusal.order)
+        if refusal.order is not None:
+            first = await reports.first_revision(request, refusal.order)
+            if _differs_only_by_market(body, first.order):
+                return await reports.report(request, first)
         if body["side"] not in _OTHER_SALE:
             raise
     return await _enter(request, body | {"side": _OTHER_SALE[body["side"]]}, order_class)
@@ -182,9 +184,9 @@ def is_rejection(refusal: Refusal) -> bool:
 
 
 async def _order_json(request: DialectRequest, order: c.Order) -> JsonObject:
-    return await reports.report(request, await reports.current_revision(request, order))
+    return await reports.report(request, await reports.first_revision(request, order))
 
 
 async def _link_json(request: DialectRequest, link: c.Link) -> JsonObject:
-    parent = await reports.current_revision(request, linked.orders_of(link)[0])
+    parent = await reports.first_revision(request, linked.orders_of(link)[0])
     return await reports.nested_json(request, parent, link)

@@ -4,6 +4,7 @@ The state at the previous close is the present one without today's fills. A depo
 therefore counts for both, and the difference between the two is the day's profit.
 """
 
+from collections.abc import Sequence
 from decimal import Decimal
 from typing import NamedTuple
 
@@ -12,7 +13,6 @@ from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import history, queries
 from oms.gateways.dialects.table import DialectRequest
-from oms.messages.link import GetAccount
 from oms.messages.views import AccountView, InstrumentView, PositionView
 from oms.messages.words import MONEY_DIGITS
 
@@ -82,7 +82,7 @@ async def account_view(request: DialectRequest) -> tuple[AccountView, int]:
     """The login's account, and the last event that it includes. Raises: Refusal."""
     venue = request.call.venue
     account_id = venue.account_id(request.call.asker, queries.own_account(request))
-    return await venue.questions.ask(GetAccount(account_id), AccountView)
+    return await venue.questions.account(account_id)
 
 
 async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Holding]]:
@@ -95,7 +95,7 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Hold
     except Refusal:
         text = "the gateway has not yet received the account's latest events"
         raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
-    turnovers = content.history.turnovers(seq)
+    turnovers = content.history.turnovers(seq, venue.reset_ns())
     positions = {one.instrument_id: one for one in account.positions if one.qty}
     return account, [
         Holding(
@@ -107,7 +107,21 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Hold
     ]
 
 
-async def previous_close(request: DialectRequest, instrument: InstrumentView) -> Decimal:
-    """The last trade's price before today, or else the reference price. Raises: Refusal."""
-    price = await history.previous_close(request, instrument.symbol)
-    return price or Decimal(instrument.reference_price).scaleb(-instrument.price_scale)
+async def previous_closes(request: DialectRequest, holdings: Sequence[Holding]) -> list[Decimal]:
+    """For each holding, the last price before today, or else the reference price. Raises: Refusal.
+
+    A request waits only once for a reporting database that is still being built.
+    """
+    prices: list[Decimal] = []
+    is_history_ready = True
+    for instrument, _, _ in holdings:
+        price = None
+        if is_history_ready:
+            try:
+                price = await history.previous_close(request, instrument.symbol)
+            except Refusal as refusal:
+                if refusal.code != "NOT_YET":
+                    raise
+                is_history_ready = False
+        prices.append(price or Decimal(instrument.reference_price).scaleb(-instrument.price_scale))
+    return prices

@@ -36,14 +36,17 @@ _CHANGES: Final = {  # These are the parameters of a replace, by the fields of t
 async def _list_orders(request: DialectRequest) -> object:
     is_nested, is_ascending = parameters.flag(request, "nested"), parameters.is_ascending(request)
     limit = min(number(request.parameters, "limit", _ROWS), _ROWS_MAX)
+    after_ns, until_ns = (parameters.time_ns(request, name) for name in ("after", "until"))
     found = await _matching_revisions(request)
     if is_nested:  # A leg whose parent does not match the request keeps its own row.
         parents = {one.order.link_id for one in found if reports.is_parent(one)}
         found = [
             one
             for one in found
-            if reports.is_parent(one) or one.replaced_at or one.order.link_id not in parents
+            if one.order.link_id not in parents or one.order.order_id == one.order.link_id
         ]
+    # The period is applied last, so that every page of a list has the same nesting.
+    found = [one for one in found if is_between(one.submitted_at, after_ns, until_ns)]
     found.sort(
         key=lambda one: (one.submitted_at, int(one.order.order_id), one.number),
         reverse=not is_ascending,
@@ -58,11 +61,10 @@ async def _list_orders(request: DialectRequest) -> object:
 
 
 async def _matching_revisions(request: DialectRequest) -> list[Revision]:
-    """The orders that pass the request's filters. Raises: Refusal."""
+    """The orders that pass the request's filters, except for its period. Raises: Refusal."""
     status = parameters.choice(request, "status", ("open", "closed", "all"), "open")
     side = parameters.choice(request, "side", ("buy", "sell"))
     symbols = set(filter(None, request.parameters.get("symbols", "").split(",")))
-    after_ns, until_ns = (parameters.time_ns(request, name) for name in ("after", "until"))
     found: list[Revision] = []
     async for page in queries.pages(
         request, c.Orders, **{"open": True} if status == "open" else {}
@@ -74,18 +76,14 @@ async def _matching_revisions(request: DialectRequest) -> list[Revision]:
             if status != "open":
                 found += await reports.replaced_revisions(request, order)
             found.append(await reports.current_revision(request, order))
-    return [
-        one
-        for one in found
-        if not (status == "closed" and one.is_open)
-        and is_between(one.submitted_at, after_ns, until_ns)
-    ]
+    return [one for one in found if not (status == "closed" and one.is_open)]
 
 
 async def _find_order(request: DialectRequest) -> tuple[c.Order, int]:
     """The present state of the order in the path, and the revision in its ID. Raises: Refusal."""
     order_id, revision = read_order_uuid(request.parameters["order_id"])
     order = await request.perform(c.Order, "GET /v1/orders/{order_id}", {"order_id": order_id})
+    queries.check_not_reset(request, order)
     if revision > read_note(order.note).revision:
         raise Refusal("NOT_FOUND", f"order {request.parameters['order_id']} does not exist")
     return order, revision

@@ -37,8 +37,7 @@ def _ratio(part: Decimal, whole: Decimal) -> Decimal:
     return round(part / abs(whole), _RATIO_DIGITS) + 0 if whole else Decimal(0)  # It is never -0.
 
 
-async def _position_json(request: DialectRequest, holding: Holding) -> JsonObject:
-    previous_close = await holdings.previous_close(request, holding.instrument)
+def _position_json(holding: Holding, previous_close: Decimal) -> JsonObject:
     cost, intraday_cost = money(holding.position.cost), holding.intraday_cost(previous_close)
     amounts = {
         "qty": holding.qty,
@@ -66,11 +65,14 @@ async def _position_json(request: DialectRequest, holding: Holding) -> JsonObjec
 
 
 async def _list_positions(request: DialectRequest) -> object:
-    return [await _position_json(request, one) for one in await _open_holdings(request)]
+    found = await _open_holdings(request)
+    return list(map(_position_json, found, await holdings.previous_closes(request, found)))
 
 
 async def _describe_position(request: DialectRequest) -> object:
-    return await _position_json(request, await _find_holding(request))
+    holding = await _find_holding(request)
+    (previous_close,) = await holdings.previous_closes(request, [holding])
+    return _position_json(holding, previous_close)
 
 
 def _quantity_to_close(request: DialectRequest, holding: Holding) -> Decimal:

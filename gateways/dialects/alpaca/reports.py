@@ -80,6 +80,12 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
     return found
 
 
+async def first_revision(request: DialectRequest, order: c.Order) -> Revision:
+    """The revision that was entered, or else the oldest one that is kept. Raises: Refusal."""
+    earlier = await replaced_revisions(request, order)
+    return earlier[0] if earlier else await current_revision(request, order)
+
+
 def order_type(order: c.Order) -> str:
     """The type with which the client entered the order, in the venue's words."""
     return "MARKET" if read_note(order.note).is_market else linked.shown_type(order)
@@ -92,7 +98,8 @@ def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
     submitted_at = in_microseconds(revision.submitted_at)
     updated_at = in_microseconds(revision.replaced_at or order.updated_at)
     is_replaced = revision.replaced_at is not None
-    end_time = "replaced_at" if is_replaced else WORDS.events.get(order.ord_status)
+    status = "replaced" if is_replaced else classes.status_of(order, link)
+    end_time = "replaced_at" if is_replaced else WORDS.events.get(status.upper())
     return {
         "id": revision.id,
         "client_order_id": revision.client_order_id,
@@ -117,7 +124,7 @@ def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
         "time_in_force": "gtc" if note.is_gtc else WORDS.times_shown[order.time_in_force],
         "limit_price": None if ord_type in _WITHOUT_LIMIT else order.price,
         "stop_price": order.stop_price,
-        "status": "replaced" if is_replaced else classes.status_of(order, link),
+        "status": status,
         "extended_hours": note.extended_hours,
         "legs": None,
         **_trailing_fields(order, note),

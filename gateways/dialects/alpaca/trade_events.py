@@ -100,6 +100,8 @@ async def _read_span(request: DialectRequest, channel: Channel) -> _Span:
             raise wrong_field(start, f"is required with {end}", code="MISSING")
     since_ns, until_ns = (parameters.time_ns(request, name) for name in ("since", "until"))
     after_place, last_place = (_read_place(request, name) for name in ("since_id", "until_id"))
+    if since_ns is not None:
+        since_ns = max(since_ns, request.call.venue.reset_ns() + 1)
     if after_place is None:
         after_seq = channel.seq if since_ns is None else await _last_seq_before(channel, since_ns)
         return _Span(2 * after_seq + 1, None, since_ns or 0, until_ns)

@@ -103,7 +103,7 @@ def _event_name(event: c.OrderEvent, link: c.Link | None) -> str | None:
     if event.event == "ACCEPTED":
         return _first_event(order, link)
     if order.ord_status in WORDS.events:
-        return "expired" if order.ord_status == "EXPIRED" else "canceled"
+        return "expired" if classes.status_of(order, link) == "expired" else "canceled"
     has_started = event.cause == "RELEASED" or (
         event.cause == "ELECTED" and classes.is_one_of_two_legs(order, link)
     )

@@ -12,6 +12,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import paging, reports
+from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import assets, refuse_combination
 from oms.gateways.dialects.queries import ms, plain
 from oms.gateways.dialects.table import DialectRequest, Operation, number
@@ -21,13 +22,13 @@ from oms.messages.views import AccountView
 
 _RATE_DIGITS: Final = 7  # The venue's fee rates have so many decimals.
 _BASIS_POINTS: Final = 10_000
-_NO_RATES: Final = {"maker": "0", "taker": "0"}
-_NO_SIDE_RATES: Final = {"buyer": "0", "seller": "0"}  # The venue's fees do not depend on the side.
+_NO_RATES: Final = {"maker": ZERO, "taker": ZERO}
+_NO_SIDE_RATES: Final = {"buyer": ZERO, "seller": ZERO}  # Fees do not depend on the side.
 _NO_DISCOUNT: Final = {
     "enabledForAccount": False,
     "enabledForSymbol": False,
     "discountAsset": "BNB",
-    "discount": "0",
+    "discount": ZERO,
 }
 
 
@@ -90,7 +91,11 @@ async def _account(request: DialectRequest) -> object:
         "updateTime": queries.now_ms(request),
         "accountType": "SPOT",
         "balances": [
-            {"asset": asset, "free": plain(balance.free), "locked": plain(balance.locked)}
+            {
+                "asset": asset,
+                "free": write_amount(balance.free),
+                "locked": write_amount(balance.locked),
+            }
             for asset, balance in balances(request.call.venue.names, account).items()
             if any(balance) or not omits_zero
         ],
@@ -116,7 +121,7 @@ async def _rates(request: DialectRequest, view: AccountView, seq: str) -> dict[s
         return _NO_RATES
     schedule = await request.call.venue.fee_rates.schedule(view.fee_schedule, int(seq))
     rates = {"maker": schedule.maker_rate, "taker": schedule.taker_rate}
-    return {role: plain(Decimal(rate).scaleb(-_RATE_DIGITS)) for role, rate in rates.items()}
+    return {role: write_amount(Decimal(rate).scaleb(-_RATE_DIGITS)) for role, rate in rates.items()}
 
 
 async def _own_rates(request: DialectRequest) -> dict[str, str]:
@@ -146,6 +151,7 @@ async def _commission(request: DialectRequest) -> object:
 
 async def _trade_fees(request: DialectRequest) -> object:
     rates, wanted = await _own_rates(request), request.parameters.get("symbol")
+    rates = {role: plain(Decimal(rate)) for role, rate in rates.items()}  # Binance pads none here.
     return [
         {"symbol": symbol, "makerCommission": rates["maker"], "takerCommission": rates["taker"]}
         for symbol in ([wanted] if wanted else request.call.venue.names.symbols)

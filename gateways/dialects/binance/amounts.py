@@ -1,12 +1,15 @@
-"""Writes the prices and quantities of Binance's market data, which always have eight decimals.
+"""Writes the prices and quantities of Binance's API, which always have eight decimals.
 
 Some clients take a number's precision from its text, and reject a bid and an offer that differ.
 """
 
 from decimal import Decimal
 from functools import lru_cache
+from typing import Final
 
 from oms.gateways.api.text import AMOUNTS_KEPT
+
+ZERO: Final = "0.00000000"
 
 
 def write_amount(amount: Decimal | str) -> str:

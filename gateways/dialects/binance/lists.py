@@ -190,6 +190,7 @@ async def _list_asked_for(request: DialectRequest, parameter: str) -> c.Link:
     name = request.parameters.get(parameter)
     if "orderListId" in request.parameters:
         link = await linked.find(request, str(number(request.parameters, "orderListId")))
+        queries.check_not_reset(request, linked.orders_of(link)[-1])
         if name not in {None, names.list_name(linked.orders_of(link))}:
             raise Refusal("NOT_FOUND", f"order list {link.link_id} has another {parameter}")
         return link

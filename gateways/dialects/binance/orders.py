@@ -90,6 +90,7 @@ async def _find(request: DialectRequest, id_parameter: str, name_parameter: str)
         order = await client_ids.find(request, name)
     else:
         raise wrong_field(id_parameter, f"or {name_parameter} is required", code="MISSING")
+    queries.check_not_reset(request, order)
     if order.symbol != parameters["symbol"]:
         raise Refusal("NOT_FOUND", f"order {order.order_id} is for symbol {order.symbol}")
     if reports.was_rejected(order):

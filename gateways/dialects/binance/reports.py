@@ -13,8 +13,9 @@ from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.dialects import linked
 from oms.gateways.dialects.binance import names, notes, self_trade
+from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import WORDS, assets
-from oms.gateways.dialects.queries import ms, plain
+from oms.gateways.dialects.queries import ms
 from oms.gateways.dialects.table import DialectRequest
 
 NONE: Final = -1  # Binance has this in place of an ID or a time.
@@ -35,7 +36,7 @@ _EXPIRY_REASONS: Final = {
 def order_json(order: c.Order, link: c.Link | None = None) -> JsonObject:
     """An order in the response to a query. `link` is its link, if it has one."""
     return (
-        {"stopPrice": "0", "icebergQty": "0"}
+        {"stopPrice": ZERO, "icebergQty": ZERO}
         | _common_fields(order, link)
         | {
             "time": ms(order.created_at),
@@ -95,7 +96,7 @@ def amended_json(order: c.Order, previous_name: str) -> JsonObject:
         ("cummulativeQuoteQty", "cumulativeQuoteQty"),
     ):
         fields[other_name] = fields.pop(name)
-    fields |= {"origClientOrderId": previous_name, "preventedQty": "0"}
+    fields |= {"origClientOrderId": previous_name, "preventedQty": ZERO}
     return fields | {"workingTime": _working_time(order)} if _is_working(order) else fields
 
 
@@ -108,11 +109,11 @@ def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
         "orderId": int(order.order_id),
         "orderListId": int(order.link_id or NONE),
         "clientOrderId": names.own_name(order),
-        "price": order.price if order.price and has_price else "0",
-        "origQty": order.order_qty,
-        "executedQty": order.cum_qty,
-        "origQuoteOrderQty": noted.quote_order_qty,
-        "cummulativeQuoteQty": order.cum_value or str(NONE),
+        "price": write_amount(order.price) if order.price and has_price else ZERO,
+        "origQty": write_amount(order.order_qty),
+        "executedQty": write_amount(order.cum_qty),
+        "origQuoteOrderQty": write_amount(noted.quote_order_qty),
+        "cummulativeQuoteQty": write_amount(order.cum_value or str(NONE)),
         "status": status,
         "timeInForce": "GTC" if kind == "MARKET" else WORDS.times_shown[order.time_in_force],
         "type": kind,
@@ -120,9 +121,9 @@ def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
         "selfTradePreventionMode": self_trade.mode_of(order),
     }
     if order.display_qty:
-        fields["icebergQty"] = order.display_qty
+        fields["icebergQty"] = write_amount(order.display_qty)
     if order.stop_price and not noted.trailing_delta:
-        fields["stopPrice"] = order.stop_price
+        fields["stopPrice"] = write_amount(order.stop_price)
     if order.trail:
         fields["trailingDelta"] = noted.trailing_delta or _trailing_delta(order)
         started_at = order.released_at or order.created_at
@@ -131,7 +132,9 @@ def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
         fields["expiryReason"] = _expiry_reason(order, kind, link)
     elif status == "EXPIRED_IN_MATCH":
         fields["preventedMatchId"] = int(order.seq)
-        fields["preventedQuantity"] = plain(Decimal(order.order_qty) - Decimal(order.cum_qty))
+        fields["preventedQuantity"] = write_amount(
+            Decimal(order.order_qty) - Decimal(order.cum_qty)
+        )
     return fields
 
 
@@ -243,10 +246,10 @@ def trade_json(request: DialectRequest, fill: c.Execution, link_id: str | None) 
         "id": int(fill.match_id),
         "orderId": int(fill.order_id),
         "orderListId": int(link_id or NONE),
-        "price": fill.last_price,
-        "qty": fill.last_qty,
-        "quoteQty": plain(Decimal(fill.last_price) * Decimal(fill.last_qty)),
-        "commission": fill.fee,
+        "price": write_amount(fill.last_price),
+        "qty": write_amount(fill.last_qty),
+        "quoteQty": write_amount(Decimal(fill.last_price) * Decimal(fill.last_qty)),
+        "commission": write_amount(fill.fee),
         "commissionAsset": commission_asset(request, fill.symbol),
         "time": ms(fill.time),
         "isBuyer": fill.side == "BUY",
@@ -268,9 +271,9 @@ async def _fills_json(request: DialectRequest, order: c.Order) -> list[JsonObjec
     )
     return [
         {
-            "price": fill.last_price,
-            "qty": fill.last_qty,
-            "commission": fill.fee,
+            "price": write_amount(fill.last_price),
+            "qty": write_amount(fill.last_qty),
+            "commission": write_amount(fill.fee),
             "commissionAsset": asset,
             "tradeId": int(fill.match_id),
         }

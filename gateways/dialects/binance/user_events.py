@@ -12,9 +12,9 @@ import msgspec
 from oms.gateways.api import contract as c
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import account, names, reports
+from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.connection import JsonMessage, link_of, wait_for_answer
-from oms.gateways.dialects.queries import plain
 from oms.gateways.dialects.table import DialectRequest
 
 _RESTATEMENTS: Final = {"ELECTED": "NEW", "RELEASED": "NEW", "SPLIT": "REPLACED"}
@@ -24,7 +24,15 @@ _REJECT_REASONS: Final = {  # Binance's stream has no word for any other rejecti
     "STOP_REACHED": "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY",
     "POST_ONLY": "WOULD_MATCH_IMMEDIATELY",
 }
-_NO_FILL: Final = {"t": reports.NONE, "l": "0", "L": "0", "Y": "0", "n": "0", "N": None, "m": False}
+_NO_FILL: Final = {
+    "t": reports.NONE,
+    "l": ZERO,
+    "L": ZERO,
+    "Y": ZERO,
+    "n": "0",  # Binance writes no decimals here.
+    "N": None,
+    "m": False,
+}
 
 
 class UserEvents:
@@ -67,7 +75,7 @@ class UserEvents:
     def _balance_events(self, request: DialectRequest, state: c.Account) -> list[JsonMessage]:
         balances = account.balances(request.call.venue.names, state)
         rows = [
-            {"a": asset, "f": plain(balance.free), "l": plain(balance.locked)}
+            {"a": asset, "f": write_amount(balance.free), "l": write_amount(balance.locked)}
             for asset, balance in balances.items()
             if balance != self._balances.get(asset)
         ]
@@ -127,12 +135,13 @@ def _execution_report(
 
 
 def _fill_fields(request: DialectRequest, event: c.OrderEvent) -> JsonMessage:
+    quantity, price = Decimal(event.last_qty or 0), Decimal(event.last_price or 0)
     return {
         "t": int(event.exec_id.partition("-")[0]),
-        "l": event.last_qty,
-        "L": event.last_price,
-        "Y": plain(Decimal(event.last_qty or 0) * Decimal(event.last_price or 0)),
-        "n": event.last_fee,
+        "l": write_amount(quantity),
+        "L": write_amount(price),
+        "Y": write_amount(quantity * price),
+        "n": write_amount(event.last_fee or ZERO),
         "N": reports.commission_asset(request, event.order.symbol),
         "m": event.liquidity == "ADDED",
     }

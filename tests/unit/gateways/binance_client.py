@@ -6,6 +6,7 @@ import hmac
 import json
 
 from tests.support.documented import check
+from tests.unit.gateways.binance_market_table import shortened
 from tests.unit.gateways.binance_trading_table import ENDPOINTS, ERROR, EVENTS
 from tests.unit.gateways.served_api import order, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, ask, give_key
@@ -26,11 +27,11 @@ def _absolute(path):
 
 
 async def call(served, method, path, **parameters):
-    """The body of a successful response."""
+    """The body of a successful response, without the trailing zeros of its amounts."""
     answer = await send(served, method, path, **parameters)
     assert answer.status == 200, answer
     check(answer.body, ENDPOINTS[f"{method} {_absolute(path)}"].response)
-    return answer.body
+    return shortened(answer.body)
 
 
 async def error(served, method, path, **parameters):
@@ -71,10 +72,10 @@ class UserStream:
         """The next event of one of these kinds."""
         async with asyncio.timeout(WAIT_S):
             while True:
-                event = (await until(self._socket, subscriptionId=0))["event"]
+                event = json.loads(await self._socket.recv())["event"]
                 check(event, EVENTS[event["e"]])
                 if event["e"] in kinds:
-                    return event
+                    return shortened(event)
 
     async def reports(self, count):
         """The next execution reports."""

@@ -5,6 +5,7 @@ shapes. `timestamp`, `recvWindow` and `signature` belong to every endpoint, and 
 """
 
 from tests.support.documented import DECIMAL, Endpoint
+from tests.unit.gateways.binance_market_table import AMOUNT
 
 TYPE = {
     "LIMIT",
@@ -44,7 +45,7 @@ LIST_ORDER_STATUS = {"EXECUTING", "ALL_DONE", "REJECT"}
 
 
 def decimals(names):
-    return dict.fromkeys(names.split(), DECIMAL)
+    return dict.fromkeys(names.split(), AMOUNT)
 
 
 def integers(names):
@@ -113,7 +114,7 @@ RATES = decimals("maker taker buyer seller")
 DISCOUNT = {
     **booleans("enabledForAccount enabledForSymbol"),
     "discountAsset": str,
-    "discount": DECIMAL,
+    "discount": AMOUNT,
 }
 KINDS_OF_COMMISSION = ("standardCommission", "specialCommission", "taxCommission")
 ORDER_COMMISSION = {f"{kind}ForOrder": decimals("maker taker") for kind in KINDS_OF_COMMISSION}
@@ -208,7 +209,7 @@ ENDPOINTS = {
         {"symbol": str, **dict.fromkeys(KINDS_OF_COMMISSION, RATES), "discount": DISCOUNT}, "symbol"
     ),
     "GET /sapi/v1/asset/tradeFee": Endpoint(
-        [{"symbol": str, **decimals("makerCommission takerCommission")}], "symbol"
+        [{"symbol": str, "makerCommission": DECIMAL, "takerCommission": DECIMAL}], "symbol"
     ),
     "GET /api/v3/myTrades": Endpoint([TRADE], f"symbol orderId fromId {PAGE}"),
 }
@@ -219,7 +220,8 @@ EVENTS = {
     "executionReport": {
         **dict.fromkeys("escC", str),
         **integers("E g i T t I O W? d? D? v?"),
-        **decimals("q p P F l z L n Z Y Q A? B?"),
+        **decimals("q p P F l z L Z Y Q A? B?"),
+        "n": (AMOUNT, {"0"}),
         **booleans("w m M"),
         "S": SIDE,
         "o": TYPE,

@@ -40,6 +40,7 @@ class ApiVenue(LinkVenue):
     """Its nodes answer what gateways of the API ask besides."""
 
     tables = NO_TABLES  # The reporting database of the gateways that start from now on.
+    reset_ns = 0  # The log's time of the last reset.
     seal_keys = ()  # The gateway may administer while it has one.
 
     def allow_administration(self) -> None:
@@ -196,6 +197,7 @@ async def serve(
     """A gateway that listens."""
     service = make_service(venue, log, rates)
     service.shared.logins.identity.seal_keys = lambda: getattr(venue, "seal_keys", ())
+    service.venue.reset_ns = lambda: getattr(venue, "reset_ns", 0)
     server = HttpServer(
         service,
         Log("h1", log),

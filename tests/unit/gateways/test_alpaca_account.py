@@ -5,6 +5,8 @@ from decimal import Decimal
 import pytest
 
 from oms.gateways.api import past_days
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.trade_history import TradeHistory
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column, values
@@ -206,4 +208,21 @@ def test_movements_of_cash_and_shares_are_activities(tmp_path):
         both = {"date": "2026-03-02", "after": after}
         assert "cannot be combined" in await bot.error("GET", "/account/activities", **both)
 
+    play(scenario)
+
+
+def test_the_account_does_not_fail_while_the_reporting_database_is_being_built(monkeypatch):
+    asked = []
+
+    async def not_yet(_, symbol):
+        asked.append(symbol)
+        raise Refusal("NOT_YET", "the reporting database is still being built")
+
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        assert await profit_of_the_day(bot) == 0
+        assert asked == ["OAK"]  # It does not wait again for the second position.
+        assert column(await bot.get("/positions"), "lastday_price") == ["100", "50"]
+
+    monkeypatch.setattr(TradeHistory, "last_trade_before_today", not_yet)
     play(scenario)

@@ -5,8 +5,10 @@ import json
 
 import pytest
 
+from oms.gateways.api.text import write_time
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, Phase
+from tests.unit.gateways.alpaca_trader import AlpacaTrader
 from tests.unit.gateways.served_api import RATES, play
 from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_alpaca_stream import KEY, connect
@@ -333,5 +335,60 @@ def test_the_quantity_of_a_market_order_for_the_close_can_be_changed():
         made = await enter(served, SIMPLE, type="market", limit_price=None, time_in_force="cls")
         changed = await call(served, "PATCH", f"/orders/{made['id']}", qty="5")
         assert (changed["type"], changed["qty"], changed["limit_price"]) == ("market", "5", None)
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(("direction", "bound"), [("desc", "until"), ("asc", "after")])
+def test_the_pages_of_a_nested_list_have_each_order_once(direction, bound):
+    async def scenario(served):
+        filled = await enter(served, BRACKET)
+        await other_enters(served, "SELL", 99, 10)
+        await call(served, "PATCH", f"/orders/{filled['legs'][1]['id']}", stop_price=95)
+        replaced = await enter(served, BRACKET)
+        latest = await call(served, "PATCH", f"/orders/{replaced['id']}", limit_price=98)
+        path = f"/orders?nested=true&status=all&direction={direction}"
+        rows, query = await call(served, "GET", path), ""
+        assert set(column(rows, "id")) == {filled["id"], replaced["id"], latest["id"]}
+        for row in rows:
+            assert await call(served, "GET", f"{path}&limit=1{query}") == [row]
+            query = f"&{bound}={row['submitted_at']}"
+        assert await call(served, "GET", path + query) == []
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(
+    "request_",
+    [SIMPLE, SIMPLE | {"qty": None, "notional": 990}, BRACKET],
+    ids=["qty", "notional", "legs"],
+)
+def test_a_repeat_after_a_replace_returns_the_replaced_order(request_):
+    async def scenario(served):
+        first = await enter(served, request_, client_order_id="mine")
+        second = await call(served, "PATCH", f"/orders/{first['id']}", limit_price=98)
+        again = await enter(served, request_, client_order_id="mine")
+        assert (again["status"], again["replaced_by"]) == ("replaced", second["id"])
+        assert again == await call(served, "GET", f"/orders/{first['id']}")
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_filled", [False, True], ids=["open entry", "filled entry"])
+def test_all_open_orders_of_a_day_bracket_expire(is_filled):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        parent = await enter(served, BRACKET, time_in_force="day")
+        if is_filled:
+            await other_enters(served, "SELL", 99, 10)
+        expected = ["filled" if is_filled else "expired", "expired", "expired"]
+        bot.market.pass_time(1)
+        since = write_time(bot.market.now_ns)
+        served.new_day()
+        async with bot.events(since=since) as stream:
+            events = await stream.take(expected.count("expired"))
+        assert set(column(events, "event")) == {"expired"}
+        assert await family(served, parent) == expected
+        assert await family(served, parent, "canceled_at") == [None] * 3
 
     play(scenario)

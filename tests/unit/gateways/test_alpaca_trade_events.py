@@ -1,5 +1,7 @@
 """Alpaca's trade updates use its words, on the WebSocket and as server-sent events."""
 
+from oms.messages.enums import Side
+from oms.messages.link import GetAccount
 from tests.support.documented import check
 from tests.unit.gateways import alpaca_trading_table as table
 from tests.unit.gateways.alpaca_trader import AlpacaTrader, column, values
@@ -90,5 +92,24 @@ def test_a_client_resumes_by_event_id_or_by_time_at_another_gateway():
             assert (await bot.error("GET", "/events/trades", **wrong)).startswith("since")
         await served.restart(is_past_kept=False)
         await bot.error("GET", "/events/trades", 404, since_id=ids[0])
+
+    play(scenario)
+
+
+def test_a_position_excludes_fills_that_happen_while_the_node_is_asked(monkeypatch):
+    async def scenario(served):
+        bot, answer, unseen = AlpacaTrader(served), served.venue._answer, [2, 3]
+
+        def trade_before_answering(node_id, request):
+            while isinstance(request, GetAccount) and unseen:
+                bot.market.enter("OAK", (Side.BUY, unseen.pop(0), "101"))
+            return answer(node_id, request)
+
+        await bot.enter("sell", 6, 101)
+        async with bot.events() as stream:
+            monkeypatch.setattr(served.venue, "_answer", trade_before_answering)
+            await bot.other_enters("BUY", 1, 101)
+            events = await stream.take(3)
+        assert column(events, "position_qty") == ["999999", "999997", "999994"]
 
     play(scenario)

@@ -4,7 +4,8 @@ from decimal import Decimal
 
 from oms.gateways.api import describe
 from oms.gateways.dialects.table import DialectRequest
-from oms.messages.enums import CredentialKind
+from oms.messages.enums import CredentialKind, Side
+from oms.messages.link import GetAccount
 from tests.unit.gateways import credentials
 from tests.unit.gateways.binance_client import (
     call,
@@ -14,9 +15,11 @@ from tests.unit.gateways.binance_client import (
     trade_at,
     user_stream,
 )
+from tests.unit.gateways.binance_trading_table import EVENTS
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID
 from tests.unit.gateways.test_binance_orders import LIMIT, MARKET, SALE, TOO_LARGE, limit
+from tests.unit.gateways.traded_market import TradedMarket
 
 
 def letters(events, names):
@@ -107,6 +110,27 @@ def test_a_balance_event_has_only_the_assets_that_have_changed():
             (cash,) = (await stream.next("outboundAccountPosition"))["B"]
         assert (cash["a"], cash["l"]) == ("USD", "990")
         assert Decimal(cash["f"]) == Decimal(first["B"][0]["f"]) - 990
+
+    play(scenario)
+
+
+def test_a_balance_event_waits_for_the_report_of_a_fill_that_only_the_node_has(monkeypatch):
+    async def scenario(served):
+        market, answer, unseen = TradedMarket(served), served.venue._answer, [10]
+
+        def trade_before_answering(node_id, request):
+            if isinstance(request, GetAccount) and unseen:
+                with monkeypatch.context() as patch:
+                    patch.setattr(served.venue, "publish", lambda *_: None)
+                    market.enter("OAK", (Side.BUY, unseen.pop(), "99"))
+            return answer(node_id, request)
+
+        await limit(served, side="SELL")
+        async with user_stream(served) as stream:
+            await stream.next("outboundAccountPosition")
+            monkeypatch.setattr(served.venue, "_answer", trade_before_answering)
+            events = [await stream.next(*EVENTS) for _ in range(2)]
+        assert [one["e"] for one in events] == ["executionReport", "outboundAccountPosition"]
 
     play(scenario)
 

@@ -7,6 +7,7 @@ import pytest
 
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
+from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import DialectRequest, Operation, Response, StreamedResponse
 from tests.unit.gateways.served_api import RATES, ServedApi, play, secret_of
@@ -102,3 +103,21 @@ def test_only_a_complete_streamed_body_ends_cleanly(
         assert "error" not in served.log.getvalue()
 
     play(scenario)
+
+
+@pytest.mark.parametrize(
+    ("code", "text"),
+    [
+        ("TOO_MANY_REQUESTS", "Too many requests queued."),
+        ("UNAVAILABLE", "Internal error; unable to process your request. Please try again."),
+    ],
+)
+def test_binance_has_its_own_message_for_a_temporary_error(code: str, text: str) -> None:
+    body = BINANCE.refuse(Refusal(code, "injected fault"), "", {}).body
+    assert (body["msg"], body["quorate"]["detail"]) == (text, "injected fault")
+
+
+@pytest.mark.parametrize("code", ["INTERNAL", "UNAVAILABLE", "OUTCOME_UNKNOWN"])
+def test_alpaca_does_not_give_a_server_error_the_code_of_a_rejection(code: str) -> None:
+    status, body, _ = ALPACA.refuse(Refusal(code, "injected fault"), "", {})
+    assert body["code"] == status * 100_000 + 10_000

@@ -49,7 +49,7 @@ def test_a_protected_stop_order_is_a_limit_order_in_rest_and_keeps_its_type_in_t
         assert (now["ord_type"], now["price"]) == ("LIMIT", level["price"])
         assert (now["ord_status"], now["leaves_qty"], now["is_triggered"]) == ("NEW", "10", True)
         (one,) = (await test_binance.ask(served, "GET", "/api/v3/openOrders")).body
-        assert (one["type"], one["price"], one["isWorking"]) == ("STOP_LOSS", "0", True)
+        assert (one["type"], one["price"], one["isWorking"]) == ("STOP_LOSS", "0.00000000", True)
         (one,) = (await test_alpaca.ask(served, "GET", "/orders")).body
         assert (one["type"], one["limit_price"], one["status"]) == ("stop", None, "new")
         changed = await served.call("PATCH", path, {"price": "98.5"})
