@@ -65,7 +65,8 @@ class Questions:
 
         question = self._link.read(request, use, wanted)
         try:
-            return await asyncio.wait_for(answered, NODE_ANSWERS_S)
+            async with asyncio.timeout(NODE_ANSWERS_S):  # `wait_for` can swallow a cancellation.
+                return await answered
         except TimeoutError:
             raise Refusal("UNAVAILABLE", "no node responded in time", retry_after_s=1) from None
         finally:

@@ -46,10 +46,10 @@ class SkippingLoop(asyncio.SelectorEventLoop):
             await asyncio.sleep(0)
 
     def close(self):
-        for task in (tasks := asyncio.all_tasks(self)):
-            task.cancel()
-        if tasks:
-            self.run_until_complete(asyncio.wait(tasks))
+        while tasks := asyncio.all_tasks(self):  # `wait_for` can swallow a cancellation.
+            for task in tasks:
+                task.cancel()
+            self.run_until_complete(asyncio.wait(tasks, timeout=POLL_S))
         self.run_until_complete(self.shutdown_asyncgens())
         super().close()
 
