@@ -7,10 +7,10 @@ registers this plugin, which imports `oms` only when a test uses the fixture.
 
 import contextlib
 import os
+import platform
 import shlex
 import signal
 import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -172,7 +172,7 @@ def venue_bot(venue: "LocalVenue", request: pytest.FixtureRequest) -> Iterator[B
     Yields:
         A `BotStarter`, which returns a `Bot`.
     """
-    if sys.platform != "linux":
+    if platform.system() != "Linux":
         pytest.fail("venue_bot requires Linux, because it uses a network namespace", pytrace=False)
     from oms.admin.samples import GUEST
     from oms.bots import launch
