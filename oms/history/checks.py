@@ -124,6 +124,9 @@ CHECKS: Final = {
 
 
 def damaged(db: sqlite3.Connection) -> list[str]:
+    # The import is late, so that a report without a log does not load the engine.
+    from oms.history.engine_state import stored_engine  # noqa: PLC0415
+
     found = []
     for (name,) in db.execute("SELECT name FROM sqlite_schema WHERE type = 'table'").fetchall():
         try:
@@ -131,7 +134,9 @@ def damaged(db: sqlite3.Connection) -> list[str]:
             for (written,) in db.execute("SELECT sum FROM sums WHERE name = ?", (name,)).fetchall():
                 rows = db.execute(f"SELECT * FROM {name}")
                 is_right = is_right and written == sum_of_rows(rows)
-        except sqlite3.DatabaseError:
+            if name == "state":
+                stored_engine(db)
+        except (sqlite3.DatabaseError, ValueError):
             is_right = False
         if not is_right:
             found.append(name)

@@ -5,6 +5,7 @@ continues after the last entry in the tables; a log with another past is refused
 """
 
 import contextlib
+import sqlite3
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final
@@ -13,10 +14,12 @@ from oms._core.engine import Engine
 from oms.config import SettingsError
 from oms.errors import StorageError
 from oms.history import process_logs
+from oms.history.engine_state import stored_engine
 from oms.history.names import Names
 from oms.history.older_tables import copy_tables
 from oms.history.projector import Projector
 from oms.history.store import (
+    DamagedStateError,
     Progress,
     Store,
     beside,
@@ -48,9 +51,7 @@ def open_store(path: Path) -> Store:
         return Store(path)
     with contextlib.closing(beside(path)) as made:
         made.db.execute("ATTACH ? AS older", (str(path),))
-        engine, state = Engine(), made.db.execute("SELECT data FROM older.state").fetchone()
-        if state is not None:
-            engine.restore(state[0])
+        engine = _restored_engine(path, made.db, "older.state")
         copy_tables(made.db, layout_of(path), Names(engine.directory()).scales)
         made.db.execute("DETACH older")
         put_in_place(made, path)
@@ -62,11 +63,9 @@ def open_projector(
 ) -> Projector:
     """Continue where the tables end. Raises: SettingsError if the log is not theirs."""
     progress = _checked_progress(store, cluster_id, entries)
-    engine = Engine()
     if progress is None:
-        return Projector(engine, store, cluster_id, has_fast_path=has_fast_path)
-    if state := store.state():
-        engine.restore(state)
+        return Projector(Engine(), store, cluster_id, has_fast_path=has_fast_path)
+    engine = _restored_engine(store.path, store.db, "state")
     state_seq, done = engine.event_seq, store.state_index
     more = entries(done + 1) if done < progress.log_index else iter(())
     while done < progress.log_index:
@@ -80,6 +79,19 @@ def open_projector(
     if f"{engine.digest():016x}" != progress.digest:
         raise _other_log(store, "replaying the log produces a different state from the stored one")
     return Projector(engine, store, cluster_id, state_seq=state_seq, has_fast_path=has_fast_path)
+
+
+def _restored_engine(path: Path, db: sqlite3.Connection, table: str) -> Engine:
+    """Raises: DamagedStateError."""
+    try:
+        return stored_engine(db, table)
+    except ValueError as error:
+        raise DamagedStateError(
+            what=f"cannot use the reporting database {path}",
+            why=f"the table `state` cannot be used: {error}",
+            do="rebuild the database with `oms report rebuild`",
+            read="docs/reports.md",
+        ) from error
 
 
 def _checked_progress(store: Store, cluster_id: str, entries: Entries) -> Progress | None:

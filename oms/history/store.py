@@ -68,6 +68,10 @@ Row = tuple[int | str | bytes | None, ...]
 Rows = defaultdict[str, list[Row]]  # by statement
 
 
+class DamagedStateError(StorageError):
+    """The engine cannot be restored from the table `state`."""
+
+
 def tables_of(data: Path) -> Path:
     return data / _FOLDER / FILE
 
@@ -264,10 +268,6 @@ class Store:
         """The entry after which the engine's state was stored; 0: there is none."""
         found = self.db.execute("SELECT log_index FROM state").fetchone()
         return 0 if found is None else int(found[0])
-
-    def state(self) -> bytes:
-        found = self.db.execute("SELECT data FROM state").fetchone()
-        return b"" if found is None else bytes(found[0])
 
     def shorten_journal(self) -> int:
         """Shorten SQLite's journal; returns how many bytes remain because of a reader."""

@@ -12,12 +12,12 @@ from oms.admin.decimals import SCALE
 from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
-from oms.cli.progress import progress
+from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, no_day, wrong
 from oms.cli.report.reports import Day, Form, Out, form_for
-from oms.cli.report.tables import entries_with_progress, log_of
+from oms.cli.report.tables import entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
 from oms.history.cells import Holds, Value
 from oms.history.reports import Report
@@ -32,7 +32,7 @@ _NOBODY: Final = (None, None)
 app = typer.Typer()
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def book(
     symbol: Annotated[str, typer.Option(help="The instrument's symbol.")],
     every: Annotated[
@@ -66,7 +66,7 @@ def book(
     asked = Report({"time": Holds.TIME} | dict.fromkeys(names, Holds.AMOUNT), "", frozenset(each))
     with output(out) as target, log_of(ReportPaths(data, None, file)) as log:
         engine = Engine()
-        with interruptible(NOTHING_WRITTEN), progress("replay", "entries") as on_progress:
+        with interruptible(NOTHING_WRITTEN), log_progress("replay", log) as on_progress:
             entries = entries_with_progress(log, on_progress)
             begun, instrument_id = _replay_to_day(engine, entries, symbol, date)
         every_ns = int(found[1]) * _UNITS_NS[found[2]]

@@ -8,12 +8,12 @@ import typer
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
-from oms.cli.progress import progress
+from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output
 from oms.cli.report.places import Data, File, ReportPaths, no_day
 from oms.cli.report.reports import Day
-from oms.cli.report.tables import entries_with_progress, log_of
+from oms.cli.report.tables import entries_with_progress, log_of, log_progress
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.node.symbols import Symbols
@@ -22,7 +22,7 @@ from oms.wire.itch_stream import ItchStream
 app = typer.Typer()
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def itch(
     out: Annotated[Path, typer.Option(help="The file to write. It must not exist.")],
     data: Data = None, file: File = None, date: Day = None,
@@ -41,7 +41,7 @@ def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
     with (
         interruptible(NOTHING_WRITTEN),
         log_of(places) as log,
-        progress("replay", "entries") as on_progress,
+        log_progress("replay", log) as on_progress,
     ):
         engine, stream = Engine(), None
         symbols = Symbols(engine).symbol

@@ -9,6 +9,7 @@ from typing import Annotated, Final
 import typer
 from sortedcontainers import SortedDict
 
+from oms.cli.report.command import ReportCommand
 from oms.cli.report.itch import write_day
 from oms.cli.report.output import output
 from oms.cli.report.places import Data, File, ReportPaths
@@ -22,7 +23,7 @@ _EMPTY: Final = 9_999_999_999  # in place of a missing price; below zero for bid
 app = typer.Typer()
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def lobster(
     symbol: Annotated[str, typer.Option(help="The instrument's symbol.")],
     out: Annotated[

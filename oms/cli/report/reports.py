@@ -11,6 +11,7 @@ from typing import Annotated, Final, NamedTuple
 
 import typer
 
+from oms.cli.report.command import ReportCommand
 from oms.cli.report.output import FORMS, output
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
@@ -18,14 +19,16 @@ from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.reports import REPORTS, order_selection, rows
-from oms.history.store import Store, is_older
+from oms.history.safe_text import date_text
+from oms.history.store import DamagedStateError, Store, is_older
 
 FAULTS_SHOWN: Final = 5
 # These reports need no database to be written from a log file to Parquet.
 EXPORTED: Final = ("fills", "trades", "orders")
-_ENDINGS: Final = dict.fromkeys((".json", ".jsonl", ".ndjson"), "json") | dict.fromkeys(
-    (".parquet", ".pq"), "parquet"
-)
+_ENDINGS: Final = {
+    ".csv": "csv", ".json": "json", ".jsonl": "json", ".ndjson": "json", ".parquet": "parquet",
+    ".pq": "parquet",
+}  # fmt: skip
 # Endings of formats that are not written here: programs would take such a file for damaged.
 _OTHER_FORMS: Final = frozenset((
     ".xlsx", ".xlsm", ".xlsb", ".xls", ".ods", ".numbers", ".feather", ".arrow",
@@ -89,7 +92,7 @@ def _add(name: str, *lacks: str) -> None:
     verb.__signature__ = inspect.Signature(  # type: ignore[attr-defined]
         [option for option in options if option.name not in lacks]
     )
-    app.command(name, help=report.summary)(verb)
+    app.command(name, cls=ReportCommand, help=report.summary)(verb)
 
 
 for _name in REPORTS:
@@ -97,7 +100,7 @@ for _name in REPORTS:
         _add(_name, *(("file",) if _name == "processes" else ()))
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def order(
     name: Annotated[str, typer.Argument(help="The order ID or the client order ID.")],
     data: Data = None, store: Where = None, file: File = None, form: Form = None,
@@ -113,7 +116,7 @@ def order(
     _write_report("order", Asked(data, store, file, form=form, out=out), name)
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def check(data: Data = None, store: Where = None, file: File = None) -> None:
     """Check that the reporting database is intact and reconciles.
 
@@ -122,7 +125,7 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
     places, is_right = ReportPaths(data, store, file), True
     try:
         tables = _current_tables(places)
-    except sqlite3.DatabaseError:  # they are damaged: the check reports it
+    except (sqlite3.DatabaseError, DamagedStateError):  # The check names the damaged tables.
         tables = Store(path_of(places), is_read_only=True)
     with contextlib.closing(tables):
         for name in (AS_WRITTEN, *CHECKS):
@@ -144,6 +147,8 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         export_parquet(name, asked.file, filters, asked.out)
         return
     with output(asked.out) as file, _open_tables(places) as store:
+        if places.data is None and places.file is None:
+            _say_if_incomplete(store)
         catalog = catalog_of(store.db, REPORTS[name])
         wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
         with contextlib.closing(rows(store.db, REPORTS[name], wanted)) as found:
@@ -158,6 +163,21 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
             FORMS[form](file, REPORTS[name], there)
 
 
+def _say_if_incomplete(store: Store) -> None:
+    """Every complete update ends by storing the engine's state."""
+    reached = store.progress()
+    if reached is not None and store.state_index >= reached.log_index:
+        return
+    end = "is empty"
+    if reached is not None:
+        day = f" on {date_text(reached.trading_date)}" if reached.trading_date else ""
+        end = f"ends at log index {reached.log_index:,}{day}"
+    say(
+        f"the reporting database {end}, and its last update is not complete;"
+        " add --data DIR or --file LOG to complete it"
+    )
+
+
 def form_for(form: str | None, out: Path | None) -> str:
     """The given format, or the file ending's; else a table, and CSV for a program."""
     if form is not None and form not in FORMS:
@@ -169,6 +189,8 @@ def form_for(form: str | None, out: Path | None) -> str:
             "the table format cannot be written to a file", "use --format csv or json with --out"
         )
     if form is not None:
+        if out is not None and _ENDINGS.get(out.suffix.lower(), form) != form:
+            say(f"{out} is written in the format {form}, although its extension is {out.suffix}")
         return form
     if out is None:
         return "table" if sys.stdout.isatty() else "csv"

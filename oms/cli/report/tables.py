@@ -9,6 +9,7 @@ from pathlib import Path
 import typer
 
 from oms.cli.progress import OnProgress, progress
+from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import interruptible
 from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
 from oms.cli.report.source import VenueLog
@@ -48,7 +49,7 @@ def up_to_date(places: ReportPaths) -> Store:
     return store
 
 
-@app.command()
+@app.command(cls=ReportCommand)
 def rebuild(data: Data = None, store: Where = None, file: File = None) -> None:
     """Rebuild the reporting database from the log."""
     places = ReportPaths(data, store, file)
@@ -98,6 +99,11 @@ def _locked(places: ReportPaths, path: Path) -> Iterator[None]:
             ) from error
 
 
+def log_progress(title: str, log: _Log) -> contextlib.AbstractContextManager[OnProgress]:
+    """Show the progress through a log. The number of a file's entries is only estimated."""
+    return progress(title, "entries", is_estimate=isinstance(log, LogFile))
+
+
 def entries_with_progress(log: _Log, on_progress: OnProgress) -> following.Entries:
     """Return `log.entries`, changed to report how far it has read."""
 
@@ -121,7 +127,7 @@ def _follow_log(store: Store, log: _Log, places: ReportPaths) -> None:
         except following.LogIsBehindError:  # try again while nodes catch up with the tables
             if not log.catches_up():
                 raise
-    with progress("history", "entries") as on_progress:
+    with log_progress("history", log) as on_progress:
 
         def show_progress(log_index: int) -> None:
             on_progress(log_index, max(log_index, log.last_index))

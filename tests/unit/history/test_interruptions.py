@@ -10,6 +10,7 @@ import signal
 import sqlite3
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from typer.testing import CliRunner
@@ -30,7 +31,7 @@ from oms.cli import progress
 from oms.history import projector
 
 @contextlib.contextmanager
-def killing(title, unit):
+def killing(title, unit, **options):
     def on_progress(done, total):
         if title != "reading the log":
             signal.raise_signal(signal.SIGKILL)
@@ -80,7 +81,7 @@ def interrupt(number, *words):
         assert subprocess.run(command, check=False).returncode == -number
         return None
 
-    def signaling(_title, _unit):
+    def signaling(_title, _unit, **_options):
         return contextlib.nullcontext(lambda _done, _total: signal.raise_signal(number))
 
     before = signal.signal(number, signal.default_int_handler)  # A background job ignores SIGINT.
@@ -117,6 +118,17 @@ def test_the_next_run_resumes(log, tmp_path, starts, name, number):
     assert starts[0] > 1
     assert_complete(log, store)
     assert not list(store.glob(f"*{SUFFIX}*"))
+
+
+def test_a_report_without_a_log_says_where_an_incomplete_database_ends(log, tmp_path):
+    interrupt(signal.SIGINT, "fills", "--file", log, "--store", tmp_path)
+    with contextlib.closing(sqlite3.connect(tmp_path / FILE)) as db:
+        (log_index,) = db.execute("SELECT log_index FROM progress").fetchone()
+    done = report("fills", "--store", tmp_path)
+    assert done.exit_code == 0
+    assert done.stderr.startswith(f"the reporting database ends at log index {log_index} on 2026-")
+    assert report("fills", "--file", log, "--store", tmp_path).stderr == ""
+    assert report("fills", "--store", tmp_path).stderr == ""
 
 
 def test_a_check_resumes(log, tmp_path, starts):
@@ -165,11 +177,13 @@ def test_progress_without_a_terminal_is_plain_lines_on_standard_error(log, tmp_p
     ):
         done = report(*words, "--file", log)
         assert " s left\n" in done.stderr, words
+        assert " of about " in done.stderr, words
+        assert " 0 entries/s" not in done.stderr
         assert "\x1b" not in done.stderr
         assert "entries/s" not in done.stdout
 
 
-def test_a_terminal_gets_a_bar_with_the_time_remaining(log, tmp_path):
+def test_a_terminal_gets_a_bar(log, tmp_path):
     screen, terminal = pty.openpty()
     command = [sys.executable, "-m", "oms.cli.main", "report", "trades", "--file", str(log)]
     with subprocess.Popen(
@@ -186,4 +200,19 @@ def test_a_terminal_gets_a_bar_with_the_time_remaining(log, tmp_path):
         os.close(screen)
         assert process.stdout.read().count(b"\n") == 1 + TRADES
     assert "━" in shown.decode()
-    assert b"0:00:00" in shown or b"-:--:--" in shown
+    assert b" entries" in shown
+    assert b"-:--:--" not in shown
+
+
+def test_the_bar_has_the_time_remaining_although_its_total_changes(monkeypatch, capsys):
+    clock = SimpleNamespace(monotonic=lambda: now)
+    monkeypatch.setattr(progress_module, "time", clock)
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    for name, value in {"TERM": "xterm", "COLUMNS": "120"}.items():
+        monkeypatch.setenv(name, value)
+    with progress_module.progress("history", "entries", is_estimate=True) as on_progress:
+        now = 0
+        on_progress(100, 7_000)
+        now = 2
+        on_progress(300, 7_800)
+    assert "300 of about 7,800 entries, 100 entries/s, 0:01:15 left" in capsys.readouterr().err
