@@ -21,7 +21,7 @@ class ReportCommand(TyperCommand):
         remaining = super().parse_args(ctx, args)
         for name in _FILTERS:
             if typed.count(name) > 1:
-                ctx.fail(f"Option '{name}' can be given only once. Run one report for each value.")
+                say(f"only the last {name} is used; run one report for each value")
         if "--file" in typed and "--data" in typed:
             say("--data is ignored as the source of the log, because --file is given")
         return remaining

@@ -1,4 +1,4 @@
-"""A report rejects or mentions an option that would not have its effect."""
+"""A report mentions an option that would not have its effect."""
 
 import pytest
 from typer.testing import CliRunner
@@ -20,22 +20,21 @@ def report(*words, env=None):
 
 
 @pytest.mark.parametrize(
-    ("command", "option"),
+    ("command", "option", "first", "last"),
     [
-        ("fills", "--account"),
-        ("orders", "--symbol"),
-        ("trades", "--from"),
-        ("market", "--to"),
-        ("statement", "--date"),
-        ("book", "--symbol"),
-        ("itch --out day.itch", "--date"),
-        ("lobster --out day", "--symbol"),
+        ("fills", "--account", "STH", "NRTH"),
+        ("orders", "--account", "NRTH", "STH"),
+        ("trades", "--from", "2026-03-03", "2026-03-02"),
+        ("statement", "--date", "2026-03-03", "2026-03-02"),
     ],
 )
-def test_a_repeated_filter_is_rejected(command, option):
-    done = report(*command.split(), option, "A", f"{option}=B")
-    assert done.exit_code == 2
-    assert f"Option '{option}' can be given only once" in done.stderr
+def test_a_repeated_filter_is_mentioned(log, command, option, first, last):
+    """Released programs can override an earlier value in this way."""
+    once = report(command, "--file", log, option, last)
+    twice = report(command, "--file", log, option, first, option, last)
+    assert (twice.exit_code, twice.stdout) == (0, once.stdout)
+    assert f"only the last {option} is used" in twice.stderr
+    assert "only the last" not in once.stderr
 
 
 def test_only_an_explicit_data_option_is_mentioned_beside_a_file(log, tmp_path):
