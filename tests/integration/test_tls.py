@@ -31,14 +31,14 @@ def encrypted(venue, tmp_path):
     file, before = tmp_path / "venue.pem", {}
     make_certificate(file)
 
-    def encrypt(protocol):
-        name = [one.name for one in venue.folder.venue.gateways if one.protocol == protocol][-1]
+    def encrypt(protocol, index=-1):
+        name = [one.name for one in venue.folder.venue.gateways if one.protocol == protocol][index]
         its = venue.folder.path / name / "gateway.toml"
         before[its] = its.read_text()
         line = f"tls_certificate = {json.dumps(str(file))}"
         its.write_text(before[its].replace('tls_certificate = ""', line))
         venue.restart(name)
-        return SimpleNamespace(name=name, at=venue.addresses_of(protocol)[-1], file=file)
+        return SimpleNamespace(name=name, at=venue.addresses_of(protocol)[index], file=file)
 
     yield encrypt
     for its, text in before.items():
@@ -99,7 +99,7 @@ def test_ouch_by_tls(venue, encrypted):
 )
 def test_faults_happen_by_tls(venue, encrypted, new_user, protocol, login):
     person = Person(venue, new_user())
-    gateway = encrypted(protocol)
+    gateway = encrypted(protocol, 1 if login == "second-ouch" else 0)  # Earlier tests can add more.
     person.certificate = gateway.file
     for fault in ("lost", "cut") if protocol == "grpc" else ("lost", "cut", "half"):
         with contextlib.closing(CLIENTS[login](person)) as client:

@@ -25,13 +25,15 @@ def report(*words, env=None):
         ("fills", "--account", "STH", "NRTH"),
         ("orders", "--account", "NRTH", "STH"),
         ("trades", "--from", "2026-03-03", "2026-03-02"),
-        ("statement", "--date", "2026-03-03", "2026-03-02"),
+        ("market", "--date", "2026-03-03", "2026-03-02"),
     ],
 )
 def test_a_repeated_filter_is_mentioned(log, command, option, first, last):
     """Released programs can override an earlier value in this way."""
-    once = report(command, "--file", log, option, last)
-    twice = report(command, "--file", log, option, first, option, last)
+    once = report(command, "--file", log, "--store", log.parent / "store", option, last)
+    twice = report(
+        command, "--file", log, "--store", log.parent / "store", option, first, option, last
+    )
     assert (twice.exit_code, twice.stdout) == (0, once.stdout)
     assert f"only the last {option} is used" in twice.stderr
     assert "only the last" not in once.stderr
