@@ -36,7 +36,7 @@ FRESH_SEED = seed_of_this_run()
 COMMANDS = 2_000
 VENUES = 6
 SYMBOL = b"SYM%-5d".__mod__
-KNOWN_SEEDS = ("kinds.2", "kinds.6")  # together they have every kind of message today
+KNOWN_SEEDS = ("kinds.2", "kinds.6", 1)  # Together they produce every kind of message.
 MUST_HAPPEN = set("SRHAECXDUPQBI")
 
 
