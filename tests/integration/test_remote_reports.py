@@ -10,6 +10,7 @@ from oms.local.venue import LocalVenue
 from tests.integration.test_backup import opened, run
 from tests.integration.test_remote_administration import CONFIG, settled, urls
 from tests.support.controlled import Caller
+from tests.support.leaders import leader_of
 from tests.support.page_examples import shown_text
 
 pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(240)]
@@ -57,7 +58,8 @@ def test_acts_are_reported_after_a_failover_a_rebuild_and_a_restore(tmp_path):
         assert rows == [json.loads(line) for line in printed.splitlines()]
         assert "no  " not in run("report", "check", *data)
         assert "canceled" in run("why", order_id, *data)
-        assert "ADMIN_CANCEL_ORDER" in run("log", "events", "--user", "ADA", *data)
+        running = ("--node", leader_of(venue))  # The default node can be the killed one.
+        assert "ADMIN_CANCEL_ORDER" in run("log", "events", "--user", "ADA", *running, *data)
         run("backup", str(tmp_path / "backup"), *data)
 
     with opened(tmp_path / "backup", tmp_path / "restored") as restored:
