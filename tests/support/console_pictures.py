@@ -11,17 +11,17 @@ from tests.support.browser import Browser, browser
 from tests.support.demo import demo
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-TRADING_S = 90  # so that there are some candles
+TRADING_S = 60  # This fills the latency chart.
 
 
 def look(page: Browser, link: str) -> None:
-    """A minute and a half of a visitor's."""
+    """Trade as a visitor would, and kill the leader."""
     page.open(link)
     page.wait(lambda: page.run("return document.querySelectorAll('.rung').length") > 9)
     page.press("#near button:last-child")
     page.press("#send")
     time.sleep(TRADING_S)
-    page.press(".rung:nth-child(24)")
+    page.press(".rung:last-child")
     page.press("#send")
     page.press("#kill")
     page.wait(lambda: page.text("#lens h2"))

@@ -76,7 +76,7 @@ choose("lists", (name) => {
 /** Each part of the page, with the milliseconds between two of its updates. */
 export const parts = [
   [paintLadder, 100],
-  [paintTicket, 200],
+  [paintTicket, 100],
   [paintLists, 200],
   [paintTape, 200],
   [paintHeadline, 250],
