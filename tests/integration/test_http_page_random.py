@@ -228,8 +228,15 @@ class User:
         instrument, account = instruments[self.symbol], get(f"/v1/accounts/{self.account}")
         [position] = [one for one in account["positions"] if one["symbol"] == self.symbol]
         book, bars = get(f"{path}/book"), get(f"{path}/bars")["bars"]
+        # In an auction, this query also has the market orders, priced at their collar of 5 %.
+        # They are not displayed, and the limit orders of this test are within 2.4 %.
+        limit_prices = {f"{PRICES[self.symbol] + ticks / 100:.2f}" for ticks in range(-120, 121)}
         bids, asks = (
-            {price(level["price"]): number(level["qty"]) for level in book[side]}
+            {
+                price(level["price"]): number(level["qty"])
+                for level in book[side]
+                if price(level["price"]) in limit_prices
+            }
             for side in ("bids", "asks")
         )
         best = [next(iter(side), "") for side in (bids, asks)]
