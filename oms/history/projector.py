@@ -421,7 +421,7 @@ class Projector:
 
 
 def _take_nothing(data: bytes, offset: int, _entry_seq: int, /) -> int:
-    """Stands in for `PlainOrders.take`, and leaves every event to the general path."""
+    """Replace `PlainOrders.take`, so that the general path handles every event."""
     return offset if offset < len(data) else -1
 
 

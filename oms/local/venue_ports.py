@@ -1,6 +1,6 @@
 """Lists the ports that belong to a venue's processes.
 
-The port of a stopped process looks free, so whoever chooses another port must exclude these.
+The port of a stopped process appears to be free, so a search for free ports must exclude these.
 """
 
 from collections.abc import Iterable
