@@ -22,6 +22,7 @@ from tests.support import shared_venue
 from tests.support.crash_evidence import assert_log_explains_everything
 from tests.support.crash_load import new_seed
 from tests.support.days import roll
+from tests.support.fault_clients import Person
 
 GUARD = """
 import os, sys
@@ -88,6 +89,19 @@ def new_user(venue, venue_admin, venue_logins):
         return Login(user, venue_logins[user], firm)
 
     return make
+
+
+@pytest.fixture(scope="module")
+def known_person(venue, new_user):
+    """A user with every kind of credential, whom the tests of one file share."""
+    return Person(venue, new_user())
+
+
+@pytest.fixture
+def person(venue_admin, known_person):
+    """The file's user, with cash again. A reset takes the cash of a user who was added later."""
+    venue_admin("deposit", known_person.account, "1000000")
+    return known_person
 
 
 @pytest.fixture(autouse=True)

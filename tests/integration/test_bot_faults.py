@@ -17,7 +17,7 @@ from oms.faults.ledger import is_hit
 from oms.local import provoke
 from tests.support import fault_streams as streams
 from tests.support.controlled import until
-from tests.support.fault_clients import NAMES, ORDER, Alpaca, Binance, Person, Rest
+from tests.support.fault_clients import NAMES, ORDER, Alpaca, Binance, Rest
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -46,18 +46,6 @@ STREAMS = {
     "alpaca-market": (streams.alpaca_market, "market"),
     "alpaca-sse": (streams.alpaca_server_sent_events, "order"),
 }
-
-
-@pytest.fixture(scope="module")
-def known_person(venue, new_user):
-    return Person(venue, new_user())
-
-
-@pytest.fixture
-def person(venue_admin, known_person):
-    """A reset has taken the cash of a user who was added later."""
-    venue_admin("deposit", known_person.account, "1000000")
-    return known_person
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from oms.faults.ledger import is_hit
 from oms.local import provoke
 from oms.wire.fix import parse
 from tests.support.controlled import until
-from tests.support.fault_clients import Alpaca, Binance, Fix, Grpc, GrpcStream, Ouch, Person, Rest
+from tests.support.fault_clients import Alpaca, Binance, Fix, Grpc, GrpcStream, Ouch, Rest
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -48,18 +48,6 @@ LOGINS = {
     "grpc-signature": (lambda p: Grpc(p, p.signature), "user", OF_UNARY),
     "grpc-stream": (lambda p: GrpcStream(p, p.bearer), "user", OF_TRADE),
 }  # fmt: skip
-
-
-@pytest.fixture(scope="module")
-def known_person(venue, new_user):
-    return Person(venue, new_user())
-
-
-@pytest.fixture
-def person(venue_admin, known_person):
-    """A reset has taken the cash of a user who was added later."""
-    venue_admin("deposit", known_person.account, "1000000")
-    return known_person
 
 
 @pytest.fixture

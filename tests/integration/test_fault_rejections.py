@@ -13,21 +13,9 @@ from oms.local import provoke
 from oms.wire import ouch_messages as m
 from tests.support import fault_clients
 from tests.support.days import roll
-from tests.support.fault_clients import CLIENTS, Person
+from tests.support.fault_clients import CLIENTS
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
-
-
-@pytest.fixture(scope="module")
-def known_person(venue, new_user):
-    return Person(venue, new_user())
-
-
-@pytest.fixture
-def person(venue_admin, known_person):
-    """A reset has taken the cash of a user who was added later."""
-    venue_admin("deposit", known_person.account, "1000000")
-    return known_person
 
 
 @pytest.fixture
