@@ -13,6 +13,7 @@ from oms.gateways.api.calls import Call
 from oms.gateways.api.idempotency import default_id
 from oms.gateways.api.order_routes import id_in_path, order_to_change
 from oms.gateways.api.problems import Refusal
+from oms.messages.enums import Side
 
 
 class Subject(NamedTuple):
@@ -27,6 +28,8 @@ async def subject_of(call: Call, kind: str) -> Subject:
     try:
         if kind == "order":
             return Subject(has_effect=not await _is_repeat(call))
+        if isinstance(call.body, c.MassCancel):  # It names no order, so it has no `order_ids`.
+            return Subject(has_effect=await _matches_open_order(call, call.body))
         order_ids = await _open_order_ids(call)
         is_repeat = kind == "replace" and await _is_repeat(call)
     except Refusal as refusal:
@@ -45,6 +48,19 @@ async def _is_repeat(call: Call) -> bool:
     else:
         name = call.expect(c.OrderChange).client_order_id or ""
     return bool(name) and await call.venue.is_known(call.asker, name)
+
+
+async def _matches_open_order(call: Call, request: c.MassCancel) -> bool:
+    venue = call.venue
+    account_id = venue.account_id(call.asker, request.account, reads=False)
+    instrument_id = venue.instrument_id(request.symbol)
+    states = await venue.orders_of(call.asker, account_id)
+    return any(
+        not order.is_over
+        and instrument_id in {0, order.instrument_id}
+        and request.side in {None, "BUY" if order.side == Side.BUY else "SELL"}
+        for order in states.by_id.values()
+    )
 
 
 async def _open_order_ids(call: Call) -> frozenset[int]:

@@ -5,12 +5,12 @@ is rejected here never reaches the log, because the API has error codes that the
 """
 
 import contextlib
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Mapping
 from typing import Final, NoReturn
 
 import msgspec
 
-from oms.faults.kinds import CANCEL_REPLACE, REASONS, REQUESTS, Wish, is_aimed_at
+from oms.faults.kinds import CANCEL_AND_CLOSE, CANCEL_REPLACE, REASONS, REQUESTS, Wish, is_aimed_at
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route
 from oms.gateways.api.fault_subjects import Subject, subject_of
@@ -18,9 +18,10 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 
 INJECTED: Final = "injected fault; nothing was sent"
-_REFUSABLE: Final = {  # The values are those of `Wish.of`. A mass cancel is never rejected.
+_REFUSABLE: Final = {  # The values are those of `Wish.of`.
     "POST /v1/orders": "order",
     "POST /v1/links": "order",
+    "POST /v1/orders/cancel": "cancel",
     "DELETE /v1/orders/{order_id}": "cancel",
     "DELETE /v1/orders/by-client-order-id": "cancel",
     "DELETE /v1/links/{link_id}": "cancel",
@@ -31,16 +32,18 @@ _PARTS_OF_ORDER_PATHS: Final = frozenset(("order", "orders", "openOrders", "orde
 _PARTS_OF_OTHER_PATHS: Final = frozenset(("test", "admin"))  # Binance's test order enters nothing.
 
 
-def request_kind(method: str, path: str) -> str:
+def request_kind(method: str, path: str, parameters: Mapping[str, str] | None = None) -> str:
     """The kind of a request to any of the APIs, or an empty string if it has none.
 
-    A kind is a value of `Wish.of`, or CANCEL_REPLACE. The path can have variables or their values.
+    A kind is a value of `Wish.of`, CANCEL_REPLACE or CANCEL_AND_CLOSE. The path can have variables
+    or their values.
     """
     if method in {"GET", "HEAD"}:
         return "read"
     parts = set(path.split("/"))
     if method == "DELETE" and "positions" in parts:  # Alpaca closes a position with an order.
-        return "order"
+        cancels = (parameters or {}).get("cancel_orders", "").lower() == "true"
+        return CANCEL_AND_CLOSE if cancels else "order"
     if not parts & _PARTS_OF_ORDER_PATHS or parts & _PARTS_OF_OTHER_PATHS:
         return ""
     if method in {"PATCH", "PUT"}:

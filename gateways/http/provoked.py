@@ -7,6 +7,7 @@ reads a dialect's public data without a key is anonymous, unless `oms run-bot` r
 
 import asyncio
 from typing import Final, cast
+from urllib.parse import parse_qsl
 from weakref import WeakValueDictionary
 
 from starlette.types import Scope, Send
@@ -86,4 +87,5 @@ def keyless_session(names: Names, host: str) -> int:
 
 
 def _kind_of(request: HttpRequest) -> str:
-    return request_kind(request.method, request.target.partition("?")[0])
+    path, _, query = request.target.partition("?")
+    return request_kind(request.method, path, dict(parse_qsl(query)))

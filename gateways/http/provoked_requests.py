@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from oms.faults.kinds import CANCEL_REPLACE, REASONS, REQUESTS, Wish, is_aimed_at
+from oms.faults.kinds import CANCEL_REPLACE, CHANGING_KINDS, REASONS, Wish, is_aimed_at
 from oms.faults.wishes import Wishes
 from oms.gateways.api.calls import Answer, Call, Route, Shared
 from oms.gateways.api.problems import Refusal
@@ -27,7 +27,6 @@ from oms.gateways.dialects.endpoint import ANYBODY
 from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
 from oms.gateways.http.provoked import keyless_session
 
-_MASS_CANCELS: Final = frozenset(("DELETE /api/v3/openOrders", "DELETE /v2/orders"))
 _LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
 
 
@@ -81,9 +80,9 @@ class RequestFaults:
         routes: Mapping[bool, Mapping[str, Route]],
     ) -> Operation:
         """The key of `routes` is whether they serve a replace."""
-        kind = request_kind(*name.split())
-        refusing_routes = routes[kind in {"replace", CANCEL_REPLACE}]
-        is_refusable = kind in {*REQUESTS, CANCEL_REPLACE} and name not in _MASS_CANCELS
+        method, path = name.split()
+        refusing_routes = routes[request_kind(method, path) in {"replace", CANCEL_REPLACE}]
+        is_refusable = request_kind(method, path) in CHANGING_KINDS
 
         async def carry_out(request: DialectRequest) -> object:
             if callable(operation.answer):
@@ -93,7 +92,7 @@ class RequestFaults:
         async def answer(request: DialectRequest) -> object:
             if not wishes.is_active:  # The routes also look for faults that were filed meanwhile.
                 return await carry_out(request._replace(routes=refusing_routes))
-            call = request.call
+            call, kind = request.call, request_kind(method, path, request.parameters)
             session_id = call.asker.session_id
             if call.who is ANYBODY:
                 session_id = keyless_session(call.venue.names, call.peer)

@@ -15,10 +15,16 @@ from oms.messages.reasons import OUCH_REJECT_CODE
 MS_MAX: Final = 600_000
 SECOND_MS: Final = 1_000  # The default duration of a delay.
 CANCEL_REPLACE: Final = "cancel-replace"  # This kind of request is a replace and a new order.
+CANCEL_AND_CLOSE: Final = "cancel-and-close"  # This kind is a mass cancel and new orders.
 WAITING_MAX: Final = 1_000  # The faults that can wait for one user or session at one gateway.
 REASONS: Final = {reason.name: int(reason) for reason in OUCH_REJECT_CODE}
 SEED_MAX: Final = (1 << 63) - 1
 REQUESTS: Final = ("order", "cancel", "replace")  # The values of `Wish.of` that change an order.
+_AIMS_OF_KINDS: Final = {
+    CANCEL_REPLACE: ("order", "replace"),
+    CANCEL_AND_CLOSE: ("order", "cancel"),
+}
+CHANGING_KINDS: Final = (*REQUESTS, *_AIMS_OF_KINDS)  # These kinds of requests change orders.
 PROTOCOL_NAMES: Final = {"binary": "OUCH", "fix": "FIX", "http": "REST", "grpc": "gRPC"}
 
 
@@ -158,9 +164,7 @@ FAULTS: Final = {
 
 def is_aimed_at(wish: Wish, request_kind: str) -> bool:
     """Whether a fault's `of` includes a kind of request."""
-    if request_kind == CANCEL_REPLACE:
-        return wish.of in {"", "order", "replace"}
-    return wish.of in {"", request_kind}
+    return not wish.of or wish.of in _AIMS_OF_KINDS.get(request_kind, (request_kind,))
 
 
 def waits_for(wish: Wish) -> Trigger:

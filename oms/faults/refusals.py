@@ -13,14 +13,26 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.faults.kinds import Wish
-from oms.messages.commands import CancelOrder, Named, NewLink, NewOrder, OrderCommand, ReplaceOrder
+from oms.messages.commands import (
+    CancelOrder,
+    MassCancel,
+    Named,
+    NewLink,
+    NewOrder,
+    OrderCommand,
+    ReplaceOrder,
+)
 from oms.messages.enums import EventKind, Policy
 from oms.messages.event_records import Event, called_as
 from oms.messages.order import REFUSALS, named_order
 
 _KINDS: Final = {
-    NewOrder: "order", NewLink: "order", CancelOrder: "cancel", ReplaceOrder: "replace",
-}  # fmt: skip
+    NewOrder: "order",
+    NewLink: "order",
+    CancelOrder: "cancel",
+    MassCancel: "cancel",
+    ReplaceOrder: "replace",
+}
 _NO_OUTCOMES: Final = frozenset((EventKind.GAP, EventKind.COMMAND_EXPIRED))  # It is sent again.
 
 
@@ -46,11 +58,13 @@ def refused(command: OrderCommand, reason: int) -> OrderCommand:
     return _refused_request(command, reason)
 
 
-def _refused_request(request: object, reason: int) -> NewOrder | ReplaceOrder | CancelOrder:
+def _refused_request(
+    request: object, reason: int
+) -> NewOrder | ReplaceOrder | CancelOrder | MassCancel:
     if isinstance(request, ReplaceOrder):
         policy = request.policy & ~int(Policy.INVALID_REPLACE_CANCELS)
         return replace(request, refuse_reason=reason, policy=policy)
-    assert isinstance(request, NewOrder | CancelOrder), "no other request has a kind"
+    assert isinstance(request, NewOrder | CancelOrder | MassCancel), "no other request has a kind"
     return replace(request, refuse_reason=reason)
 
 
@@ -80,7 +94,7 @@ class Sent(NamedTuple):
         is_outcome = (event.session_id, event.conn_epoch, event.client_seq) == self
         if not is_outcome or event.kind not in REFUSALS or event.reason != reason:
             return False
-        if event.kind == EventKind.ORDER_REJECTED:
+        if event.kind == EventKind.ORDER_REJECTED:  # This is also the rejection of a mass cancel.
             return True
         # The venue itself also uses ORDER_NOT_CANCELABLE, if a request names no open order.
         if not event.account_id or called_as(data, offset):

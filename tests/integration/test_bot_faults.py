@@ -149,6 +149,17 @@ def test_a_rejected_order_makes_a_cancel_replace_fail_halfway(venue, person):
         assert client.look()["status"] == "CANCELED"
 
 
+def test_binance_rejects_a_cancel_with_the_code_for_cancels(venue, person):
+    with contextlib.closing(Binance(person)) as client:
+        assert client.enter() == "ok"
+        for aim in ("cancel", "replace"):
+            venue.provoke(person.user, "refuse", reason="HALTED", of=aim, at="h1")
+        client.cancel()
+        assert (client.body["code"], client.body["msg"]) == (-2011, "Market is closed.")
+        client.replace()
+        assert client.body["data"]["cancelResponse"]["code"] == -2011
+
+
 @pytest.mark.parametrize("fault", ["lost", "unknown", "rate-limit"])
 def test_a_cancel_replace_is_also_an_order(venue, person, fault):
     options, status = ON_REQUESTS[fault]
@@ -170,7 +181,6 @@ def test_a_reason_of_the_gateway_also_rejects_what_the_dialect_would_reject(venu
             assert client.body["code"] == expected
         assert client.cancel() == "ok"
         venue.provoke(person.user, "refuse", reason="UNAVAILABLE", of="cancel", at="h1")
-        assert client._ask_signed("DELETE", "openOrders")[0] == 400
         client.cancel()
         assert client.status == 503
         venue.provoke(person.user, "refuse", reason="HALTED", of="cancel", at="h1")

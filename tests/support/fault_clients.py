@@ -119,6 +119,9 @@ class Ouch:
     def cancel(self):
         return self._ask(m.CancelRequest(self.order))
 
+    def cancel_all(self):
+        return self._ask(m.MassCancelRequest(next(NUMBERS), b"", b""))
+
     def close(self):
         self._socket.close()
 
@@ -168,6 +171,16 @@ class Fix(FixClient):
     def cancel(self):
         return self._ask(b"F", (b"38", b"10"))
 
+    def cancel_all(self):
+        fields = [(b"11", next(NAMES).encode()), (b"530", b"7")]
+        try:
+            self.send(b"q", *fields, (b"60", write_time(time.time_ns())))
+            report = self.next()
+        except OSError:
+            return "closed"
+        assert report[b"35"] == b"r", report
+        return f"rejected: {report[b'58'].decode()}" if report[b"531"] == b"0" else "ok"
+
 
 class Rest:
     gateway = "h1"
@@ -214,6 +227,10 @@ class Rest:
     def cancel(self):
         return self._result(*self.ask("DELETE", f"/v1/orders/{self.order}"))
 
+    def cancel_all(self, **scope):
+        account = self._person.account
+        return self._result(*self.ask("POST", "/v1/orders/cancel", account=account, **scope), "")
+
     def read(self):
         return self._result(*self.ask("GET", "/v1/instruments"), "")
 
@@ -245,6 +262,11 @@ class Alpaca(Rest):
 
     def cancel(self):
         return self._result(*self.ask("DELETE", f"/alpaca/v2/orders/{self.order}"), "id")
+
+    def cancel_all(self, path="orders"):
+        result = self._result(*self.ask("DELETE", f"/alpaca/v2/{path}"), "")
+        has_failures = result == "ok" and any(row["status"] != 200 for row in self.body)
+        return f"rejected: {self.body}" if has_failures else result
 
     def read(self):
         return self._result(*self.ask("GET", "/alpaca/v2/account"), "")
@@ -290,6 +312,9 @@ class Binance(Rest):
     def cancel(self):
         return self._signed("DELETE", orderId=self.order)
 
+    def cancel_all(self):
+        return self._signed("DELETE", "openOrders")
+
     def read(self):
         return self._signed("GET", "openOrders")
 
@@ -313,6 +338,7 @@ class Grpc:
         else:
             self._channel = grpc.insecure_channel(target, options)
         self._stub, self._authenticate, self.order = QuorateStub(self._channel), authenticate, ""
+        self._account = person.account
 
     def _metadata(self, method, body):
         path = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/{method}"
@@ -343,6 +369,9 @@ class Grpc:
 
     def cancel(self):
         return self.ask("CancelOrder", "cancel", pb.OrderWanted(client_order_id=self.order))
+
+    def cancel_all(self):
+        return self.ask("CancelOrders", "cancel_all", pb.MassCancel(account=self._account))
 
     def look(self):
         wanted = pb.OrderWanted(client_order_id=self.order)

@@ -13,6 +13,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import amounts, entry, parameters, reports
+from oms.gateways.dialects.alpaca.errors import translate_error
 from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
 from oms.gateways.dialects.alpaca.reports import Revision
 from oms.gateways.dialects.alpaca.words import WORDS, is_between, order_uuid, read_order_uuid
@@ -21,6 +22,8 @@ from oms.messages.enums import OrdStatus
 
 _ROWS: Final = 50
 _ROWS_MAX: Final = 500
+_STATUSES_OF_REJECTIONS: Final = (HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
+_NO_PERMISSION: Final = ("FORBIDDEN", "NOT_ENTITLED")
 _CHANGES: Final = {  # These are the parameters of a replace, by the fields of the REST API.
     "order_qty": "qty",
     "price": "limit_price",
@@ -227,17 +230,38 @@ async def _cancel_order(request: DialectRequest) -> Response:
     return Response(HTTPStatus.NO_CONTENT)
 
 
-async def cancel_all_orders(request: DialectRequest) -> Response:
-    """An order that is filled before the cancel reaches it gets the status 500, as at Alpaca."""
+async def cancel_all_orders(request: DialectRequest) -> Refusal | None:
+    """Send a mass cancel, and return its rejection if the orders cannot be canceled.
+
+    Raises: Refusal, if the request as a whole has failed or its outcome is unknown.
+    """
+    body = {"account": queries.own_account(request)}
+    try:
+        await request.perform(c.Canceled, "POST /v1/orders/cancel", body=body)
+    except Refusal as refusal:
+        status, _ = translate_error(refusal, "", {})
+        if status not in _STATUSES_OF_REJECTIONS or refusal.code in _NO_PERMISSION:
+            raise
+        return refusal
+    return None
+
+
+async def _cancel_open_orders(request: DialectRequest) -> Response:
+    """An order that cannot be canceled, or is filled first, gets the status 500, as at Alpaca."""
     account, orders = queries.own_account(request), await queries.open_orders(request)
-    await request.perform(c.Canceled, "POST /v1/orders/cancel", body={"account": account})
+    rejection = await cancel_all_orders(request)
+    if rejection is not None and not orders:
+        raise rejection
     states = (await request.call.venue.states(request.call.asker, account)).by_id
     rows = []
     for order in orders:
         state = states.get(int(order.order_id))
         is_filled = state is not None and state.status == OrdStatus.FILLED
         order_id = order_uuid(order.order_id, read_note(order.note).revision)
-        rows.append({"id": order_id, "status": 500 if is_filled else 200})
+        row: JsonObject = {"id": order_id, "status": 500 if is_filled else 200}
+        if rejection is not None:
+            row |= {"status": 500, "body": translate_error(rejection, "", {})[1]}
+        rows.append(row)
     return Response(HTTPStatus.MULTI_STATUS, rows)
 
 
@@ -251,7 +275,7 @@ ORDERS: Final = {
     "GET /v2/orders": Operation(
         _list_orders, takes="status limit after until direction nested symbols side"
     ),
-    "DELETE /v2/orders": Operation(cancel_all_orders),
+    "DELETE /v2/orders": Operation(_cancel_open_orders),
     "GET /v2/orders:by_client_order_id": Operation(_order_by_client_id, "client_order_id"),
     "GET /v2/orders/{order_id}": Operation(_order_by_id, "order_id", "nested"),
     "PATCH /v2/orders/{order_id}": Operation(

@@ -13,9 +13,10 @@ from oms.gateways.dialects.alpaca.errors import translate_error
 from oms.gateways.dialects.alpaca.holdings import Holding, money
 from oms.gateways.dialects.alpaca.orders import cancel_all_orders
 from oms.gateways.dialects.alpaca.words import asset_id
-from oms.gateways.dialects.table import DialectRequest, Operation, Response
+from oms.gateways.dialects.table import DialectRequest, Operation, Response, ServiceRefusal
 
 _RATIO_DIGITS: Final = 6
+_FAILED: Final = 50010000  # Alpaca sends this code with the status 500.
 _WHOLE: Final = 100  # percent
 
 
@@ -112,9 +113,13 @@ async def _close_position(request: DialectRequest) -> object:
 
 
 async def _close_all_positions(request: DialectRequest) -> Response:
-    """Try every position, and report the order or the error of each."""
-    if parameters.flag(request, "cancel_orders"):
-        await cancel_all_orders(request)
+    """Try every position, and report the order or the error of each.
+
+    If the open orders cannot be canceled first, the whole request fails, as at Alpaca.
+    """
+    if parameters.flag(request, "cancel_orders") and (failed := await cancel_all_orders(request)):
+        text = "failed to liquidate: the open orders could not be canceled"
+        raise ServiceRefusal(failed.code, failed.detail, number=_FAILED, text=text, status=500)
     rows = []
     for holding in await _open_holdings(request):
         symbol = holding.instrument.symbol

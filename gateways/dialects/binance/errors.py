@@ -26,6 +26,7 @@ _LEGS_SWAPPED: Final = refusal_of(
 ).text
 REDUCE: Final = "PUT /api/v3/order/amend/keepPriority"
 _NEW_ORDER_REJECTED: Final = -2010
+_CANCEL_REJECTED: Final = -2011
 _REDUCTION_REJECTED: Final = -2038
 
 
@@ -49,6 +50,8 @@ def translate_error(
     number = error.number
     if operation == REDUCE and number == _NEW_ORDER_REJECTED:
         number = _REDUCTION_REJECTED
+    elif operation.startswith("DELETE") and number == _NEW_ORDER_REJECTED:
+        number = _CANCEL_REJECTED
     own = {"code": refusal.code, "detail": detail}
     return error.status, {"code": number, "msg": error.text.format(name) or detail, "quorate": own}
 

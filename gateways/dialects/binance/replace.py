@@ -37,13 +37,14 @@ async def _cancel_replace(request: DialectRequest) -> object:
     await orders.check_filters(request, new)
     cancel = await _attempt(
         request,
+        "DELETE /api/v3/order",
         orders.cancel(
             request, "cancelOrderId", "cancelOrigClientOrderId", "cancelNewClientOrderId"
         ),
     )
     entry = _Step("NOT_ATTEMPTED", None)
     if cancel.result == "SUCCESS" or not stops_on_failure:
-        entry = await _attempt(request, orders.enter(request, new))
+        entry = await _attempt(request, "POST /api/v3/order", orders.enter(request, new))
     data = {
         "cancelResult": cancel.result,
         "newOrderResult": entry.result,
@@ -57,14 +58,17 @@ async def _cancel_replace(request: DialectRequest) -> object:
     return Response(HTTPStatus.BAD_REQUEST, _FAILED | {"data": data})
 
 
-async def _attempt(request: DialectRequest, step: Awaitable[JsonObject]) -> _Step:
-    """An invalid parameter or an unknown outcome ends the whole request. Raises: Refusal."""
+async def _attempt(request: DialectRequest, operation: str, step: Awaitable[JsonObject]) -> _Step:
+    """Carry out a half, whose errors are those of the operation with that name.
+
+    Raises: Refusal, because an invalid parameter or an unknown outcome ends the whole request.
+    """
     try:
         return _Step("SUCCESS", await step)
     except Refusal as refusal:
         if refusal.code in {"MALFORMED", "MISSING", "OUTCOME_UNKNOWN"}:
             raise
-        return _Step("FAILURE", errors.translate_error(refusal, "", request.parameters)[1])
+        return _Step("FAILURE", errors.translate_error(refusal, operation, request.parameters)[1])
 
 
 async def _reduce(request: DialectRequest) -> object:

@@ -6,7 +6,7 @@ import pytest
 from oms.client import OrderRejected
 from oms.errors import InvalidArgument
 from oms.fault_files import FaultFiles
-from oms.faults.kinds import FAULTS, REASONS, Wish, describe, read_wish
+from oms.faults.kinds import FAULTS, REASONS, REQUESTS, Wish, describe, is_aimed_at, read_wish
 from oms.faults.ledger import is_hit
 from oms.faults.rate_limits import RateLimits
 from oms.gateways.api.provoked import request_kind
@@ -165,6 +165,14 @@ def test_every_request_that_changes_an_order_has_a_kind():
 )
 def test_the_kind_of_a_request(request_line, kind):
     assert request_kind(*request_line.split()) == kind
+
+
+@pytest.mark.parametrize(
+    ("cancel_orders", "aims"), [("True", ["order", "cancel"]), ("false", ["order"])]
+)
+def test_closing_positions_is_a_cancel_only_if_it_cancels_orders(cancel_orders, aims):
+    kind = request_kind("DELETE", "/alpaca/v2/positions", {"cancel_orders": cancel_orders})
+    assert [of for of in REQUESTS if is_aimed_at(Wish("BOT", "lost", of=of), kind)] == aims
 
 
 @pytest.mark.parametrize(
