@@ -427,6 +427,9 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             ten times as large.
         cancels_per_second: Each user's rate limit for cancels (REST and gRPC only).
         reads_per_second: Each user's rate limit for other requests (REST and gRPC only).
+        binance_weight_per_minute: The request weight that one client address can use in a minute
+            of the Binance-compatible API (REST only). Binance allows 6000. By default, the weight
+            is reported but not limited.
         tls_certificate: The path of the TLS certificate, in PEM format. REST and gRPC gateways
             require one on any address other than loopback.
         tls_key: The path of the certificate's private key, in PEM format and without a passphrase.
@@ -448,6 +451,7 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     tls_certificate: str = ""
     tls_key: str = ""
     metrics: MetricsAddress = METRICS_ANYWHERE
+    binance_weight_per_minute: Annotated[int, msgspec.Meta(ge=1, le=2_000_000_000)] | None = None
 
     def __post_init__(self) -> None:
         _make_plain(self, "keys")

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from copy import copy
 from typing import Final, NamedTuple
 
+from oms.gateways.api.balance_changes import BalanceChanges
 from oms.messages.enums import Side
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
@@ -60,6 +61,8 @@ class AccountHistory:
     def __init__(self, day_seq: Callable[[], int]) -> None:
         self._day_seq = day_seq
         self.fill_count: int | None = None  # It is unknown unless the first event has been seen.
+        self.last_bust_seq = 0
+        self.balance_changes = BalanceChanges()
         self._counted_since = 0
         self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
         self._recent_fills: deque[Event] = deque(maxlen=_RECENT_FILLS_MAX)
@@ -73,6 +76,9 @@ class AccountHistory:
             before = copy(orders.by_id.get(unpack_event(data, offset).order_id))
         happened = orders.apply(data, offset)
         event, order = happened.event, happened.order
+        self.balance_changes.note(event)
+        if event.kind == BUSTED:
+            self.last_bust_seq = event.event_seq
         if event.topic_seq == 1:
             self.fill_count = 0
         if event.kind == EXECUTED and self.fill_count is not None:

@@ -13,6 +13,7 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import describe
+from oms.gateways.api.account_facts import AccountFacts
 from oms.gateways.api.account_history import AccountHistory
 from oms.gateways.api.followed_topic import FollowedTopic
 from oms.gateways.api.names import Names
@@ -65,6 +66,7 @@ class AccountContent:
     ) -> None:
         self.states = OrderStates(account_id)
         self.history = AccountHistory(day_seq)
+        self.facts = AccountFacts(self.states)
         self._channel = channel
         self._names = names
 

@@ -10,8 +10,10 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.request_weights import HEAVIEST, RequestWeights
 
 WINDOW_S: Final = 10  # unused requests are saved up for so long
+_WEIGHT_MAX: Final = 2_000_000_000  # Clients keep the limit in 32 bits.
 _NS: Final = 1_000_000_000
 Header = tuple[bytes, bytes]  # of HTTP
 
@@ -35,10 +37,16 @@ class Left(NamedTuple):
 
 
 class Limits:
-    """The buckets of all users. `rates` has the requests per second of each kind."""
+    """The buckets of all users. `rates` has the requests per second of each kind.
 
-    def __init__(self, rates: dict[str, int]) -> None:
+    `weight_per_minute` is the limit for Binance's request weights. By default, it is so high
+    that a user's buckets are empty first.
+    """
+
+    def __init__(self, rates: dict[str, int], weight_per_minute: int | None = None) -> None:
         self._rates = rates
+        unreachable = HEAVIEST * sum(rates.values()) * (60 + WINDOW_S)
+        self.weights = RequestWeights(weight_per_minute or min(unreachable, _WEIGHT_MAX))
         self._buckets: dict[tuple[int, str], _Bucket] = {}
 
     def size(self, kind: str) -> int:
@@ -52,10 +60,6 @@ class Limits:
         if is_allowed:
             bucket.left -= 1
         return is_allowed, self._describe(bucket, kind)
-
-    def peek(self, user_id: int, kind: str, now_ns: int) -> Left:
-        """Return what is left, without counting a request."""
-        return self._describe(self._refill(user_id, kind, now_ns), kind)
 
     def _refill(self, user_id: int, kind: str, now_ns: int) -> _Bucket:
         rate = self._rates[kind]

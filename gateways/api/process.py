@@ -56,6 +56,7 @@ class ApiProcess(process.GatewayProcess):
                 "cancels": settings.cancels_per_second,
                 "reads": settings.reads_per_second,
             },
+            weight_per_minute=settings.binance_weight_per_minute,
             tables=tables_of(self.data),
         )
         service.venue.timetable = self._timetable

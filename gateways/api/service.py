@@ -34,13 +34,14 @@ class ApiService:
         gateway: str,
         secret: bytes,
         rates: dict[str, int],
+        weight_per_minute: int | None = None,
         tables: Path = NO_TABLES,
     ) -> None:
         self.venue = Venue(link, directory, clock, log, gateway, tables)
         self._link = link
         self._passwords = PasswordPool(clock, cores)
         logins = Logins(self.venue, directory, Identity(secret), self._passwords, clock)
-        self.shared = Shared(self.venue, logins, Limits(rates), clock, log)
+        self.shared = Shared(self.venue, logins, Limits(rates, weight_per_minute), clock, log)
         self.streams = Streams(self.shared)
 
     def tick(self) -> None:

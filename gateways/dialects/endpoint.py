@@ -92,10 +92,11 @@ class DialectEndpoint:
         operation = dialect.public.get(name) or dialect.private[name]
         who, signed = self.log_in(http_request, parameters, is_public=name in dialect.public)
         kind = operation.counts_as or _LIMITS.get(http_request.method, "reads")
-        is_allowed, usage = self.count(who, kind)
+        weight = 0 if dialect.weigh is None else dialect.weigh(name, parameters)
+        usage, refusal = self.count(who, kind, http_request.peer, weight)
         headers += self._rate_headers(usage)
-        if not is_allowed:
-            raise limits.refusal(usage.counted)
+        if refusal is not None:
+            raise refusal
         check_parameters(operation, dialect.takes, parameters)
         if not callable(operation.answer):
             return Response(200, operation.answer)
@@ -104,13 +105,13 @@ class DialectEndpoint:
             return Response(200, OpenedResponse(result, who))
         return result if isinstance(result, Response) else Response(200, result)
 
-    def count(self, who: Login, kind: str) -> tuple[bool, Usage]:
-        """Count a request against a rate limit. Returns whether it is allowed, and the usage."""
+    def count(self, who: Login, kind: str, peer: str, weight: int) -> tuple[Usage, Refusal | None]:
+        """Count a request against the rate limits. Returns the usage, and a refusal if any."""
         shared, user_id = self.shared, who.asker.user.user_id
-        now_ns = shared.clock.monotonic_ns()
-        is_allowed, left = shared.limits.take(user_id, kind, now_ns)
-        reads = left if kind == "reads" else shared.limits.peek(user_id, "reads", now_ns)
-        return is_allowed, Usage(left, reads, shared.venue.requests.log_ns() // _MS)
+        now_ms = shared.venue.requests.log_ns() // _MS
+        is_allowed, left = shared.limits.take(user_id, kind, shared.clock.monotonic_ns())
+        used, refusal = shared.limits.weights.take(peer, weight if is_allowed else 0, now_ms)
+        return Usage(left, used, now_ms), refusal if is_allowed else limits.refusal(left)
 
     def _find_operation(self, target: str) -> tuple[str, dict[str, str]]:
         """The name of a request's operation, and the parameter in its path. Raises: Refusal."""

@@ -11,6 +11,7 @@ from uuid import uuid4
 import msgspec
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.faults import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
@@ -50,6 +51,13 @@ async def held(request: DialectRequest) -> c.Account:
     return await request.perform(
         c.Account, "GET /v1/accounts/{account}", {"account": own_account(request)}
     )
+
+
+async def account_content(request: DialectRequest, account: str) -> AccountContent:
+    """What the gateway keeps of an account's events. Raises: Refusal."""
+    channel = await request.call.venue.account_channel(request.call.asker, account)
+    assert isinstance(channel.content, AccountContent)
+    return channel.content
 
 
 def amount(request: DialectRequest, name: str) -> Decimal:

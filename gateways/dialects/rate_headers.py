@@ -13,7 +13,7 @@ class Usage(NamedTuple):
     """A user's rate limits after a request was counted."""
 
     counted: Left  # The bucket that the request counted against.
-    reads: Left
+    weight: int  # The request weight that the client's address has used in this minute.
     now_ms: int
 
 
@@ -21,8 +21,8 @@ RateHeaders = Callable[[Usage], list[Header]]
 
 
 def binance_headers(usage: Usage) -> list[Header]:
-    """The used weight, and the order count after a new order. Every read has the weight 1."""
-    weight = b"%d" % usage.reads.used
+    """The used weight, and the order count after a new order."""
+    weight = b"%d" % usage.weight
     headers = [(b"x-mbx-used-weight", weight), (b"x-mbx-used-weight-1m", weight)]
     if usage.counted.kind == "orders":
         headers.append((b"x-mbx-order-count-%ds" % WINDOW_S, b"%d" % usage.counted.used))

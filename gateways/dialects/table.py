@@ -176,6 +176,8 @@ class Dialect(NamedTuple):
     check: Callable[[HttpRequest, Mapping[str, str], str, int], bytes]
     words: Words
     translate_error: ErrorTranslator | None = None  # By default, the error's code alone decides.
+    # It returns a request's weight from its name and parameters, if the service has weights.
+    weigh: Callable[[str, Mapping[str, str]], int] | None = None
 
     def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
         """The response to a refused request. `name` is empty if the operation is unknown."""

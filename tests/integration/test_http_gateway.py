@@ -112,10 +112,19 @@ def running(venue, tmp_path_factory):
     with_two_gateways(venue, "http")
     for name in ("h1", "h2"):  # A low rate limit is quickly reached by the last test.
         path = venue.folder.gateway_settings(name)
-        text = path.read_text("utf-8")
+        text = "binance_weight_per_minute = 249\n" + path.read_text("utf-8")
         path.write_text(re.sub("orders_per_second = .*", "orders_per_second = 10", text), "utf-8")
         venue.restart(name)
     return Running(venue, PASSWORD, tmp_path_factory.mktemp("http"))
+
+
+def test_a_gateways_settings_limit_binances_request_weight(running):
+    url = f"{running.urls[0]}/binance/api/v3/depth?symbol=OAK&limit=5000"
+    with pytest.raises(urllib.error.HTTPError) as refused:
+        urllib.request.urlopen(url, timeout=30)
+    with refused.value as response:
+        assert response.status == 429
+        assert "current limit is 249 request weight" in json.load(response)["msg"]
 
 
 def test_the_first_order_by_curl(running):

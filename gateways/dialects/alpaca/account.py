@@ -1,31 +1,38 @@
 """Describes the account and its settings in Alpaca's dialect.
 
-The account is a cash account: the venue lends no money and has no rule for pattern day traders.
+The venue lends no money, so every margin requirement is the position's full value. It counts day
+trades, but does not flag or restrict pattern day traders.
 """
 
 from decimal import Decimal
 from typing import Final
 
+from oms.gateways.api.account_facts import Period
+from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import holdings
 from oms.gateways.dialects.alpaca.holdings import money
-from oms.gateways.dialects.alpaca.words import WORDS, account_uuid
+from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds
 from oms.gateways.dialects.table import DialectRequest, Operation
+from oms.messages.views import AccountView
 
 _FIRST_CURRENCY: Final = 1
 
 
 async def _describe_account(request: DialectRequest) -> object:
     """Alpaca's account has one currency, so the figures leave out the venue's other currencies."""
-    account, all_holdings = await holdings.read_holdings(request)
+    account, seq, all_holdings = await holdings.read_holdings(request)
     counted = [one for one in all_holdings if one.instrument.currency_id == _FIRST_CURRENCY]
     long_value = sum((one.value for one in counted if one.qty > 0), Decimal(0))
     short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
     cash, free_cash = money(account.cash), money(max(account.cash - account.hold, 0))
     last_equity = cash - money(sum(one.today.cash_change for one in counted))
+    last_margin = Decimal(0)
     opening = [one for one in counted if one.opening_qty]
     for one, price in zip(opening, await holdings.previous_closes(request, opening), strict=True):
         last_equity += one.opening_qty * price
+        last_margin += abs(one.opening_qty) * price
     amounts = {
         "cash": cash,
         "buying_power": free_cash,
@@ -38,6 +45,9 @@ async def _describe_account(request: DialectRequest) -> object:
         "long_market_value": long_value,
         "short_market_value": short_value,
         "position_market_value": long_value - short_value,
+        "initial_margin": long_value - short_value + money(account.hold),
+        "maintenance_margin": long_value - short_value,
+        "last_maintenance_margin": last_margin,
     }
     names = request.call.venue.names
     return {
@@ -48,7 +58,20 @@ async def _describe_account(request: DialectRequest) -> object:
         "account_blocked": account.is_killed,
         "shorting_enabled": account.short_limit > 0,
         **{name: queries.plain(amount) for name, amount in amounts.items()},
+        **await _recorded_fields(request, account, seq),
         **WORDS.same["account"],
+    }
+
+
+async def _recorded_fields(request: DialectRequest, account: AccountView, seq: int) -> JsonObject:
+    """The fields that depend on the account's past. Raises: Refusal."""
+    venue = request.call.venue
+    content = await queries.account_content(request, queries.own_account(request))
+    period = Period(venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq)
+    created_ns, day_trades = await content.facts.read(venue.past_days, account, seq, period)
+    return {
+        "created_at": None if created_ns is None else in_microseconds(write_time(created_ns)),
+        "daytrade_count": day_trades,
     }
 
 

@@ -11,7 +11,7 @@ from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca import activity_rows, holdings, parameters
+from oms.gateways.dialects.alpaca import activity_rows, parameters
 from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
 from oms.gateways.dialects.alpaca.words import is_between
 from oms.gateways.dialects.table import DialectRequest, Operation, number
@@ -125,7 +125,7 @@ def _read_query(request: DialectRequest) -> _Query:
 async def _list_activities(request: DialectRequest) -> object:
     query, venue = _read_query(request), request.call.venue
     first_ns, last_ns = query.period_ns()
-    content = await holdings.account_content(request, queries.own_account(request))
+    content = await queries.account_content(request, queries.own_account(request))
     states, account_id = content.states, content.states.account_id
     recent = activity_rows.recent_fills(states, content.history, venue.names)
     found = query.candidates(reversed(list(recent)) if query.is_ascending else recent)

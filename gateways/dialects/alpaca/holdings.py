@@ -9,7 +9,6 @@ from decimal import Decimal
 from typing import NamedTuple
 
 from oms.gateways.api.account_history import Turnover
-from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import history, queries
 from oms.gateways.dialects.table import DialectRequest
@@ -71,13 +70,6 @@ class Holding(NamedTuple):
         )
 
 
-async def account_content(request: DialectRequest, account: str) -> AccountContent:
-    """What the gateway keeps of an account's events. Raises: Refusal."""
-    channel = await request.call.venue.account_channel(request.call.asker, account)
-    assert isinstance(channel.content, AccountContent)
-    return channel.content
-
-
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:
     """The login's account, and the last event that it includes. Raises: Refusal."""
     venue = request.call.venue
@@ -85,10 +77,13 @@ async def account_view(request: DialectRequest) -> tuple[AccountView, int]:
     return await venue.questions.account(account_id)
 
 
-async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Holding]]:
-    """The login's account, and what it holds or has traded today. Raises: Refusal."""
+async def read_holdings(request: DialectRequest) -> tuple[AccountView, int, list[Holding]]:
+    """The login's account, the last event that it includes, and what it holds or has traded today.
+
+    Raises: Refusal.
+    """
     venue = request.call.venue
-    content = await account_content(request, queries.own_account(request))
+    content = await queries.account_content(request, queries.own_account(request))
     account, seq = await account_view(request)
     try:
         await venue.wait_for_seq(seq)
@@ -97,14 +92,18 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, list[Hold
         raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
     turnovers = content.history.turnovers(seq, venue.reset_ns())
     positions = {one.instrument_id: one for one in account.positions if one.qty}
-    return account, [
-        Holding(
-            venue.names.instruments[instrument_id],
-            positions.get(instrument_id) or PositionView(instrument_id, 0, 0, 0, 0),
-            turnovers.get(instrument_id, Turnover()),
-        )
-        for instrument_id in sorted(positions.keys() | turnovers.keys())
-    ]
+    return (
+        account,
+        seq,
+        [
+            Holding(
+                venue.names.instruments[instrument_id],
+                positions.get(instrument_id) or PositionView(instrument_id, 0, 0, 0, 0),
+                turnovers.get(instrument_id, Turnover()),
+            )
+            for instrument_id in sorted(positions.keys() | turnovers.keys())
+        ],
+    )
 
 
 async def previous_closes(request: DialectRequest, holdings: Sequence[Holding]) -> list[Decimal]:

@@ -140,7 +140,8 @@ async def _read_trades(request: DialectRequest, symbol: str, page: _Page) -> _Ro
         to_id=to_id,
         newest_first=page.newest_first,
     )
-    return [(trade.trade_id, trade_row(trade)) for trade in trades]
+    instrument = request.call.venue.instrument(symbol)
+    return [(trade.trade_id, trade_row(trade, instrument)) for trade in trades]
 
 
 async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows:
@@ -192,7 +193,7 @@ async def _latest(kind: str, read: _ReadLatest, request: DialectRequest) -> obje
 
 async def _latest_trade(request: DialectRequest, symbol: str) -> JsonObject | None:
     trade = await history.latest_trade(request, symbol)
-    return None if trade is None else trade_row(trade)
+    return None if trade is None else trade_row(trade, request.call.venue.instrument(symbol))
 
 
 async def _latest_bar(request: DialectRequest, symbol: str) -> JsonObject | None:

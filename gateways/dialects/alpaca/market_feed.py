@@ -145,7 +145,8 @@ class MarketFeed:
             )
             self._bars.note_trade(symbol, trade.time_ns)
             if self._has("trades", symbol):
-                return {"T": "t", "S": symbol} | market_rows.trade_row(trade)
+                row = market_rows.trade_row(trade, self._venue.instrument(symbol))
+                return {"T": "t", "S": symbol} | row
         return None
 
     def _has(self, channel: str, symbol: str) -> bool:

@@ -9,12 +9,14 @@ from typing import Final
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects.history import Candle, PublicTrade
+from oms.messages.views import InstrumentView
 
 # The venue poses as IEX, trading stocks that are listed at Nasdaq, whose codes are those of tape C.
 EXCHANGE_CODE: Final = "V"
 TAPE: Final = "C"
 _REGULAR_SALE: Final = "@"
 _CROSS_TRADE: Final = "X"
+_ODD_LOT: Final = "I"
 _REGULAR_QUOTE: Final = "R"
 _AVERAGE_DIGITS: Final = 6
 
@@ -22,13 +24,18 @@ Level = tuple[str, str]  # price and quantity
 NO_LEVEL: Final[Level] = ("0", "0")
 
 
-def trade_row(trade: PublicTrade) -> JsonObject:
+def trade_row(trade: PublicTrade, instrument: InstrumentView) -> JsonObject:
+    conditions = [_REGULAR_SALE]
+    if not trade.taker_side:
+        conditions.append(_CROSS_TRADE)
+    if trade.qty.scaleb(instrument.quantity_scale) < instrument.lot_size:
+        conditions.append(_ODD_LOT)
     return {
         "t": write_time(trade.time_ns),
         "x": EXCHANGE_CODE,
         "p": float(trade.price),
         "s": size(trade.qty),
-        "c": [_REGULAR_SALE] if trade.taker_side else [_REGULAR_SALE, _CROSS_TRADE],
+        "c": conditions,
         "i": trade.trade_id,
         "z": TAPE,
     }

@@ -21,7 +21,7 @@ _WHOLE: Final = 100  # percent
 
 
 async def _open_holdings(request: DialectRequest) -> list[Holding]:
-    _, found = await holdings.read_holdings(request)
+    _, _, found = await holdings.read_holdings(request)
     return [one for one in found if one.qty]
 
 

@@ -15,7 +15,6 @@ from oms.gateways.api.text import write_time
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
-from oms.gateways.dialects.alpaca.holdings import account_content
 from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
 from oms.gateways.dialects.table import DialectRequest
@@ -48,7 +47,7 @@ class Revision(NamedTuple):
 
 async def replacements_of(request: DialectRequest, order: c.Order) -> list[Replacement]:
     """The replaces that gave an order another note, the oldest first. Raises: Refusal."""
-    content = await account_content(request, order.account)
+    content = await queries.account_content(request, order.account)
     return content.history.replacements(int(order.order_id))
 
 

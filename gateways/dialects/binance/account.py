@@ -19,6 +19,7 @@ from oms.gateways.dialects.table import DialectRequest, Operation, number
 from oms.messages.enums import Entitlement
 from oms.messages.link import GetAccount
 from oms.messages.views import AccountView
+from oms.messages.words import NS_PER_MS
 
 _RATE_DIGITS: Final = 7  # The venue's fee rates have so many decimals.
 _BASIS_POINTS: Final = 10_000
@@ -72,6 +73,14 @@ def balances(names: Names, account: c.Account) -> dict[str, Balance]:
     return found
 
 
+async def update_time(request: DialectRequest, account: c.Account) -> int:
+    """The time of the last change in these balances. Raises: Refusal."""
+    venue = request.call.venue
+    changes = (await queries.account_content(request, account.account)).history.balance_changes
+    held = {asset: one for asset, one in balances(venue.names, account).items() if any(one)}
+    return changes.changed_ns(held, int(account.seq), venue.requests.log_ns()) // NS_PER_MS
+
+
 async def _account(request: DialectRequest) -> object:
     omits_zero, asker = flag(request, "omitZeroBalances"), request.call.asker
     view, account = await _read_account(request)
@@ -88,7 +97,7 @@ async def _account(request: DialectRequest) -> object:
         "brokered": False,
         "requireSelfTradePrevention": False,
         "preventSor": False,
-        "updateTime": queries.now_ms(request),
+        "updateTime": await update_time(request, account),
         "accountType": "SPOT",
         "balances": [
             {

@@ -12,7 +12,7 @@ from typing import Final
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.faults import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects.binance import errors, paging
+from oms.gateways.dialects.binance import errors, paging, weights
 from oms.gateways.dialects.binance.account import ACCOUNT
 from oms.gateways.dialects.binance.lists import LISTS
 from oms.gateways.dialects.binance.market import WORDS
@@ -80,4 +80,5 @@ BINANCE: Final = Dialect(
     check=check,
     words=WORDS,
     translate_error=errors.translate_error,
+    weigh=weights.of_request,
 )

@@ -49,7 +49,11 @@ async def exchange_info(request: DialectRequest) -> object:
     return {
         "timezone": "UTC",
         "serverTime": now_ms(request),
-        "rateLimits": [weight_limit(request.limits), _order_limit(request.limits)],
+        "rateLimits": [
+            weight_limit(request.limits),
+            _bucket_limit("ORDERS", request.limits.size("orders")),
+            _bucket_limit("RAW_REQUESTS", request.limits.size("reads")),
+        ],
         "exchangeFilters": [],
         "symbols": [
             _describe(venue, directory, symbol, statuses[symbol]) | permission_sets
@@ -65,22 +69,16 @@ def _asks_for_spot(request: DialectRequest) -> bool:
 
 
 def weight_limit(limits: Limits) -> dict[str, object]:
-    """The limit on reads. Clients expect it per minute, although its bucket refills sooner."""
     return {
         "rateLimitType": "REQUEST_WEIGHT",
         "interval": "MINUTE",
         "intervalNum": 1,
-        "limit": limits.size("reads"),
+        "limit": limits.weights.most,
     }
 
 
-def _order_limit(limits: Limits) -> dict[str, object]:
-    return {
-        "rateLimitType": "ORDERS",
-        "interval": "SECOND",
-        "intervalNum": WINDOW_S,
-        "limit": limits.size("orders"),
-    }
+def _bucket_limit(kind: str, size: int) -> dict[str, object]:
+    return {"rateLimitType": kind, "interval": "SECOND", "intervalNum": WINDOW_S, "limit": size}
 
 
 def _describe(venue: Venue, directory: Directory, symbol: str, status: str) -> dict[str, object]:

@@ -8,9 +8,9 @@ from collections.abc import Awaitable, Callable, Mapping
 from itertools import count
 from typing import Final, NamedTuple
 
-from oms.gateways.api import limits
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
+from oms.gateways.dialects.binance import weights
 from oms.gateways.dialects.binance.exchange_info import weight_limit
 from oms.gateways.dialects.binance.user_events import UserEvents
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
@@ -57,18 +57,20 @@ class Session:
         """Carry out a request, and send its response."""
         parameters = _as_text(params) if isinstance(params, dict) else {}
         who = ANYBODY if self._logon is None else self._connection.stream.who
-        is_allowed, usage = self._connection.endpoint.count(who, "reads")
+        peer = self._connection.http_request.peer
+        weight = weights.of_method(method.removeprefix("v3/"))
+        usage, above_limit = self._connection.endpoint.count(who, "reads", peer, weight)
         response: JsonMessage = {"id": request_id}
         try:
-            if not is_allowed:
-                raise limits.refusal(usage.counted)
+            if above_limit is not None:
+                raise above_limit
             if params and not isinstance(params, dict):
                 raise wrong_field("params", "must be an object")
             response |= {"status": 200, "result": await self._execute(method, parameters)}
         except Refusal as refusal:
             response |= self._refuse(refusal, method, parameters)
         if _BOOLEANS.get(parameters.get("returnRateLimits", ""), self._returns_rate_limits):
-            used = {"count": usage.reads.used}
+            used = {"count": usage.weight}
             response["rateLimits"] = [weight_limit(self._shared.limits) | used]
         for text in (encode(response), *self._last_events):
             self._connection.stream.say(text)

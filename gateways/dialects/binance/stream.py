@@ -13,12 +13,13 @@ import msgspec
 from oms.gateways.api.calls import HttpRequest, fault
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
-from oms.gateways.dialects.binance import market_streams
+from oms.gateways.dialects.binance import market_streams, weights
 from oms.gateways.dialects.binance.market_streams import INVALID_JSON, MarketStreams
 from oms.gateways.dialects.binance.session import Session
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import ServiceRefusal
+from oms.messages.words import NS_PER_MS
 
 _FROM_CHANNEL: Final = b'{"type":'  # Other messages in the queue are already in Binance's form.
 _END_OF_BATCH: Final = b""  # It is queued behind the market events that have arrived together.
@@ -58,6 +59,11 @@ class BinanceConnection(DialectConnection):
             raise Refusal("NOT_OFFERED", "timeUnit must be MILLISECOND at this venue")
         if self._options.get("responseFormat", "json").lower() != "json":
             raise Refusal("NOT_OFFERED", "responseFormat must be json at this venue")
+        if self._is_api:
+            shared, peer = self.endpoint.shared, self.http_request.peer
+            now_ms = shared.venue.requests.log_ns() // NS_PER_MS
+            if refusal := shared.limits.weights.take(peer, weights.CONNECTION, now_ms).refusal:
+                raise refusal
         names = self._options.get("streams", self.http_request.path["rest"])
         await self._market.subscribe(name for name in names.split("/") if "@" in name)
 

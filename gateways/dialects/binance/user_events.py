@@ -46,7 +46,8 @@ class UserEvents:
     async def translate(self, request: DialectRequest, message: JsonMessage) -> list[JsonMessage]:
         """The events for a change of the account, or of one of its orders. Raises: Refusal."""
         if message["type"] == "account":
-            return self._balance_events(request, msgspec.convert(message["account"], c.Account))
+            state = msgspec.convert(message["account"], c.Account)
+            return await self._balance_events(request, state)
         event = msgspec.convert(message, c.OrderEvent)
         if not WORDS.events[event.event] or await _is_about_to_be_rejected(request, event):
             return []
@@ -72,17 +73,18 @@ class UserEvents:
             self._cancel_ids = {default: names.shown(event.cancel_id)}
         return self._cancel_ids.get(default, default)
 
-    def _balance_events(self, request: DialectRequest, state: c.Account) -> list[JsonMessage]:
+    async def _balance_events(self, request: DialectRequest, state: c.Account) -> list[JsonMessage]:
         balances = account.balances(request.call.venue.names, state)
         rows = [
             {"a": asset, "f": write_amount(balance.free), "l": write_amount(balance.locked)}
             for asset, balance in balances.items()
             if balance != self._balances.get(asset)
         ]
-        self._balances, now_ms = balances, queries.now_ms(request)
-        return (
-            [{"e": "outboundAccountPosition", "E": now_ms, "u": now_ms, "B": rows}] if rows else []
-        )
+        if not rows:
+            return []
+        self._balances, changed_ms = balances, await account.update_time(request, state)
+        now_ms = max(queries.now_ms(request), changed_ms)
+        return [{"e": "outboundAccountPosition", "E": now_ms, "u": changed_ms, "B": rows}]
 
 
 async def _is_about_to_be_rejected(request: DialectRequest, event: c.OrderEvent) -> bool:

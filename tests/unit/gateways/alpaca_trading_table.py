@@ -75,7 +75,7 @@ ACCOUNT = {
     "id": UUID,
     **fields("account_number currency", str),
     "status": {"ACTIVE"},
-    "created_at": TIME,
+    "created_at": (TIME, None),  # It is null without a reporting database.
     "daytrade_count": int,
     **fields("pattern_day_trader trade_suspended_by_user shorting_enabled", bool),
     **fields("trading_blocked transfers_blocked account_blocked", bool),

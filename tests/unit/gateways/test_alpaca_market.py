@@ -301,3 +301,15 @@ def test_the_calendar_covers_any_period_with_the_hours_of_the_schedule() -> None
         assert (await ask(served, "GET", "/calendar?end=9999-12-31")).status == 422
 
     play(scenario)
+
+
+def test_a_trade_of_less_than_the_lot_size_is_an_odd_lot() -> None:
+    async def scenario(served: ServedApi) -> None:
+        market = with_api_key(served)
+        market.trade("OAK", "100", 9, 10)
+        market.administer(ac.SetInstrument, 1, 10, 100, 0, 1_000, 1_000)
+        served.venue.run()
+        trades = (await get(served, "/stocks/OAK/trades", start=LONG_AGO))["trades"]
+        assert [one["c"] for one in trades] == [["@", "I"], ["@"]]
+
+    play(scenario)

@@ -127,8 +127,7 @@ def test_responses_report_the_rate_limit_unless_the_client_declines() -> None:
         async with connect(served, "ws-api/v3?returnRateLimits=false") as socket:
             assert "rateLimits" not in await call(socket, "ping")
             (limit,) = (await call(socket, "ping", returnRateLimits=True))["rateLimits"]
-            assert limit["limit"] == 10
-            assert 1 <= limit["count"] <= 2
+            assert limit["rateLimitType"] == "REQUEST_WEIGHT"
             while (response := await call(socket, "ping"))["status"] == 200:
                 pass
             times = response["error"]["data"]

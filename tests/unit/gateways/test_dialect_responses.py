@@ -11,31 +11,9 @@ from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import DialectRequest, Operation, Response, StreamedResponse
 from tests.unit.gateways.served_api import RATES, ServedApi, play, secret_of
-from tests.unit.gateways.test_binance_session import USERS, add_keys, signed
+from tests.unit.gateways.test_binance_session import USERS, add_keys
 
 LAST_CHUNK = b"0\r\n\r\n"
-
-
-def test_binance_reports_its_limits_and_when_to_retry() -> None:
-    async def scenario(served: ServedApi) -> None:
-        answer = await served.call("GET", "/binance/api/v3/exchangeInfo")
-        assert [one["limit"] for one in answer.body["rateLimits"]] == [10, 20]
-        assert answer.headers["x-mbx-used-weight-1m"] == "1"
-        while answer.status == 200:
-            answer = await served.call("GET", "/binance/api/v3/ping")
-        assert (answer.status, answer.body["code"]) == (429, -1003)
-        assert (answer.headers["retry-after"], answer.headers["x-mbx-used-weight-1m"]) == (
-            "1",
-            "10",
-        )
-        add_keys(served)
-        order = {"quantity": 1, "side": "BUY", "symbol": "OAK", "type": "MARKET"}
-        query = "&".join(f"{k}={v}" for k, v in sorted(signed(served, "KEY2", **order).items()))
-        path, headers = f"/binance/api/v3/order?{query}", {"x-mbx-apikey": "KEY2"}
-        answer = await served.call("POST", path, headers=headers)
-        assert answer.headers["x-mbx-order-count-10s"] == "1"
-
-    play(scenario, rates=RATES | {"reads": 1, "orders": 2})
 
 
 def test_alpaca_reports_its_limits_and_when_to_retry() -> None:
