@@ -6,14 +6,20 @@ The table in `dialect.py` includes `ORDERS`, and `replace.py` combines the steps
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import ticks, translate
-from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import account, client_ids, names, order_terms, paging, reports
+from oms.gateways.dialects.binance import (
+    account,
+    client_ids,
+    filters,
+    names,
+    order_terms,
+    paging,
+    reports,
+)
 from oms.gateways.dialects.queries import ms
 from oms.gateways.dialects.table import DialectRequest, Operation, number
-from oms.messages.words import REFUSALS
 
 BY_ID: Final = "/v1/orders/{order_id}"
 _OPEN: Final = ("NEW", "PARTIALLY_FILLED")
@@ -55,25 +61,13 @@ def check_rested(order: c.Order) -> None:
         raise Refusal("WOULD_TRADE", f"order {order.order_id} was canceled: {order.reason}")
 
 
-async def check_filters(request: DialectRequest, new: NewOrder) -> None:
-    """Check an order as far as that is possible without the log. Raises: Refusal."""
-    entry, venue = convert(new.body, c.OrderEntry), request.call.venue
-    instrument = venue.names.symbols[entry.symbol]
-    account_id = venue.names.own_account(request.call.asker)
-    command = translate.new_order(entry, account_id, instrument)
-    if command.refuse_reason:
-        raise Refusal(REFUSALS[command.refuse_reason], ticks.steps(instrument, venue.names))
-    if problem := await venue.check_steps(command, account_id, instrument):
-        raise problem
-
-
 async def _enter_order(request: DialectRequest) -> object:
     return await enter(request, await read_new_order(request))
 
 
 async def _test_order(request: DialectRequest) -> object:
     wants_rates = account.flag(request, "computeCommissionRates")
-    await check_filters(request, await read_new_order(request))
+    await filters.check_order(request, (await read_new_order(request)).body)
     return await account.order_commission(request) if wants_rates else {}
 
 

@@ -13,7 +13,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.idempotency import generated_id
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.binance import client_ids, errors, names, orders, reports
+from oms.gateways.dialects.binance import client_ids, errors, filters, names, orders, reports
 from oms.gateways.dialects.table import DialectRequest, Operation, Response
 
 _STOPS_ON_FAILURE: Final = {"STOP_ON_FAILURE": True, "ALLOW_FAILURE": False}
@@ -34,7 +34,7 @@ async def _cancel_replace(request: DialectRequest) -> object:
         detail = "must be DO_NOTHING at this venue"
         raise wrong_field("orderRateLimitExceededMode", detail, code="NOT_OFFERED")
     new = await orders.read_new_order(request)
-    await orders.check_filters(request, new)
+    await filters.check_order(request, new.body)
     cancel = await _attempt(
         request,
         "DELETE /api/v3/order",

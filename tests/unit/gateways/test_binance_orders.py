@@ -268,9 +268,11 @@ def test_a_cancel_replace_reports_each_half():
         assert (new["status"], new["clientOrderId"], new["price"]) == ("NEW", "a", "98")
         restricted = await replace("STOP_ON_FAILURE", cancelRestrictions="ONLY_PARTIALLY_FILLED")
         assert restricted == (400, -2022, "FAILURE", "NOT_ATTEMPTED")
-        assert await replace("STOP_ON_FAILURE", **TOO_LARGE) == (409, -2021, "SUCCESS", "FAILURE")
-        assert await replace("ALLOW_FAILURE", **TOO_LARGE) == (400, -2022, "FAILURE", "FAILURE")
-        assert await call(served, "GET", "openOrders") == []
+        await limit(served, side="SELL", quantity=1, price=110, newClientOrderId="b")
+        duplicate = {"newClientOrderId": "b"}
+        assert await replace("STOP_ON_FAILURE", **duplicate) == (409, -2021, "SUCCESS", "FAILURE")
+        assert await replace("ALLOW_FAILURE", **duplicate) == (400, -2022, "FAILURE", "FAILURE")
+        assert column(await call(served, "GET", "openOrders"), "clientOrderId") == ["b"]
         assert await replace("ALLOW_FAILURE") == (409, -2021, "FAILURE", "SUCCESS")
 
     play(scenario)

@@ -39,6 +39,34 @@ def test_a_parameter_that_is_not_honored_is_rejected_by_name():
     play(scenario)
 
 
+def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
+    async def scenario(served):
+        administer(served.venue, ac.SetInstrument, OAK, 1, 100, 1_000_000, 1_000, 1_000)
+        administer(served.venue, ac.SetLimits, 2, 50, 40_000_000, 1 << 40, 0)
+        await trade_at(served, 105)
+        old = await limit(served, price=90)
+        replace = {"cancelOrderId": old["orderId"], "cancelReplaceMode": "STOP_ON_FAILURE"}
+        for terms, name, within in (
+            (LIMIT | {"quantity": 51, "price": 50}, "LOT_SIZE", {"quantity": 50}),
+            (MARKET | {"quantity": 51}, "LOT_SIZE", {"quantity": 1}),
+            (LIMIT | {"price": "100.001"}, "PRICE_FILTER", {"price": 100}),
+            (LIMIT | {"price": "115.51"}, "PERCENT_PRICE", {"price": "115.5"}),
+            (LIMIT | {"side": "SELL", "price": "94.49"}, "PERCENT_PRICE", {"price": "94.5"}),
+            (STOP_LIMIT | {"price": "88.19"}, "PERCENT_PRICE", {"price": "88.2"}),
+            (LIMIT | {"quantity": 40, "price": "100.01"}, "NOTIONAL", {"price": 100}),
+        ):
+            rejected = await error(served, "POST", "order", **terms)
+            assert rejected["msg"] == f"Filter failure: {name}"
+            assert await error(served, "POST", "order/test", **terms) == rejected
+            assert (
+                await error(served, "POST", "order/cancelReplace", **terms, **replace) == rejected
+            )
+            assert await call(served, "POST", "order/test", **terms | within) == {}
+        assert column(await call(served, "GET", "openOrders"), "orderId") == [old["orderId"]]
+
+    play(scenario)
+
+
 def test_an_invalid_order_gets_the_error_of_its_cause():
     async def scenario(served):
         await trade_at(served, 100)
