@@ -371,7 +371,7 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
     stop_price: int = 0  # the present stop price of a waiting stop order
     peg_offset: int = 0
     pegged_price: int = 0  # a peg's present price; 0: it is suspended
-    trail: int = 0  # the distance between a trailing stop's stop price and the market
+    trail: int = 0  # a trailing stop's distance or ratio (trails.py)
     trigger: int = 0  # Trigger of a stop order
     link_id: int = 0  # This and `link_bits` are the fields of `links.Membership`.
     link_bits: int = 0

@@ -62,6 +62,16 @@ STOPS: Final = [
         "stop.price + 1", "stop.price", "low = stop.price + 1",
     ),
     Change(
+        "ratio rounded down", "a stop price is nearer to the market than its ratio allows",
+        "stop_terms.pxd", " + TRAIL_RATIO_ONE - 1", "",
+        "return (price * ratio + TRAIL_RATIO_ONE - 1) // TRAIL_RATIO_ONE",
+    ),
+    Change(
+        "ratio quiet too long", "a sale with a ratio misses the first price that moves it",
+        "trailing.pxd", "ONE - 1)", "ONE)",
+        "highest = (next_stop * TRAIL_RATIO_ONE - 1) // (TRAIL_RATIO_ONE - ratio)",
+    ),
+    Change(
         "limit stays behind", "a trailing stop enters with the limit it had at first",
         "trailing.pxd", "stop.price - stop.first", "0",
         "cdef int64_t price = <int64_t>order.price + stop.price - stop.first",

@@ -13,7 +13,7 @@ from oms.messages import commands as c
 from oms.messages.enums import DayLimit, OrdType, PostOnly, Side, TimeInForce, Trigger
 from oms.messages.links import link_policy
 from oms.reference.state import Venue
-from tests.properties import tick_tables, wrong
+from tests.properties import tick_tables, waiting, wrong
 from tests.properties.dice import I64_MAX, Dice
 
 CALL_TIMES = (TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE)
@@ -81,10 +81,11 @@ class Linking:
         if is_stop:
             ord_type = rng.choices(STOP_TYPES, (4, 2, 1, 1))[0]
             is_trailing = ord_type in STOP_TYPES[2:]
+            distance = rng.choice((2, 5)) * instrument.tick_size
             leg = replace(
                 leg, ord_type=ord_type, stop_price=price,
                 price=tick_tables.stepped(instrument, price, toward * rng.choice((0, 2))),
-                trail=rng.choice((2, 5)) * instrument.tick_size if is_trailing else 0,
+                trail=waiting.perhaps_as_ratio(rng, instrument, distance) if is_trailing else 0,
                 trigger=rng.choice((Trigger.LAST_TRADE, Trigger.LAST_TRADE, Trigger.BEST_PRICE)),
             )  # fmt: skip
             if not is_trailing and rng.random() < 0.2:

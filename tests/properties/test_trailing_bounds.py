@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from oms.bounds import TRAILING_STOPS_MAX
+from oms.bounds import TRAIL_RATIO_BASE, TRAILING_STOPS_MAX
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import unpack_events
@@ -26,10 +26,11 @@ def _trailing(ref: int, *, trail: int = 0) -> c.NewOrder:
     )
 
 
-def _filled(module: str, count: int) -> Venue:
+def _filled(module: str, count: int, *, trail: int = 0) -> Venue:
     venue = Venue(module, orders_max=count + 10)
     for first in range(1, count + 1, 1000):
-        venue.apply([_trailing(ref) for ref in range(first, min(first + 1000, count + 1))])
+        refs = range(first, min(first + 1000, count + 1))
+        venue.apply([_trailing(ref, trail=trail) for ref in refs])
     assert venue.engine.open_orders == count
     return venue
 
@@ -52,9 +53,10 @@ def test_only_so_many_trail_in_one_instrument(module: str) -> None:
 
 
 @pytest.mark.property
-def test_engines_agree_on_a_climb_and_a_fall() -> None:
+@pytest.mark.parametrize("trail", [0, TRAIL_RATIO_BASE + 12_345], ids=["distances", "ratio"])
+def test_engines_agree_on_a_climb_and_a_fall(trail: int) -> None:
     """A full list moved by print after print, then elected in bounded pieces, either way."""
-    venues = [_filled(module, TRAILING_STOPS_MAX) for module in MODULES]
+    venues = [_filled(module, TRAILING_STOPS_MAX, trail=trail) for module in MODULES]
     prices = [100_000, 100_500, 100_400, 101_000, 100_700, 100_000, 99_000]
     steps = [[_trade(ref, price) for ref, price in enumerate(prices, 1)]]
     for batch in [*steps[0], [], []]:

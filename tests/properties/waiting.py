@@ -7,7 +7,7 @@ from random import Random
 
 import msgspec
 
-from oms.bounds import PRICE_MAX
+from oms.bounds import PRICE_MAX, TRAIL_RATIO_BASE, TRAIL_RATIO_ONE
 from oms.messages import commands as c
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.reference.instrument import Instrument
@@ -18,6 +18,8 @@ from tests.properties import tick_tables
 
 STOP_SHARE = 0.12
 TRAILING_SHARE = 0.4  # of those
+RATIO_SHARE = 0.4  # of the trailing ones
+ODD_RATIOS = (0, 1, TRAIL_RATIO_ONE // 2, TRAIL_RATIO_ONE - 1, TRAIL_RATIO_ONE)
 ODD_FIELDS: dict[str, tuple[int, ...]] = {
     "stop_price": (0, -1, 1, PRICE_MAX, PRICE_MAX + 1, (1 << 63) - 1, -(1 << 63)),
     "trigger": (0, 1, 2, 3, 255),
@@ -70,7 +72,19 @@ def _type(*, is_limit: bool, is_trailing: bool) -> OrdType:
 def _trail(rng: Random, instrument: Instrument) -> int:
     if rng.random() < 0.02:
         return rng.choice(ODD_FIELDS["trail"])
-    return rng.choice((1, 1, 2, 2, 3, 5, 8)) * instrument.tick_size
+    distance = rng.choice((1, 1, 2, 2, 3, 5, 8)) * instrument.tick_size
+    return perhaps_as_ratio(rng, instrument, distance)
+
+
+def perhaps_as_ratio(rng: Random, instrument: Instrument, distance: int) -> int:
+    """The distance, or a ratio that is close to it. Few digits give exact prices more often."""
+    if rng.random() >= RATIO_SHARE:
+        return distance
+    if rng.random() < 0.1:
+        return TRAIL_RATIO_BASE + rng.choice(ODD_RATIOS)
+    ratio = distance * TRAIL_RATIO_ONE // (instrument.reference() or 100 * instrument.tick_size)
+    step = rng.choice((1, 100, 10_000))
+    return TRAIL_RATIO_BASE + min(ratio - ratio % step + step, TRAIL_RATIO_ONE - step)
 
 
 def as_replace(

@@ -24,7 +24,7 @@ from oms._core.checks.fees cimport hold_fees
 from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
 from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.order_walk cimport PARTS, WAITING, OrderWalk, first_order, next_order
-from oms._core.checks.stop_terms cimport is_stop
+from oms._core.checks.stop_terms cimport is_stop, ratio_of
 from oms._core.checks.ticks cimport tick_at
 from oms._core.events.order_events cimport Top, order_restated, top_changed, top_of
 from oms._core.layout.types cimport *
@@ -63,7 +63,7 @@ cdef inline bint is_left(const State* state, const Split* its, uint32_t slot) no
         return is_in_range(valid_in(state, its, stop.price, not is_buy)) and (
             stop.trail == 0 or (
                 is_in_range(valid_in(state, its, stop.first, not is_buy))
-                and is_in_range(price_up_in(its, stop.trail))
+                and (ratio_of(stop.trail) != 0 or is_in_range(price_up_in(its, stop.trail)))
             )
         )
     return True
@@ -389,7 +389,7 @@ cdef inline void change_order(
     if order.flags & ORDER_STOP:
         stop.price = <uint32_t>valid_in(state, its, stop.price, not is_buy)
         if stop.trail:
-            stop.trail = <uint32_t>price_up_in(its, stop.trail)
+            stop.trail = trail_in(its, stop.trail)
             stop.first = <uint32_t>valid_in(state, its, stop.first, not is_buy)
     if found.prices.stop:
         order.price = <uint32_t>found.prices.limit
@@ -402,8 +402,15 @@ cdef inline void change_order(
             terms.stop_price = valid_in(state, its, terms.stop_price, not is_buy)
         terms.min_qty = shares_in(its, terms.min_qty)
         terms.display_qty = shown_in(its, terms.display_qty, found.least_shown)
-        terms.trail = <uint32_t>min(price_up_in(its, terms.trail), <int64_t>PRICE_MAX)
+        terms.trail = trail_in(its, terms.trail)
         terms.peg_offset = <int32_t>price_in(its, terms.peg_offset)
+
+
+cdef inline uint32_t trail_in(const Split* its, uint32_t trail) noexcept nogil:
+    """A trail in the new shares. A ratio does not change."""
+    if ratio_of(trail):
+        return trail
+    return <uint32_t>min(price_up_in(its, trail), <int64_t>PRICE_MAX)
 
 
 cdef inline void put_back(

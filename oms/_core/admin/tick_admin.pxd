@@ -7,7 +7,7 @@ instrument has orders, its price grid stays as it is.
 from libc.string cimport memcpy, memset
 
 from oms._core.books.peg_list cimport set_due
-from oms._core.books.triggers cimport market_moved
+from oms._core.books.triggers cimport forget_quiet_range, market_moved
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, is_blank, set_grid
 from oms._core.state.state cimport State, bad, has_instrument
@@ -124,7 +124,10 @@ cdef inline uint8_t follow_table(State* state, const TicksRecord* record) noexce
 
 cdef inline void examine_followers(State* state, uint32_t instrument_id) noexcept nogil:
     """Have pegs and trailing stops repriced, whose prices are rounded by the new ticks."""
+    cdef uint32_t which
     if state.triggers.watches[instrument_id].trailing_count:
+        for which in range(4):
+            forget_quiet_range(&state.triggers.watches[instrument_id].trailing[which])
         market_moved(&state.triggers, instrument_id)
     if state.pegs.lists[instrument_id].count:
         state.pegs.lists[instrument_id].is_due_again = 1

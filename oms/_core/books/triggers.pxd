@@ -27,7 +27,7 @@ cdef struct Stop:
     uint8_t trigger
     uint8_t self_trade  # SelfTrade of the order, for when it enters
     uint8_t is_elected  # it stands in the queue
-    uint32_t trail  # the distance that a trailing stop keeps from the market; 0: it is none
+    uint32_t trail  # a trailing stop's distance or ratio (oms/messages/trails.py); else 0
     uint32_t first  # of a trailing stop: its price in the order's last entry event; else 0
 
 # Trailing stops of one side, and the range of prices that affect none of them.
@@ -191,6 +191,11 @@ cdef inline Trailing* trailing_of(
     ]
 
 
+cdef inline void forget_quiet_range(Trailing* trailing) noexcept nogil:
+    trailing.quiet_low = 1
+    trailing.quiet_high = 0
+
+
 cdef inline void trailing_add(Triggers* triggers, Order* orders, uint32_t slot) noexcept nogil:
     """Append a trailing stop to its list."""
     cdef Trailing* trailing = trailing_of(triggers, orders, slot)
@@ -201,8 +206,7 @@ cdef inline void trailing_add(Triggers* triggers, Order* orders, uint32_t slot) 
         )
     trailing.slots[trailing.count] = slot
     trailing.count += 1
-    trailing.quiet_low = 1
-    trailing.quiet_high = 0
+    forget_quiet_range(trailing)
     triggers.watches[orders[slot].instrument_id].trailing_count += 1
     orders[slot].level = 0
     orders[slot].next = 0

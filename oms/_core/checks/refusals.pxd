@@ -19,7 +19,8 @@ from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport is_side_restricted
 from oms._core.checks.risk_replace cimport slot_of
 from oms._core.checks.stop_terms cimport (
-    best_to_trade_with, is_beyond_limit, is_stop, is_trailing, is_valid_price, start_of, stops_in,
+    best_to_trade_with, distance_at, is_beyond_limit, is_stop, is_trailing, is_valid_price,
+    is_valid_trail, start_of, stops_in,
 )
 from oms._core.checks.terms cimport Terms, collar_distance
 from oms._core.checks.ticks cimport price_ceil, price_floor, tick_at
@@ -226,7 +227,7 @@ cdef inline void measure_stop(
     cdef int64_t said = record.stop_price
     cdef int64_t stop_price, start
     cdef uint8_t trigger = record.trigger if stop == NULL else stop.trigger
-    if is_trailing(case.ord_type) and not 0 < case.terms.trail <= PRICE_MAX:
+    if is_trailing(case.ord_type) and not is_valid_trail(state, case.terms.trail):
         refusal.reason = REJECT_BAD_TRAIL
         refusal.needed = case.terms.trail
         refusal.limit = PRICE_MAX
@@ -247,7 +248,7 @@ cdef inline void measure_stop(
     if not 0 < stop_price <= PRICE_MAX:
         start = start_of(state, instrument, case.instrument_id, case.is_buy, trigger)
         refusal.reason = REJECT_BAD_TRAIL
-        refusal.needed = case.terms.trail
+        refusal.needed = distance_at(case.terms.trail, start)
         if case.is_buy:
             refusal.limit = price_floor(state, instrument, PRICE_MAX) - start
         else:

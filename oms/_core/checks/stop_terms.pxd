@@ -108,13 +108,33 @@ cdef inline bint is_reached(
     )
 
 
+cdef inline int64_t ratio_of(uint32_t trail) noexcept nogil:
+    """The ratio in millionths, or 0 if the trail is not a ratio."""
+    cdef int64_t ratio = <int64_t>trail - TRAIL_RATIO_BASE
+    return ratio if 0 < ratio < TRAIL_RATIO_ONE else 0
+
+
+cdef inline bint is_valid_trail(const State* state, uint32_t trail) noexcept nogil:
+    if ratio_of(trail):
+        return state.numbers.rule_version >= RULES_TRAIL_RATIOS
+    return 0 < trail <= PRICE_MAX
+
+
+cdef inline int64_t distance_at(uint32_t trail, int64_t price) noexcept nogil:
+    """The distance that a trail keeps from a market price. A ratio is rounded up."""
+    cdef int64_t ratio = ratio_of(trail)
+    if ratio:
+        return (price * ratio + TRAIL_RATIO_ONE - 1) // TRAIL_RATIO_ONE
+    return trail
+
+
 cdef inline int64_t distant(
-    const State* state, const Instrument* instrument, bint is_buy, int64_t price, uint32_t trail
+    const State* state, const Instrument* instrument, bint is_buy, int64_t price, int64_t distance
 ) noexcept nogil:
     """The stop price at a distance from a market price; may be out of bounds, or 0: none."""
     if is_buy:
-        return price_ceil(state, instrument, price + trail)
-    return price_floor(state, instrument, price - trail)
+        return price_ceil(state, instrument, price + distance)
+    return price_floor(state, instrument, price - distance)
 
 
 cdef inline uint32_t trailed(
@@ -122,10 +142,11 @@ cdef inline uint32_t trailed(
     uint32_t to, uint32_t trail,
 ) noexcept nogil:
     """A trailing stop price after the market was at `to`: it moves if that brings it nearer."""
+    cdef int64_t distance = distance_at(trail, to)
     cdef int64_t at
-    if (<uint64_t>to + trail >= stop_price) if is_buy else (to <= <uint64_t>stop_price + trail):
+    if (to + distance >= stop_price) if is_buy else (to <= stop_price + distance):
         return stop_price
-    at = distant(state, instrument, is_buy, to, trail)
+    at = distant(state, instrument, is_buy, to, distance)
     return <uint32_t>at if (at < stop_price if is_buy else at > stop_price) else stop_price
 
 
@@ -160,7 +181,7 @@ cdef inline int64_t nearer_stop(
     cdef int64_t at
     if start == 0:
         return price
-    at = distant(state, instrument, is_buy, start, trail)
+    at = distant(state, instrument, is_buy, start, distance_at(trail, start))
     if price and (price <= at if is_buy else price >= at):
         return price
     return at if at else -1  # 0 would mean none; this one is invalid
@@ -183,7 +204,7 @@ cdef inline bint is_stop_bad(
             terms.trail = stop.trail
         if said == 0:
             said = stop.first if stop.first else stop.price
-    if is_trailing(ord_type) and (terms.trail == 0 or terms.trail > PRICE_MAX):
+    if is_trailing(ord_type) and not is_valid_trail(state, terms.trail):
         return True
     if not is_valid_price(state, instrument, said) and (said or ord_type != TYPE_TRAILING_STOP):
         return True

@@ -7,8 +7,8 @@ nothing while no trade moves or reaches any of them (oms/reference/stop_terms.py
 
 from oms._core.books.order_pool cimport Order
 from oms._core.books.triggers cimport Stop, Trailing, Watch, collect
-from oms._core.checks.stop_terms cimport trailed
-from oms._core.checks.ticks cimport price_ceil, price_floor
+from oms._core.checks.stop_terms cimport ratio_of, trailed
+from oms._core.checks.ticks cimport price_ceil, price_down, price_floor, price_up
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, reference_of
 from oms._core.state.state cimport State
@@ -87,22 +87,52 @@ cdef inline uint64_t follow_list(
         else:
             trailing.slots[kept] = slot
             kept += 1
-            narrow_quiet_range(trailing, is_buy, stop)
+            narrow_quiet_range(state, instrument, trailing, is_buy, stop)
     watch.trailing_count -= trailing.count - kept
     trailing.count = kept
     return at
 
 
 cdef inline void narrow_quiet_range(
-    Trailing* trailing, bint is_buy, const Stop* stop
+    const State* state, const Instrument* instrument, Trailing* trailing, bint is_buy,
+    const Stop* stop,
 ) noexcept nogil:
     """Reduce the quiet range to the prices that neither move nor reach this stop."""
     cdef uint32_t low, high
     if is_buy:
-        low = stop.price - stop.trail if stop.price > stop.trail else 0
+        low = lowest_quiet(state, instrument, stop)
         high = stop.price - 1
     else:
         low = stop.price + 1
-        high = stop.price + stop.trail
+        high = highest_quiet(state, instrument, stop)
     trailing.quiet_low = low if low > trailing.quiet_low else trailing.quiet_low
     trailing.quiet_high = high if high < trailing.quiet_high else trailing.quiet_high
+
+
+cdef inline uint32_t lowest_quiet(
+    const State* state, const Instrument* instrument, const Stop* stop
+) noexcept nogil:
+    """The lowest market price that is known not to move the stop price of a purchase.
+
+    A ratio rarely gives a valid price, so its bound is measured from the next valid stop price.
+    Otherwise the best price seen would itself be outside the quiet range.
+    """
+    cdef int64_t ratio = ratio_of(stop.trail)
+    cdef int64_t next_stop
+    if ratio == 0:
+        return stop.price - stop.trail if stop.price > stop.trail else 0
+    next_stop = price_down(state, instrument, stop.price)
+    return <uint32_t>(next_stop * TRAIL_RATIO_ONE // (TRAIL_RATIO_ONE + ratio) + 1)
+
+
+cdef inline uint32_t highest_quiet(
+    const State* state, const Instrument* instrument, const Stop* stop
+) noexcept nogil:
+    """The highest market price that is known not to move the stop price of a sale."""
+    cdef int64_t ratio = ratio_of(stop.trail)
+    cdef int64_t next_stop, highest
+    if ratio == 0:
+        return stop.price + stop.trail
+    next_stop = price_up(state, instrument, stop.price)
+    highest = (next_stop * TRAIL_RATIO_ONE - 1) // (TRAIL_RATIO_ONE - ratio)
+    return <uint32_t>min(highest, 2 * <int64_t>PRICE_MAX)

@@ -21,7 +21,7 @@ from oms._core.books.peg_list cimport Peg, PegList, peg_list_add, set_due
 from oms._core.books.timers cimport timer_add
 from oms._core.books.triggers cimport Stop, park, queue_add, set_waiting, trailing_add
 from oms._core.checks.hidden cimport hidden_link
-from oms._core.checks.stop_terms cimport is_peg, is_stop, is_trailing
+from oms._core.checks.stop_terms cimport is_peg, is_stop, is_trailing, ratio_of
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_up_to
 from oms._core.image.restore_money cimport read_fee_terms
 from oms._core.layout.types cimport *
@@ -154,7 +154,8 @@ cdef inline void read_stop(State* state, Reader* reader, uint32_t slot) noexcept
     expect(reader, stop.self_trade <= SELF_TRADE_DECREMENT)
     expect(reader, stop.is_elected <= 1 and is_trailing(stop.ord_type) == (stop.trail != 0))
     expect(reader, is_trailing(stop.ord_type) == (stop.first != 0))
-    expect(reader, stop.trail <= PRICE_MAX and stop.first <= PRICE_MAX)
+    expect(reader, stop.trail <= PRICE_MAX or ratio_of(stop.trail) != 0)
+    expect(reader, stop.first <= PRICE_MAX)
     if not reader.is_sound:
         return
     if order.flags & ORDER_DORMANT:

@@ -93,7 +93,9 @@ cdef inline bint broken_trailing(const State* state, uint32_t slot) noexcept nog
         return False
     its.quiet_low = 0
     its.quiet_high = 2 * <uint32_t>PRICE_MAX
-    narrow_quiet_range(&its, order.side == SIDE_BUY, stop)
+    narrow_quiet_range(
+        state, &state.instruments[order.instrument_id], &its, order.side == SIDE_BUY, stop
+    )
     return its.quiet_low > trailing.quiet_low or its.quiet_high < trailing.quiet_high
 
 

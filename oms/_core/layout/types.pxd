@@ -32,6 +32,7 @@ cdef enum:
     RULES_BACKUP_KEYS = 9  # Users can have backup keys.
     RULES_PROTECT_STOPS = 9  # The rest of a triggered stop order stays in the book.
     RULES_IF_TOUCHED = 9  # A stop order can have the trigger IF_TOUCHED.
+    RULES_TRAIL_RATIOS = 9  # The trail of a trailing stop can be a ratio.
     RULES_LAST_PRICE = 9  # A bust restores the last price, and orders do not prevent setting it.
     RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
     RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.

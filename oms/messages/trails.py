@@ -1,0 +1,44 @@
+"""The `trail` of a trailing stop, which is either a distance or a ratio of the best price seen.
+
+Called wherever a trail is entered or shown, and by the reference engine. Commands, events and views
+have one number for both. A distance is a price up to PRICE_MAX. A ratio is TRAIL_RATIO_BASE plus
+its millionths, which are above 0 and below one. Clients never see that number: each protocol has
+separate fields, and a gateway rejects a distance that is large enough to be read as a ratio.
+"""
+
+from decimal import Decimal
+from typing import Final
+
+from oms.bounds import TRAIL_RATIO_BASE, TRAIL_RATIO_ONE
+
+PERCENT_SCALE: Final = 4  # A millionth is the fourth decimal of a percentage.
+PERCENT_RULE: Final = f"must be above 0 and below 100, with at most {PERCENT_SCALE} decimals"
+
+
+def ratio_of(trail: int) -> int:
+    """The ratio in millionths, or 0 if the trail is not a ratio."""
+    ratio = trail - TRAIL_RATIO_BASE
+    return ratio if 0 < ratio < TRAIL_RATIO_ONE else 0
+
+
+def distance_at(trail: int, price: int) -> int:
+    """The distance that a trail keeps from a market price. A ratio is rounded up."""
+    ratio = ratio_of(trail)
+    return -(-price * ratio // TRAIL_RATIO_ONE) if ratio else trail
+
+
+def percent_of(trail: int) -> str:
+    """The ratio as a percentage, such as "1.5", or "" if the trail is not a ratio."""
+    ratio = ratio_of(trail)
+    return f"{Decimal(ratio).scaleb(-PERCENT_SCALE).normalize():f}" if ratio else ""
+
+
+def of_percent(percent: str) -> int | None:
+    """The trail for a percentage, or None if the text violates PERCENT_RULE."""
+    whole, _, fraction = percent.partition(".")
+    digits = whole.lstrip("0") + fraction.rstrip("0").ljust(PERCENT_SCALE, "0")
+    is_exact = len(fraction.rstrip("0")) <= PERCENT_SCALE
+    if not (is_exact and digits.isascii() and digits.isdigit()):
+        return None
+    is_within = len(digits) < len(str(TRAIL_RATIO_ONE)) and int(digits) > 0
+    return TRAIL_RATIO_BASE + int(digits) if is_within else None
