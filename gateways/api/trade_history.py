@@ -35,6 +35,8 @@ _T = TypeVar("_T")
 class BarQuery(NamedTuple):
     """The bars that start in a period, whose bounds must be those of steps.
 
+    The period may also begin at `available_since`. Its first bar is then that of the same minute.
+
     `step_ns` is a whole number of minutes that divides a day. No bar extends over two steps, but a
     step can have several bars, which the caller joins. `is_needed` tells whether the caller, after
     the bars that it has received, still has a use for a bar of the given time.
@@ -154,7 +156,7 @@ class TradeHistory:
         """The bars in the order of the query's period."""
         tape, wanted = await self.tape(symbol), query.period
         start, factors = self._bars_start(symbol, tape), self._factors(symbol)
-        first_ns = max(wanted.since_ns, start.time_ns - start.time_ns % MINUTE_NS)
+        first_ns = max(wanted.since_ns, start.time_ns) // MINUTE_NS * MINUTE_NS
         recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
         bust_seq = tape.older_bust_seq
         if wanted.newest_first:

@@ -201,8 +201,11 @@ async def candles(
 async def summary(
     request: DialectRequest, symbol: str, *, since_ns: int, until_ns: int = FOREVER
 ) -> Candle | None:
-    """One candle for all minutes that start within the bounds, or None if they have no trade."""
-    wanted = TradeRange(max(0, since_ns + -since_ns % MINUTE_NS), until_ns)
+    """One candle for all minutes that start within the bounds, or None if they have no trade.
+
+    `since_ns` is the start of a minute, or else `available_since`.
+    """
+    wanted = TradeRange(max(0, since_ns), until_ns)
     bars = [bar async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted))]
     return _candle(minutes.join_all(bars, bars[0].start_ns)) if bars else None
 
