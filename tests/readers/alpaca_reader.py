@@ -7,7 +7,7 @@ from uuid import UUID
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.alpaca.stream import AlpacaConnection
 from oms.gateways.dialects.alpaca.words import uuid_of
-from oms.messages.commands import CancelOrder, NewOrder
+from oms.messages.commands import CancelOrder, MassCancel, NewOrder
 from oms.messages.enums import EventKind, Side, TimeInForce
 from tests.readers.bot_gateway import SECRET, BotGateway
 from tests.readers.bot_reader import CAROL, TRADERS, BotReader, Fill, Shown
@@ -23,6 +23,7 @@ PAGE_SIZE = 100
 class AlpacaReader(BotReader):
     def __init__(self, gateway, truth, name="Alpaca", **options):
         self._own_replaces = set()  # The numbers of the events of replaces that give a new ID.
+        self._latest_ids = {}  # By `Life`, the ID of the last replacement that was queried.
         self._positions = {}  # By account ID and symbol, after this step's last fill on the stream.
         super().__init__(BotGateway(name, ALPACA, gateway), truth, gateway.run, **options)
 
@@ -46,6 +47,9 @@ class AlpacaReader(BotReader):
                 "client_order_id": name,
             }
             await self._ask(CAROL, "POST", "orders", body=order)
+            return
+        if isinstance(request, MassCancel):
+            await self._ask(CAROL, "DELETE", "orders")
             return
         life = self.truth.lives[order_id]
         path = f"orders/{(await self._latest(CAROL, life))['id']}"
@@ -115,10 +119,18 @@ class AlpacaReader(BotReader):
 
     async def _latest(self, account_id, life):
         """A replace by this API gives an order a new ID."""
-        order = {"replaced_by": uuid_of(1, life.last.order_id)}
+        order = {"replaced_by": self._latest_ids.get(life) or uuid_of(1, life.last.order_id)}
         while order["replaced_by"]:
             order = await self._get(account_id, f"orders/{order['replaced_by']}")
+        if order["replaces"]:
+            self._latest_ids[life] = order["id"]
         return order
+
+    def restarted(self, gateway):
+        """The gateway no longer keeps the former IDs of an order that was replaced days ago."""
+        reader = super().restarted(gateway)
+        reader._latest_ids = self._latest_ids
+        return reader
 
     async def check_account(self, account_id):
         account = await self._get(account_id, "account")

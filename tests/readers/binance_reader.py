@@ -1,12 +1,14 @@
-"""Binance's spot API: the queries of an account, and its user data stream."""
+"""Binance's spot API: the orders and queries of an account, and its user data stream."""
 
 import hmac
 from fractions import Fraction
 from urllib.parse import urlencode
 
+from oms.gateways.api.text import write_decimal
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
-from oms.messages.enums import EventKind
+from oms.messages.commands import MassCancel, NewOrder
+from oms.messages.enums import EventKind, OrdType, SelfTrade, Side, TimeInForce, Trigger
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.words import NS_PER_MS
 from tests.readers.bot_gateway import SECRET, BotGateway
@@ -22,6 +24,21 @@ LETTERS = {
     "z": "executedQty", "Z": "cummulativeQuoteQty", "P": "stopPrice", "F": "icebergQty",
     "g": "orderListId",
 }  # fmt: skip
+TYPES = {  # The keys are the venue's type, and whether it is an if-touched order.
+    (OrdType.LIMIT, False): "LIMIT",
+    (OrdType.MARKET, False): "MARKET",
+    (OrdType.STOP, False): "STOP_LOSS",
+    (OrdType.STOP_LIMIT, False): "STOP_LOSS_LIMIT",
+    (OrdType.STOP, True): "TAKE_PROFIT",
+    (OrdType.STOP_LIMIT, True): "TAKE_PROFIT_LIMIT",
+}
+SELF_TRADE_MODES = {
+    0: "NONE",
+    SelfTrade.CANCEL_NEWEST: "EXPIRE_TAKER",
+    SelfTrade.CANCEL_OLDEST: "EXPIRE_MAKER",
+    SelfTrade.CANCEL_BOTH: "EXPIRE_BOTH",
+}
+UNREADABLE = range(-1199, -1099)  # These codes mean that a request is malformed.
 
 
 class BinanceReader(BotReader):
@@ -42,11 +59,70 @@ class BinanceReader(BotReader):
     async def _get(self, account_id, path, **parameters):
         return await self._ask(account_id, "GET", path, parameters)
 
-    async def send(self, _request, name, order_id):
-        """Only cancels use this API, because it gives an order a client order ID of its own."""
-        symbol = world.SYMBOLS[self.truth.lives[order_id].first.instrument_id - 1]
-        parameters = {"symbol": symbol, "orderId": order_id, "newClientOrderId": name}
-        await self._ask(CAROL, "DELETE", "order", parameters)
+    async def send(self, request, name, order_id):
+        if isinstance(request, NewOrder):
+            await self._enter(request, name)
+        elif isinstance(request, MassCancel):
+            symbol = world.SYMBOLS[request.instrument_id - 1]
+            await self._ask(CAROL, "DELETE", "openOrders", {"symbol": symbol})
+        else:
+            symbol = world.SYMBOLS[self.truth.lives[order_id].first.instrument_id - 1]
+            parameters = {"symbol": symbol, "orderId": order_id, "newClientOrderId": name}
+            await self._ask(CAROL, "DELETE", "order", parameters)
+
+    async def _enter(self, request, name):
+        """The order must be entered with the line's terms, and the response must list its fills."""
+        truth, start = self.truth, len(self.truth.events)
+        parameters = self._parameters(request) | {"newClientOrderId": name}
+        response = await self._ask(
+            CAROL, "POST", "order", parameters | {"newOrderRespType": "FULL"}
+        )
+        accepted = [one for one in truth.events[start:] if one.kind == EventKind.ORDER_ACCEPTED]
+        if "code" in response:
+            is_post_only = response["quorate"]["code"] == "WOULD_TRADE"
+            agree(self.name, "an error for an accepted order", bool(accepted), is_post_only, name)
+            is_misread = response["code"] in UNREADABLE
+            agree(self.name, "an order's parameters are rejected", is_misread, False, str(response))
+            return
+        [first] = accepted
+        agree(
+            self.name,
+            "the IDs in a response",
+            (response["orderId"], response["clientOrderId"]),
+            (first.order_id, name),
+        )
+        entered = first.ord_type, first.time_in_force, first.qty
+        asked = request.ord_type, request.time_in_force, request.order_qty
+        agree(self.name, "the terms of a new order", entered, asked, name)
+        fills = [(Fraction(one["price"]), Fraction(one["qty"])) for one in response["fills"]]
+        expected = [*truth.lives[first.order_id].fills.values()]
+        agree(self.name, "the fills in a response", fills, expected, name)
+        filled = sum(qty for _, qty in fills)
+        agree(
+            self.name, "executedQty in a response", Fraction(response["executedQty"]), filled, name
+        )
+
+    def _parameters(self, request):
+        view = self.truth.instruments[request.instrument_id]
+        qty, price = self.amounts(request, request.instrument_id)
+        is_touched = request.trigger == Trigger.IF_TOUCHED
+        kind = "LIMIT_MAKER" if request.post_only else TYPES[request.ord_type, is_touched]
+        parameters = {
+            "symbol": view.symbol,
+            "side": "BUY" if request.side == Side.BUY else "SELL",
+            "type": kind,
+            "quantity": qty,
+            "selfTradePreventionMode": SELF_TRADE_MODES[request.self_trade],
+        }
+        if "LIMIT" in kind:
+            parameters["price"] = price
+        if kind.endswith("LIMIT"):
+            parameters["timeInForce"] = TimeInForce(request.time_in_force).name
+        if request.stop_price:
+            parameters["stopPrice"] = write_decimal(request.stop_price, view.price_scale)
+        if request.display_qty:
+            parameters["icebergQty"] = write_decimal(request.display_qty, view.quantity_scale)
+        return parameters
 
     def is_silent(self, event):
         is_split = event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.SPLIT

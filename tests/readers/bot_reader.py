@@ -5,10 +5,12 @@ it builds from its account's stream alone must agree with the queries.
 """
 
 import abc
+from collections import Counter
 from fractions import Fraction
 from typing import NamedTuple
 
 from oms.gateways.api.text import write_decimal
+from oms.messages.commands import CancelOrder, MassCancel
 from oms.messages.enums import EventKind, OrdType, Side
 from oms.messages.reasons import RestatedReason
 from oms.messages.words import MONEY_DIGITS, ORDER_EVENTS
@@ -86,6 +88,10 @@ class BotReader(abc.ABC):
     async def send(self, request, name, order_id):
         """Send one of carol's commands. `order_id` is that of the order to replace or cancel."""
 
+    def restarted(self, gateway):
+        """A reader of the same API at a gateway that has just started."""
+        return type(self)(gateway, self.truth, f"{self.name} after a restart", has_streams=False)
+
     def say(self, line):
         """Send a line that `generator.py` has chosen for this API, unless its order is unknown."""
         named, order_id = parse(line, Numbering(), 0), 0
@@ -94,6 +100,24 @@ class BotReader(abc.ABC):
             if not order_id:
                 return
         self._run(self.send(named.request, named.client_order_id.decode(), order_id))
+        if isinstance(named.request, CancelOrder | MassCancel):
+            self._check_canceled(named.request, order_id)
+
+    def _check_canceled(self, request, order_id):
+        """Nothing but the end of the trading day prevents a cancel."""
+        self.truth.look()
+        left = [
+            view.order_id
+            for view in self.truth.live.values()
+            if view.account_id == CAROL
+            and (
+                view.order_id == order_id
+                if order_id
+                else request.instrument_id in {0, view.instrument_id}
+            )
+        ]
+        if self.truth.is_day_open:
+            agree(self.name, "the open orders after a cancel", left, [])
 
     def amounts(self, request, instrument_id):
         """The quantity and the price of a command, as decimal texts."""
@@ -223,7 +247,7 @@ class BotReader(abc.ABC):
                 shown = sorted((one.price, one.qty) for one in listed if one.life is life)
                 kept = sorted(fill for one, fill in life.fills.items() if one not in life.busts)
                 if life.first.event_seq < day_seq:
-                    kept = [fill for fill in kept if fill in shown][: len(shown)]
+                    kept = sorted((Counter(kept) & Counter(shown)).elements())
                 agree(self.name, "an order's fills", shown, kept, f"order {life.first.order_id}")
 
     def cash_of(self, account_id):

@@ -11,12 +11,26 @@ from tests.readers import link_lines, order_lines, venue_lines
 from tests.scenarios import world
 
 KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
-# These requests to the API gateway can also be sent by one of the APIs for bots.
+_ORDER = r"carol (buy|sell) \d+ \w+ @"
+_BINANCE_END = r"( self=(newest|oldest|both))? named \w+"
+# These requests of carol can also be sent by one of the APIs for bots.
 BOT_ROUTES = {
-    r"carol (buy|sell) \d+ \w+ @ [\d.]+( gtc| ioc| fok)? named \w+": ("alpaca",),
-    r"carol replace c\d+ \d+ @ [\d.]+ named \w+": ("alpaca",),
-    r"carol cancel c\d+ named \w+": ("alpaca", "binance"),
+    "alpaca": (
+        rf"{_ORDER} [\d.]+( gtc| ioc| fok)? named \w+",
+        r"carol replace c\d+ \d+ @ [\d.]+ named \w+",
+        r"carol cancel c\d+ named \w+",
+        r"carol mass cancel named \w+",
+    ),
+    "binance": (
+        rf"{_ORDER} [\d.]+ (ioc|fok|gtc( show=\d+| post=cancel)?){_BINANCE_END}",
+        rf"{_ORDER} market ioc{_BINANCE_END}",
+        rf"{_ORDER} ([\d.]+|market) gtc stop=[\d.]+( trigger=touched)?{_BINANCE_END}",
+        r"carol cancel c\d+ named \w+",
+        r"carol mass cancel named \w+ symbol=\w+",
+    ),
 }
+# Binance has no day orders, so such an order is sent as good till canceled.
+_DAY_ORDER = re.compile(rf"{_ORDER} \S+(?= (named|show|post|stop|self))")
 
 
 class Generator(random.Random):
@@ -39,6 +53,7 @@ class Generator(random.Random):
         for line in self._plain_lines(count):
             if not line.startswith("admin ") or line.startswith("admin makes room"):
                 yield self._rerouted(line)  # Only the owner can raise a capacity.
+                yield from self._cancel_by_a_bot()
                 continue
             if acts.random() < 0.15:
                 yield f"denied {line}"
@@ -48,11 +63,31 @@ class Generator(random.Random):
                 yield f"{acts.choice(('act', 'act', 'denied'))} admin cancels order {order_id}"
 
     def _rerouted(self, line):
-        request, _, route = line.partition(" by=")
-        for pattern, routes in BOT_ROUTES.items():
-            if route and re.fullmatch(pattern, request) and self._bots.random() < 0.6:
-                return f"{request} by={self._bots.choice(routes)}"
-        return line
+        request = line.partition(" by=")[0]
+        forms = {"alpaca": request, "binance": _DAY_ORDER.sub(r"\g<0> gtc", request)}
+        routes = [
+            f"{form} by={route}"
+            for route, form in forms.items()
+            if any(re.fullmatch(pattern, form) for pattern in BOT_ROUTES[route])
+        ]
+        return self._bots.choice(routes) if routes and self._bots.random() < 0.5 else line
+
+    def _cancel_by_a_bot(self):
+        """Now and then, a bot cancels one of carol's orders, or all of them."""
+        bots, lives = self._bots, self.truth.lives
+        views = [view for view in self.truth.live.values() if lives[view.order_id] in self.names]
+        if not views or bots.random() >= 0.03:
+            return
+        view, name = bots.choice(views), f"b{self.next_number()}"
+        symbol = self.truth.instruments[view.instrument_id].symbol
+        single = f"carol cancel {self.names[lives[view.order_id]]} named {name}"
+        yield bots.choice((
+            f"{single} by=binance",
+            f"{single} by=binance",
+            f"{single} by=alpaca",
+            f"carol mass cancel named {name} symbol={symbol} by=binance",
+            f"carol mass cancel named {name} by=alpaca",
+        ))  # fmt: skip
 
     def _plain_lines(self, count):
         while self._step < count:

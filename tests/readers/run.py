@@ -7,7 +7,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.readers import report_reader, why_reader
+from tests.readers.alpaca_market import AlpacaMarket
 from tests.readers.alpaca_reader import AlpacaReader
+from tests.readers.binance_market import BinanceMarket
 from tests.readers.binance_reader import BinanceReader
 from tests.readers.bot_gateway import SkippingLoop, without_delays
 from tests.readers.client_reader import ClientReader
@@ -16,6 +18,7 @@ from tests.readers.fix_reader import FixReader
 from tests.readers.generator import Generator
 from tests.readers.grpc_reader import GrpcReader
 from tests.readers.itch_reader import ItchReader
+from tests.readers.public_truth import PublicTruth
 from tests.readers.rest_reader import Gateway, RestReader
 from tests.readers.stage import OPENING, Stage
 from tests.readers.truth import Disagreement, Truth
@@ -44,12 +47,14 @@ class Readers:
         stack.enter_context(without_delays())
         self.stage = stage = Stage(folder)
         self.truth = truth = Truth(stage)
+        self._public = public = PublicTruth(truth)
         for line in OPENING:
             stage.say(line)
         self.client = stack.enter_context(closing(ClientReader(stage, truth)))
         gateway = Gateway(stage, self._tables, self._run)
         self._routes = {"rest": RestReader(gateway, truth), "grpc": GrpcReader(gateway, truth)}
         self._bots = [BinanceReader(gateway, truth), AlpacaReader(gateway, truth)]
+        self._markets = [kind(gateway, truth, public) for kind in (BinanceMarket, AlpacaMarket)]
         self._readers = [
             self.client,
             *self._routes.values(),
@@ -57,6 +62,7 @@ class Readers:
             FixReader(stage, truth, is_42=True),
             ItchReader(stage, truth),
             *self._bots,
+            *self._markets,
         ]
         self._routes |= {bot.name.lower(): bot for bot in self._bots}
         self._compare()
@@ -81,6 +87,9 @@ class Readers:
 
     def finish(self):
         """Compare the readers that begin with the finished log."""
+        # Their queries advance the log's time a little, and orders expire at whole steps.
+        self.stage.wait(world.STEP_NS // 2)
+        self._compare()
         report_reader.check(self.stage, self.truth, self._tables)
         why_reader.check(self.stage, self.truth)
         gateway = Gateway(self.stage, self._tables, self._run)
@@ -90,10 +99,12 @@ class Readers:
         self.client.check_restarted()
         for bot in self._bots:
             bot.check_fills()
-            name = f"{bot.name} after a restart"
-            restarted = type(bot)(gateway, self.truth, name, has_streams=False)
+            restarted = bot.restarted(gateway)
             restarted.check()
             restarted.check_fills()
+        for market in self._markets:
+            name = f"{market.name} after a restart"
+            type(market)(gateway, self.truth, self._public, name, has_streams=False).check()
 
 
 def play_seed(seed):

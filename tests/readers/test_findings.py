@@ -168,6 +168,36 @@ FINDINGS = {
         carol replace c2 10 @ 10.05 named c4 by=rest
         carol buy 10 AAPL @ 10.05 post=cancel named c5 by=rest
     """,
+    "Binance's best prices lack the undisplayed orders that wait for an auction": """
+        admin phase AAPL OPENING_AUCTION
+        bob buy 5 AAPL @ 9.90 #1
+        bob buy 10 AAPL @ market #2 at_the_open
+        alice sell 10 AAPL @ 10.05 #3 at_the_open
+    """,
+    "without a reporting database, candles and tickers have the oldest trade of the nodes": """
+        bob buy 6 AAPL @ 9.99 #1 gtc
+        admin ends day
+        admin starts day 20260106
+        admin ends day
+        admin starts day 20260107
+        admin phase all CONTINUOUS
+        alice sell 1 AAPL @ 9.99 #2
+        alice sell 2 AAPL @ 9.99 #3
+        admin busts 1
+    """,
+    "the market data of the bots follows an auction, a bust of its part and a split": """
+        admin phase AAPL OPENING_AUCTION
+        carol buy 10 AAPL @ 10.00 gtc show=2 named c1 by=binance
+        alice sell 3 AAPL @ 10.00 #2
+        bob sell 4 AAPL @ 10.00 #3
+        admin phase AAPL CONTINUOUS
+        admin busts 1
+        admin phase AAPL HALTED
+        admin splits AAPL 2:1
+        admin phase AAPL CONTINUOUS
+        bob sell 1 AAPL @ 5.00 #4
+        carol mass cancel named c5 symbol=AAPL by=binance
+    """,
 }
 
 

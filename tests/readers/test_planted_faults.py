@@ -7,7 +7,9 @@ from oms.client.book import OrderTable
 from oms.gateways.api import describe
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.reader import EventReader
+from oms.gateways.dialects.alpaca import market_feed
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
+from oms.gateways.dialects.binance.depth import DepthUpdates
 from oms.gateways.dialects.binance.user_events import UserEvents
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.fix import executions
@@ -113,6 +115,11 @@ def forget_positions(updates):
             update["position_qty"] = "0"
 
 
+def drop_bids(update):
+    if update is not None:
+        update["b"] = []
+
+
 FAULTS = {
     "Python client: cum_qty": (
         OrderTable, "_trade_broken", after(OrderTable._trade_broken, keep_busted_shares),
@@ -131,6 +138,12 @@ FAULTS = {
     "Alpaca: position_qty": (
         TradeUpdates, "translate", after_awaiting(TradeUpdates.translate, forget_positions),
     ),
+    "Binance market data: the depth from the stream": (
+        DepthUpdates, "next_update", after_awaiting(DepthUpdates.next_update, drop_bids),
+    ),
+    "Binance market data: the public trades": with_rows("isBuyerMaker", True),
+    "Alpaca market data: the streamed busts": (market_feed, "_canceled_trade", never),
+    "Alpaca market data: the best prices on the stream": (market_feed, "_quote", never),
     "FIX 4.4: an impossible average price": (executions, "_average", lambda *_: b"50"),
     "ITCH: the quantity": (feed, "Days", type("Spoiled", (Days,), {"take": skip_trades})),
     "oms report check: each order's fills add up to its filled quantity, value and fees": (
