@@ -49,11 +49,9 @@ class ZmqFeed:
         self._market = market
         self._clock = clock
         self._context = sockets.context()
-        known = keys.KeyFolder(folder)
-        self._pair = known.pair(keys.Role.GATEWAY)
-        self._zap = keys.ZapHandler(self._context, known.allowed())
+        self._pair = keys.load(folder, keys.Role.GATEWAY)
+        self._zap = keys.ZapHandler(self._context, folder)
         self._zap.login_of = self._login_of
-        self._zap.newcomers = known.newcomers
         self._waiting: dict[tuple[bytes, str], _Question] = {}  # by reader and topic
         self._answers: dict[tuple[str, int], bytes] = {}  # by topic and number, for all readers
         self._requests: Requests | None = None

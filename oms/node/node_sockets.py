@@ -45,8 +45,7 @@ class NodeSockets:
         self._pair = self._keys.pair(keys.node_name(settings.node_id))
         self._context = sockets.context()
         self._made: list[Socket] = []
-        self.zap = ZapHandler(self._context, self._keys.allowed())
-        self.zap.newcomers = self._keys.newcomers
+        self.zap = ZapHandler(self._context, Path(settings.keys))
         self.administering = AdministeringKeys(Path(settings.keys))
 
     def doors(self) -> Doors:

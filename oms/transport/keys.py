@@ -185,7 +185,6 @@ class KeyFolder:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._seen = times_and_sizes(path)
         self._published = published(path)
 
     def pair(self, name: str) -> KeyPair:
@@ -241,14 +240,6 @@ class KeyFolder:
         except (KeyError, struct.error) as error:
             raise not_its_key(self._path, name, "the public key is damaged") from error
 
-    def newcomers(self) -> dict[bytes, str]:
-        """`allowed` again, once after each change of the files; empty while one is half written."""
-        seen, self._seen = self._seen, times_and_sizes(self._path)
-        if seen != self._seen:
-            with contextlib.suppress(SettingsError):
-                return KeyFolder(self._path).allowed()
-        return {}
-
     def cluster_key(self) -> bytes:
         """Key of the Raft links; while changed, the former one behind it. Raises: SettingsError."""
         files = [self._checked_secret(CLUSTER_KEY, "the cluster")]
@@ -263,10 +254,45 @@ class KeyFolder:
         return path
 
 
+class AllowedKeys:
+    """The public keys of a directory as they are now, so that changes need no restart."""
+
+    def __init__(self, path: Path) -> None:
+        """Raises: SettingsError if a key cannot be used."""
+        self._path = path
+        self._seen = times_and_sizes(path)
+        self._published = published(path)
+        self._allowed = KeyFolder(path).allowed()
+
+    def now(self) -> dict[bytes, str]:
+        """Return the names by raw public key.
+
+        While a file cannot be used, for example during a copy, no key is added. The keys that are
+        no longer listed are still removed.
+        """
+        with contextlib.suppress(OSError):  # The process can be out of file descriptors.
+            seen = times_and_sizes(self._path)
+            if seen != self._seen and self._read_again():
+                self._seen = seen
+        return self._allowed
+
+    def _read_again(self) -> bool:
+        """Returns False if a file could not be used."""
+        with contextlib.suppress(SettingsError):
+            listed = published(self._path)
+            if listed or not self._published:  # Otherwise `cluster.toml` is being replaced.
+                self._published = listed
+                self._allowed = KeyFolder(self._path).allowed()
+                return True
+        names = {*self._published, *(path.stem for path in self._path.glob("*.public"))}
+        self._allowed = {key: name for key, name in self._allowed.items() if name in names}
+        return False
+
+
 def times_and_sizes(folder: Path) -> list[tuple[int, int]]:
-    """Return a value that changes when a key is published or withdrawn."""
+    """Return a value that changes when a key is published, overwritten or withdrawn."""
     stamp: list[tuple[int, int]] = []
-    for path in (folder, folder.parent / CLUSTER_FILE):
+    for path in (folder, folder.parent / CLUSTER_FILE, *sorted(folder.glob("*.public"))):
         with contextlib.suppress(OSError):  # older venues have no such file
             found = path.stat()
             stamp.append((found.st_ctime_ns, found.st_size))
@@ -341,20 +367,22 @@ class ZapHandler:
 
     Each message of an accepted peer carries its name as `User-Id`, its connection's number
     (`connection_of`) and its key (`key_of`). Readers are accepted up to the limits in `places`.
+    A key is checked only when a connection is opened, against the files as they are then.
     Make the handler before the first server socket of the context.
     """
 
-    def __init__(self, context: Context, allowed: Mapping[bytes, str]) -> None:
-        self._allowed = dict(allowed)
+    def __init__(self, context: Context, folder: Path) -> None:
+        """`folder` has the keys. Raises: SettingsError."""
+        self._allowed = AllowedKeys(folder)
+        self._admitted: dict[bytes, str] = {}  # The nodes that have joined since the start.
         self.login_of: Callable[[bytes], str | None] = lambda _: None  # name of a key in the log
-        self.newcomers: Callable[[], Mapping[bytes, str]] = dict  # keys added since the start
         self.places: dict[str, Connections] = {}  # by domain
         self._numbers = itertools.count(1)
         self.socket = sockets.zap(context)
         self.refused_count = 0
 
     def admit(self, name: str, public: str) -> None:
-        self._allowed[z85.decode(public)] = name
+        self._admitted[z85.decode(public)] = name
 
     def on_readable(self) -> None:
         """Answer all waiting requests of libzmq."""
@@ -369,9 +397,7 @@ class ZapHandler:
         version, request_id, domain_name, _address, _identity, mechanism, *credentials = frames
         domain = domain_name.decode(errors="replace")
         key = credentials[0] if credentials else b""
-        if key not in self._allowed:
-            self._allowed |= self.newcomers()
-        allowed = self._allowed
+        allowed = self._admitted if key in self._admitted else self._allowed.now()
         if key not in allowed and (login := self.login_of(key)) is not None:
             allowed = {key: login}
         name = decide(allowed, domain=domain, mechanism=mechanism.decode(errors="replace"), key=key)

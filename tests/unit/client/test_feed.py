@@ -43,7 +43,7 @@ class FakeNode:
 
     def __init__(self, node_id: str, folder: Path, has: tuple[int, int]) -> None:
         self.context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-        self.zap = keys.ZapHandler(self.context, keys.KeyFolder(folder).allowed())
+        self.zap = keys.ZapHandler(self.context, folder)
         pair = keys.load(folder, keys.node_name(node_id))
         self.feed = sockets.feed(self.context, "127.0.0.1:*", pair)
         self.router = sockets.router(self.context, "127.0.0.1:*", pair)

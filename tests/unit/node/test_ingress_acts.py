@@ -36,9 +36,7 @@ class Door:
     def __init__(self, folder, context):
         self.folder, self._context = folder, context
         self._pair = keys.load(folder.keys, "node-n1")
-        known = keys.KeyFolder(folder.keys)
-        self.zap = keys.ZapHandler(context, known.allowed())
-        self.zap.newcomers = known.newcomers
+        self.zap = keys.ZapHandler(context, folder.keys)
         self.pull = sockets.pull(context, folder.venue.nodes[0].pull, self._pair)
         self.sequencer = Sequencer(started_engine(), [])
         allows = AdministeringKeys(folder.keys).allows

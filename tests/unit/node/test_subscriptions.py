@@ -35,7 +35,7 @@ class Wire:
         make_keys(folder / "keys", ["n1"])
         self.server: Context = sockets.context()
         self.client: Context = sockets.context()
-        self.zap = ZapHandler(self.server, keys.KeyFolder(folder / "keys").allowed())
+        self.zap = ZapHandler(self.server, folder / "keys")
         pair = keys.load(folder / "keys", "node-n1")
         self.socket = sockets.feed(self.server, "127.0.0.1:*", pair)
         endpoint = self.socket.getsockopt(zmq.LAST_ENDPOINT)

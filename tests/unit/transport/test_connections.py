@@ -25,7 +25,7 @@ class Door:
         self.folder = folder
         self.server: Context = sockets.context()
         self.client: Context = sockets.context()
-        self.zap = ZapHandler(self.server, keys.KeyFolder(folder).allowed())
+        self.zap = ZapHandler(self.server, folder)
         self.router = sockets.router(self.server, "127.0.0.1:*", keys.load(folder, "node-n1"))
         endpoint = self.router.getsockopt(zmq.LAST_ENDPOINT)
         assert isinstance(endpoint, bytes)

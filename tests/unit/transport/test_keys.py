@@ -164,7 +164,7 @@ class Wire:
         self.folder = folder
         self.server: Context = sockets.context()
         self.client: Context = sockets.context()
-        self.zap = ZapHandler(self.server, keys.KeyFolder(folder).allowed())
+        self.zap = ZapHandler(self.server, folder)
         self.router: Socket = sockets.router(
             self.server, "127.0.0.1:*", keys.load(folder, "node-n1")
         )
@@ -233,15 +233,52 @@ def new_key(folder: Path, name: str) -> KeyPair:
 
 
 def test_a_key_that_comes_while_it_runs_is_let_in(wire: Wire) -> None:
-    """And the one that it takes the place of, until it starts anew."""
-    known = keys.KeyFolder(wire.folder)
-    wire.zap.newcomers = known.newcomers
-    former = known.pair("admin")
-    (wire.folder / "gateway-late.public").write_bytes(b"half")
-    assert known.newcomers() == {}, "a file that is half there tells of nobody"
-    (wire.folder / "gateway-late.public").unlink()
+    """The former key stays valid for as long as its file exists."""
+    former = keys.load(wire.folder, "admin")
     assert wire.knock(new_key(wire.folder, "admin")) == "admin"
     assert wire.knock(former) == "admin-former"
+
+
+@pytest.mark.parametrize("change", ["removed", "overwritten", "removed beside a damaged file"])
+def test_a_withdrawn_key_is_rejected_without_a_restart(wire: Wire, change: str) -> None:
+    pair, file = keys.load(wire.folder, "feed"), wire.folder / "feed.public"
+    assert wire.knock(pair) == "feed"
+    if change == "overwritten":
+        file.write_bytes(zmq.curve_keypair()[0] + b"\n")
+    else:
+        file.unlink()
+    if "damaged" in change:
+        (wire.folder / "gateway-late.public").write_bytes(b"half")
+    assert wire.knock(keys.load(wire.folder, "admin")) == "admin"
+    assert wire.knock(pair) is None
+    assert wire.zap.refused_count >= 1
+
+
+def test_a_key_is_added_once_its_file_is_complete(folder: Path) -> None:
+    allowed, (public, _) = keys.AllowedKeys(folder), zmq.curve_keypair()
+    before = allowed.now()
+    (folder / "gateway-late.public").write_bytes(public[:20])
+    assert allowed.now() == before
+    (folder / "gateway-late.public").write_bytes(public)
+    assert allowed.now() == before | {z85.decode(public): "gateway-late"}
+
+
+def test_the_cluster_file_withdraws_a_key_but_not_while_it_is_copied(folder: Path) -> None:
+    file, entries = folder.parent / "cluster.toml", []
+    for name in ("admin", "feed"):
+        public = folder / keys.public_file(name)
+        entries.append(f'[[keys]]\nname = "{name}"\nkey = {json.dumps(public.read_text())}\n')
+        public.unlink()
+    file.write_text("".join(entries))
+    allowed = keys.AllowedKeys(folder)
+    before = set(allowed.now().values())
+    assert before >= {"admin", "feed"}
+    file.unlink()
+    assert set(allowed.now().values()) == before
+    file.write_text(entries[0][:30])
+    assert set(allowed.now().values()) == before
+    file.write_text(entries[0])
+    assert set(allowed.now().values()) == before - {"feed"}
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])

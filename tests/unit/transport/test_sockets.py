@@ -28,7 +28,7 @@ def test_every_door_opens_and_is_found_at_the_same_address(
     context: Context, tmp_path: Path, host: str
 ) -> None:
     make_keys(tmp_path / "keys", ["n1"])
-    zap = ZapHandler(context, keys.KeyFolder(tmp_path / "keys").allowed())
+    zap = ZapHandler(context, tmp_path / "keys")
     own, admin = (keys.load(tmp_path / "keys", name) for name in ("node-n1", "admin"))
     for make in (sockets.pull, sockets.pub, sockets.feed):
         make(context, f"{host}:*", own).close(0)
