@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from oms.price_paths.steps import Step
 
 LOGINS_FILE: Final = "first-logins.txt"
+HISTORY_OFF_FILE: Final = f"{HISTORY}.off"
 SAMPLE_SEED: Final = 0  # of a venue without a configuration
 
 app = typer.Typer()
@@ -123,14 +124,14 @@ def up(
         bool, typer.Option("--halted", help="With --from: leave the market halted.")
     ] = False,
     projector: Annotated[
-        bool,
+        bool | None,
         typer.Option(
             "--history/--no-history",
             "--projector/--no-projector",
             help="Run the process `history`, which maintains the reporting database for `oms"
-            " report`. Give --no-history at every start to keep it off.",
+            " report`. The choice is saved for later starts (default for a new venue: --history).",
         ),
-    ] = True,
+    ] = None,
     administers: Annotated[
         bool,
         typer.Option(
@@ -142,7 +143,9 @@ def up(
     robots: Annotated[
         bool,
         typer.Option(
-            "--robots", help="Run simulated traders on a sample venue until you press Ctrl-C."
+            "--robots",
+            help="Run simulated traders on a sample venue until you press Ctrl-C. The option is"
+            " not saved.",
         ),
     ] = False,
 ) -> None:
@@ -192,7 +195,7 @@ def up(
 
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
-    past_hours: int, keeps_history: bool, administers: bool, sample: Sample | None,
+    past_hours: int, keeps_history: bool | None, administers: bool, sample: Sample | None,
     past_paths: Sequence[str],
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
@@ -246,7 +249,7 @@ def _up(
     with contextlib.closing(venue):
         up_metrics.keep(venue)
         up_service.start(venue)
-        if past_hours and keeps_history:
+        if past_hours and venue.settings_of(HISTORY).exists():
             _wait_for_tables(data)
         _show(venue)
 
@@ -292,15 +295,25 @@ def _wait_for_tables(data: Path) -> None:
     up_to_date(ReportPaths(data, None, None)).close()
 
 
-def _keep_history(venue: LocalVenue, *, is_wanted: bool) -> None:
-    """Make or remove the settings of the process that keeps the tables of reports."""
+def _keep_history(venue: LocalVenue, *, is_wanted: bool | None) -> None:
+    """Turn the reporting process on or off. With None, the saved choice applies.
+
+    While the process is off, its settings are kept under another name, which records the choice.
+    """
     history_on_demand.forbid(venue.folder.path)
-    settings = venue.settings_of(HISTORY)
-    if is_wanted:
+    settings, set_aside = venue.settings_of(HISTORY), venue.folder.path / HISTORY_OFF_FILE
+    if is_wanted is None and set_aside.exists() and not settings.exists():
+        print("the process `history` stays off; start it with `oms up --history`")
+    elif is_wanted is False:
+        if settings.exists():
+            up_service.stop(venue, [HISTORY])
+            settings.replace(set_aside)
+        set_aside.touch()
+    else:
+        if set_aside.exists() and not settings.exists():
+            set_aside.replace(settings)
+        set_aside.unlink(missing_ok=True)
         settings.touch()
-    elif settings.exists():
-        up_service.stop(venue, [HISTORY])
-        settings.unlink()
 
 
 @app.command()
