@@ -42,7 +42,7 @@ from oms.messages.link import GetAccount, GetBook
 from oms.messages.order import OrderState, StoredOrder
 from oms.messages.reasons import earlier
 from oms.messages.refusals import Refusal as Measured
-from oms.messages.refusals import refusal_at, refusal_of
+from oms.messages.refusals import Subject, refusal_at, refusal_of
 from oms.messages.views import AccountView, BookView, InstrumentView
 from oms.messages.words import NS_PER_MS
 from oms.process_log import Log
@@ -505,7 +505,9 @@ class Venue:
 def _more_exactly(outcome: Outcome) -> Measured | None:
     """Describe a refusal without its figures, if its code does not already name the cause."""
     code = outcome.exact_reason
-    return None if code == earlier(code) else refusal_of(code, None, (0, 0))
+    if code == earlier(code):
+        return None
+    return refusal_of(code, None, (0, 0), subject=Subject.UNKNOWN)
 
 
 def has_right(asker: Asker, account_id: int, *, reads: bool) -> bool:

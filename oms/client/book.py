@@ -23,6 +23,7 @@ from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.wire import ouch_messages as m
+from oms.messages.refusals import Subject
 from oms.wire.appendage import Tag, numbers_of, parse_appendage
 from oms.wire.link_fields import LinkFields, read_link_fields
 from oms.wire.open_orders import ListedOrder
@@ -333,7 +334,9 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
     elif replace_urn is None:
         order.why = f"the order was rejected when it was to enter the book: {cause}"
     else:
-        order.why = f"its replacement was rejected: {cause}"
+        order.why = (
+            f"its replacement was rejected: {cause_text(order, code, said, Subject.UNKNOWN)}"
+        )
         for replacement in order.replacements:
             if replacement.urn == replace_urn:
                 replacement.reject_reason = code

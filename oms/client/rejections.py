@@ -15,10 +15,10 @@ from oms.client.terms import CROSS_OF_TIME, NO_TERMS
 from oms.messages.event_records import Figures
 from oms.messages.printing import price_text
 from oms.messages.reasons import LinkFault, RejectReason
-from oms.messages.refusals import refusal_of
+from oms.messages.refusals import Subject, refusal_of
 from oms.messages.words import MONEY_DIGITS
 from oms.wire.appendage import Tag
-from oms.wire.link_fields import read_link_fields
+from oms.wire.link_fields import LinkFields, read_link_fields
 from oms.wire.ouch_messages import PRICE_MARKET
 
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
@@ -33,14 +33,16 @@ _NO_MARKET_REPLACE: Final = (
 _INCOMPLETE: Final = "BAD_LINK: the gateway did not receive all orders of the link in succession"
 
 
-def cause_text(order: Order, code: int, numbers: Mapping[int, int]) -> str:
+def cause_text(
+    order: Order, code: int, numbers: Mapping[int, int], subject: Subject = Subject.ORDER
+) -> str:
     """The cause of a rejection with this OUCH code. `numbers` are the optional fields."""
     reason = numbers.get(Tag.REJECT_REASON)
     if reason is None:
         return reject_text(code)
     figures = Figures(*(numbers.get(tag, 0) for tag in _FIGURE_TAGS))
     scale = order.quantity_scale
-    refusal = refusal_of(reason, figures, (MONEY_DIGITS - scale, scale))
+    refusal = refusal_of(reason, figures, (MONEY_DIGITS - scale, scale), subject=subject)
     return f"{refusal.reason}: {refusal.text}"
 
 
@@ -52,7 +54,7 @@ def replace_cause_text(replacement: Order, code: int, numbers: Mapping[int, int]
     is_type_rejected = code == RejectCode.NOT_OFFERED and reason == RejectReason.BAD_ORDER_TYPE
     if is_for_auction and is_plain_market and is_type_rejected:
         return _NO_MARKET_REPLACE
-    return cause_text(replacement, code, numbers)
+    return cause_text(replacement, code, numbers, Subject.UNKNOWN)
 
 
 def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> None:
@@ -69,15 +71,21 @@ def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> Non
     names = default_names(fields) if order.link is None else order.link.names()
     order.is_rejected_for_other = reason == RejectReason.LINK_REFUSED
     if not order.is_rejected_for_other:
-        order.why = f"{names[fields.place - 1]} of the link: {cause_text(order, code, numbers)}"
+        cause = cause_text(order, code, numbers, _subject_at(fields, fields.place))
+        order.why = f"{names[fields.place - 1]} of the link: {cause}"
         if (reason, numbers.get(Tag.REJECT_NEEDED)) == (RejectReason.BAD_LINK, LinkFault.SWAPPED):
             order.why += _leg_prices(order)
     elif 1 <= (place := numbers.get(Tag.REJECT_NEEDED, 0)) <= len(names):
-        cause = cause_text(order, code, {Tag.REJECT_REASON: numbers.get(Tag.REJECT_HAD, 0)})
+        of_other: dict[int, int] = {Tag.REJECT_REASON: numbers.get(Tag.REJECT_HAD, 0)}
+        cause = cause_text(order, code, of_other, _subject_at(fields, place))
         order.why = f"{names[place - 1]} of the link: {cause}"
     else:
         order.why = cause_text(order, code, numbers)
     _share_cause([] if order.link is None else order.link.orders)
+
+
+def _subject_at(fields: LinkFields, place: int) -> Subject:
+    return Subject.DORMANT_LEG if fields.has_entry and place > 1 else Subject.ORDER
 
 
 def _leg_prices(order: Order) -> str:

@@ -101,7 +101,11 @@ def test_a_short_entry_has_legs_that_buy(me):
             1,
             "take-profit leg .*PRICE_OFF_TICK.*110.001, tick size 0.01",
         ),
-        ({"stop_loss": "107.50"}, 2, "stop-loss leg .*STOP_REACHED.*stop price 107.50"),
+        (
+            {"stop_loss": "107.50"},
+            2,
+            "stop-loss leg .*STOP_REACHED.*stop price 107.50, expected entry price",
+        ),
         ({"firm": "M1"}, 0, "the entry of the link: NOT_ENTITLED"),
     ],
 )

@@ -276,7 +276,7 @@ def test_an_id_of_the_day_before_is_free_for_another_request() -> None:
         (bracket(take_profit={"price": "96"}), "BAD_LINK", "/legs/1", "legs[1]: the limit leg's"),
         (bracket(take_profit={"is_hidden": True}), "BAD_LINK", "/legs/0", "cannot be hidden"),
         (bracket(stop_loss={"symbol": "ELM"}), "BAD_LINK", "/legs/1", "same account and symbol"),
-        (bracket(stop_loss={"stop_price": "99.5"}), "STOP_REACHED", "/legs/1", "stop price 99.50"),
+        (bracket(stop_loss={"stop_price": "99.5"}), "STOP_REACHED", "/legs/1", "entry price 99.00"),
         (bracket(take_profit={"price": "102.005"}), "BAD_PRICE", "/legs/0/price", "use 102 or"),
         (bracket(take_profit={"price": "1.00001"}), "BAD_PRICE", "/legs/0", "legs[0]: "),
         (bracket(symbol="OAC"), "UNKNOWN_INSTRUMENT", "/entry/symbol", "did you mean OAK?"),
@@ -289,7 +289,7 @@ def test_an_id_of_the_day_before_is_free_for_another_request() -> None:
         ({"legs": bracket()["legs"][:1]}, "MALFORMED", "/legs", "must contain two orders"),
         (bracket() | {"legs": []}, "MALFORMED", "/legs", "must not be empty"),
         ({"legs": bracket()["legs"] * 2}, "MALFORMED", "/legs", "at most 2 items"),
-        (order("a", stop_loss="99.5"), "STOP_REACHED", "/stop_loss", "stop_loss: the market has"),
+        (order("a", stop_loss="99.5"), "STOP_REACHED", "/stop_loss", "stop_loss: the stop price"),
         (order("a", take_profit="102.005"), "BAD_PRICE", "/take_profit", "take_profit: price"),
     ],
 )
