@@ -22,8 +22,8 @@ from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
-from oms.wire import ouch_messages as m
 from oms.messages.refusals import Subject
+from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, numbers_of, parse_appendage
 from oms.wire.link_fields import LinkFields, read_link_fields
 from oms.wire.open_orders import ListedOrder
