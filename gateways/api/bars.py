@@ -13,7 +13,8 @@ from msgspec import Meta
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
-from oms.gateways.api.minutes import MINUTE_NS, Bar, join
+from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
+from oms.gateways.api.split_bars import adjusted_bars
 from oms.gateways.api.text import write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
@@ -26,6 +27,7 @@ class BarsWanted(NoParameters, frozen=True, kw_only=True):
     trading_date: TradingDate | None = None
     minutes: Annotated[int, Meta(ge=1, le=_DAY)] = 1
     since: Time | None = None
+    adjusted: bool = False
 
 
 async def bars(call: Call) -> Answer:
@@ -35,18 +37,26 @@ async def bars(call: Call) -> Answer:
     the latest 2,880 minutes of one trading day. Past days require the reporting database.
     """
     wanted, venue = call.expect(BarsWanted), call.venue
-    instrument_id, date = venue.instrument(call.path["symbol"]).instrument_id, wanted.trading_date
+    symbol, history = call.path["symbol"], venue.history
+    instrument_id, date = venue.instrument(symbol).instrument_id, wanted.trading_date
     from_ns, length = since_ns(wanted.since), wanted.minutes
     if date is None or date == str(venue.trading_date):
-        tape, day_seq = await venue.history.tape(call.path["symbol"]), venue.reader.day_seq
+        tape, day_seq = await history.tape(symbol), venue.reader.day_seq
         first_ns = 0 if length == _DAY else from_ns
         newest = takewhile(
             lambda bar: bar.event_seq >= day_seq and bar.start_ns >= first_ns, reversed(tape.bars)
         )
-        rows = [*newest][::-1]
-        _, price_scale, quantity_scale = venue.names.label(instrument_id)
-        return Answer(_write(rows, from_ns, length, price_scale, quantity_scale, tape.seq))
+        rows, seq = [*newest][::-1], tape.seq
+        if not (wanted.adjusted and rows):
+            _, price_scale, quantity_scale = venue.names.label(instrument_id)
+            return Answer(_write(rows, from_ns, length, price_scale, quantity_scale, seq))
+        day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
+        rows = await adjusted_bars(history, symbol, history.in_e4(symbol, rows), day)
+        return Answer(_write(rows, from_ns, length, _E4, _E4, seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
+    if wanted.adjusted and rows:
+        day = await venue.past_days.trading_period(int(date), instrument_id)
+        rows = await adjusted_bars(history, symbol, rows, day)
     return Answer(_write(rows, from_ns, length, _E4, _E4, 0))
 
 

@@ -15,7 +15,7 @@ from msgspec import json
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
-from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar
+from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.standings import COLUMNS, standing_of
@@ -85,6 +85,10 @@ SELECT m.start_ns, first.price_e4, m.high, m.low, last.price_e4, m.quantity FROM
   JOIN trades AS last ON last.instrument_id = :instrument_id AND last.event_seq = last_seq
 ORDER BY m.start_ns DESC LIMIT :limit
 """  # noqa: S608 - no value is in it
+_TRADING_PERIOD: Final = """
+SELECT coalesce(min(time_ns), 0), coalesce(max(time_ns), 0) FROM trades
+WHERE trading_date = :date AND +instrument_id = :instrument_id
+"""
 
 
 class DayQuery(NamedTuple):
@@ -133,6 +137,11 @@ class PastDays:
         if len(self._minutes) > DAYS_KEPT_MAX:
             del self._minutes[next(iter(self._minutes))]  # the longest not asked for
         return bars
+
+    async def trading_period(self, date: int, instrument_id: int) -> TradeRange:
+        """The times of an instrument's first and last trade on a day. Raises: Refusal."""
+        (row,), _ = await self.page(_TRADING_PERIOD, DayQuery(date, 0, instrument_id, 0, 1))
+        return TradeRange(*row)
 
     async def recall(self, order_ids: list[int]) -> list[StoredOrder]:
         """Orders by their numbers, as the tables have them by now; none if there are no tables."""

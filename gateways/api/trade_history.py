@@ -174,6 +174,11 @@ class TradeHistory:
             for bar in recent:
                 yield _scale_bar(bar, *factors)
 
+    def in_e4(self, symbol: str, bars: list[Bar]) -> list[Bar]:
+        """Convert bars of the instrument's tape to units of 0.0001."""
+        factors = self._factors(symbol)
+        return [_scale_bar(bar, *factors) for bar in bars]
+
     def _bars_start(self, symbol: str, tape: Tape) -> Start:
         """A full tape drops a bar each minute. Its start is rounded to a day, so that the stored
         bars of the day before can be kept.

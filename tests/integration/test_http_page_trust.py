@@ -361,3 +361,32 @@ def test_the_console(page, check):
         assert [line for line in page.messages() if "Uncaught" in line] == []
 
     with_console(page, prepared)
+
+
+def test_the_headline_counts_new_shares_after_a_split(page, tmp_path):
+    def check(console):
+        console.open()
+
+        def trade(price):
+            console.order("SELL", 10, price, account="A2")
+            console.order("BUY", 10, price)
+
+        def figures():
+            return [
+                console.text(f"[data-live={name}]")
+                for name in ("which", "change", "high", "low", "volume")
+            ]
+
+        trade("100.00")
+        trade("100.04")
+        console.expect(figures, ["Today", "+0.04 (0.04 %)", "100.04", "100.00", "20"])
+        console.administer("set-phase", symbol="OAK", phase="HALTED")
+        console.administer("split", symbol="OAK", ratio="2:1")
+        console.expect("[data-live=which]", "Today (unadjusted)")
+        console.write_database(tmp_path)
+        console.administer("set-phase", symbol="OAK", phase="CONTINUOUS")
+        console.expect(figures, ["Today", "+0.02 (0.04 %)", "50.02", "50.00", "40"])
+        trade("50.01")
+        console.expect(figures, ["Today", "+0.01 (0.02 %)", "50.02", "50.00", "50"])
+
+    with_console(page, check)

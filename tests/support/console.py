@@ -7,7 +7,9 @@ import asyncio
 import json
 import time
 
+from oms.history.store import FILE
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
+from tests.unit.gateways.traded_market import TradedMarket
 
 ENTER, ESCAPE = "\ue007", "\ue00c"  # These are WebDriver's names for the keys.
 USER = "ONE"  # ONE trades A1 and A2. SAM, of another participant, trades B1.
@@ -43,6 +45,17 @@ class Console:
             await self.world.caught_up()
 
         self._await(perform())
+
+    def write_database(self, folder):
+        """Give the running gateway a reporting database with the log so far."""
+
+        async def write():
+            self.world.api.venue.tables = folder / FILE
+            market = TradedMarket(self.world.api)
+            market.write_database()
+            market.request.call.venue.past_days._tables = folder / FILE
+
+        self._await(write())
 
     def pass_seconds(self, seconds):
         self._loop.call_soon_threadsafe(self.world.api.pass_time, seconds * 10**9)

@@ -46,6 +46,7 @@ export function paintChart() {
 
 function changeChart(change) {
   Object.assign(state, change, {bars: [], barsSeq: null});
+  if ("day" in change) Object.assign(state, {dayBar: null, dayBarSeq: null});
   view.back = 0;
   problem = "";
   const number = ++changes;

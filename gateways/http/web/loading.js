@@ -5,6 +5,7 @@ import {sum} from "./numbers.js";
 import {isOpen, state, storeFill, storeOrder} from "./state.js";
 
 export const TRADES_MAX = 500;
+const DAY_MINUTES = 1440;
 
 const instrumentPath = (symbol) => `/v1/instruments/${encodeURIComponent(symbol)}`;
 const decimalsOf = (text) => (text.split(".")[1] ?? "").length;
@@ -35,7 +36,9 @@ export async function loadInstruments() {
     }
     loaded.set(row.symbol, {...row, digits});
   }
+  const [before, now] = [state.instruments, loaded].map((rows) => rows.get(state.symbol)?.last_price);
   state.instruments = loaded;
+  if (before && before !== now) keepTrying(loadDayBar); // A split changes it without a trade.
 }
 
 /** Set a field of the selected instrument from an event. */
@@ -79,14 +82,15 @@ export async function loadTrades() {
   await loadBars();
 }
 
-export function fetchBars(symbol, minutes, day = "") {
-  const query = new URLSearchParams({minutes, ...(day && {trading_date: compactDate(day)})});
+export function fetchBars(symbol, minutes, day = "", options = {}) {
+  const query = new URLSearchParams({minutes, ...options, ...(day && {trading_date: compactDate(day)})});
   return call("GET", `${instrumentPath(symbol)}/bars?${query}`);
 }
 
 let barLoads = 0;
 
 export async function loadBars() {
+  keepTrying(loadDayBar);
   const number = ++barLoads;
   const {account, symbol, minutes, day} = state;
   const {bars, seq} = await fetchBars(symbol, minutes, day);
@@ -95,6 +99,30 @@ export async function loadBars() {
   if (number !== barLoads || symbol !== state.symbol) return;
   Object.assign(state, {bars, chartFills, barsSeq: Number(seq)});
   state.trades.toReversed().forEach(addToBars);
+}
+
+let dayBarLoads = 0;
+
+/** A gateway without the reporting database cannot adjust an instrument that has been split. */
+export async function loadDayBar() {
+  const number = ++dayBarLoads;
+  const {symbol, day} = state;
+  let isUnadjusted = false;
+  const {bars, seq} = await fetchBars(symbol, DAY_MINUTES, day, {adjusted: true}).catch((error) => {
+    if (error.code !== "NOT_OFFERED") throw error;
+    isUnadjusted = true;
+    return fetchBars(symbol, DAY_MINUTES, day);
+  });
+  if (number !== dayBarLoads || symbol !== state.symbol) return;
+  Object.assign(state, {dayBar: bars[0] ?? null, dayBarSeq: Number(seq), isUnadjusted});
+  state.trades.toReversed().forEach(addToDayBar);
+}
+
+/** Add a trade to the headline's figures, unless they already include it. */
+export function addToDayBar({seq, price, qty}) {
+  if (state.day || state.dayBarSeq === null || +seq <= state.dayBarSeq) return;
+  state.dayBar ??= {open: price, high: price, low: price, qty: "0"};
+  addToBar(state.dayBar, price, qty);
 }
 
 /** Add a trade to today's candles, unless they already include it. */
@@ -108,6 +136,10 @@ export function addToBars({seq, time, price, qty}) {
     state.bars.push({time: new Date(start).toISOString(), ...prices, qty});
     return;
   }
+  addToBar(bar, price, qty);
+}
+
+function addToBar(bar, price, qty) {
   if (+price > +bar.high) bar.high = price;
   if (+price < +bar.low) bar.low = price;
   Object.assign(bar, {close: price, qty: sum(bar.qty, qty)});

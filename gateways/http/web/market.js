@@ -2,7 +2,7 @@
 // the ticket and the list of instruments have their own modules.
 import {paintChart} from "./chart.js";
 import {paintLadder} from "./ladder.js";
-import {decimal, grouped, money, profit, rounded, total, units} from "./numbers.js";
+import {decimal, grouped, money, profit, rounded, units} from "./numbers.js";
 import {price} from "./prices.js";
 import {$, choose, fillTable, Pager, put, show} from "./rows.js";
 import {balance, instrument, isOpen, position, state} from "./state.js";
@@ -15,19 +15,17 @@ const pager = new Pager($("minePages"));
 let tab = "orders";
 
 function paintDay() {
-  const {bars, day} = state;
-  show("which", day || "Today");
-  if (!bars.length) return ["change", "high", "low", "volume"].forEach((name) => show(name, ""));
-  const open = units(bars[0].open);
-  const change = units(bars.at(-1).close) - open;
-  const percent = rounded(decimal((change * 10n ** 8n) / open, 6), 2);
+  const {dayBar: bar, day, isUnadjusted} = state;
+  show("which", `${day || "Today"}${bar && isUnadjusted ? " (unadjusted)" : ""}`);
+  if (!bar) return ["change", "high", "low", "volume"].forEach((name) => show(name, ""));
+  const open = units(bar.open);
+  const change = units(bar.close) - open;
+  const percent = open ? rounded(decimal((change * 10n ** 8n) / open, 6), 2) : "0";
   const text = `${change > 0n ? "+" : ""}${price(decimal(change))} (${money(percent)} %)`;
   show("change", text, change < 0n ? "sell" : change > 0n ? "buy" : "");
-  const extreme = (name, sign) =>
-    bars.map((bar) => bar[name]).reduce((best, one) => ((one - best) * sign > 0 ? one : best));
-  show("high", grouped(price(extreme("high", 1))));
-  show("low", grouped(price(extreme("low", -1))));
-  show("volume", grouped(total(bars.map((bar) => bar.qty))));
+  show("high", grouped(price(bar.high)));
+  show("low", grouped(price(bar.low)));
+  show("volume", grouped(bar.qty));
 }
 
 function paintHeadline() {

@@ -40,6 +40,9 @@ export function emptyMarket() {
     trades: [], // The newest first.
     bars: [],
     barsSeq: null, // The last market event that `bars` includes.
+    dayBar: null, // One bar for the chart's whole day, adjusted for that day's splits.
+    dayBarSeq: null, // The last market event that `dayBar` includes.
+    isUnadjusted: false, // Whether the gateway could not adjust `dayBar`.
   };
 }
 

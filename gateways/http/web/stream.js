@@ -2,7 +2,8 @@
 // that it has received, wherever the connection broke.
 import {login} from "./api.js";
 import {
-  addToBars, keepTrying, loadBars, loadOrders, loadTrades, TRADES_MAX, updateInstrument,
+  addToBars, addToDayBar, keepTrying, loadBars, loadDayBar, loadOrders, loadTrades, TRADES_MAX,
+  updateInstrument,
 } from "./loading.js";
 import {emptyAccount, emptyMarket, NODE_DOWN_MS, state, storeFill, storeOrder} from "./state.js";
 
@@ -119,13 +120,17 @@ function receiveOrderEvent({event, order, exec_id: execId, time, ...execution}) 
 }
 
 function receiveMarketEvent(message) {
-  if (message.event === "PHASE") updateInstrument("phase", message.phase);
+  if (message.event === "PHASE") {
+    updateInstrument("phase", message.phase);
+    keepTrying(loadDayBar); // No event reports a split, but trading resumes with a change of phase.
+  }
   if (message.event === "TRADE" || message.event === "CALL_TRADE") {
     updateInstrument("last_price", message.price);
     if (state.trades.some((trade) => trade.seq === message.seq)) return;
     state.trades.unshift(message);
     state.trades.length = Math.min(state.trades.length, TRADES_MAX);
     addToBars(message);
+    addToDayBar(message);
   }
   if (message.event === "TRADE_BUSTED") {
     const {last_price: restored, match_id: matchId} = message;
