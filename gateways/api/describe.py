@@ -34,6 +34,7 @@ from oms.messages.order import (
 )
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import trip_text
+from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import Unit, named_terms
 from oms.messages.views import AccountView, BookView, DayLimitsView, InstrumentView, LevelView
 from oms.messages.words import MONEY_DIGITS
@@ -160,9 +161,12 @@ def order_event(
         number = exec_id(event.match_id, event.side)
     else:
         number = str(report_number(event.event_seq, event.timestamp_ns, names.directory))
+    described = order(state, names)
+    if not state.order_qty and (sent := sent_quantity(data, offset)) and sent[0] != "-":
+        described = replace(described, order_qty=sent)
     return c.OrderEvent(
         channel=channel, seq=str(event.topic_seq), time=write_time(event.timestamp_ns),
-        event=words.ORDER_EVENTS[event.kind], exec_id=number, order=order(state, names),
+        event=words.ORDER_EVENTS[event.kind], exec_id=number, order=described,
         last_qty=write_decimal(event.qty, quantity_scale) if is_trade else None,
         last_price=write_decimal(event.price, price_scale) if is_trade else None,
         reason=words.REFUSALS[event.reason] if event.kind in REFUSALS else None,

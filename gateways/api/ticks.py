@@ -43,8 +43,6 @@ def check(
     `may_be_odd`: the log may accept a quantity off the lot, because it closes an odd position.
     """
     has_limit = isinstance(request, ReplaceOrder) or request.ord_type in _LIMITS
-    if request.refuse_reason:
-        return None  # the log refuses it, for that reason
     if has_limit and request.price > 0:
         tick = tick_at(view, names, request.price)
         if request.price % tick:

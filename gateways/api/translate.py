@@ -1,8 +1,8 @@
 """Translates requests about orders into the venue's commands.
 
-Called by the gateways of the API. Pure. Promises: nothing is rounded; a value that does not fit the
-venue's units becomes a command with the reason, so that its refusal is an outcome in the log like
-every other. Fields that contradict each other are refused here, by name.
+Called by the gateways of the API. Pure. Nothing is rounded. A value that does not fit the venue's
+units is rejected here, because the log could record it only as 0. Fields that contradict each other
+are also rejected here, by name.
 """
 
 from collections.abc import Callable
@@ -14,7 +14,7 @@ from oms.gateways.api.contract import LinkedOrder, Order, OrderChange
 from oms.gateways.api.contract import MassCancel as MassCancelRequest
 from oms.gateways.api.names import NO_INSTRUMENT, Names
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import read_decimal, read_time
+from oms.gateways.api.text import read_decimal, read_time, write_decimal
 from oms.messages import kept_terms, words
 from oms.messages.commands import CancelOrder, MassCancel, Meant, NewOrder, ReplaceOrder
 from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce
@@ -46,21 +46,21 @@ _FOR_MARKET_ORDER: Final = '; for a market order, send "ord_type": "MARKET"'
 
 
 class _Units:
-    """Converts text into an instrument's units; `refuse` is the reason of the first failure."""
+    """Converts text into an instrument's units, and None into 0. Raises: Refusal."""
 
     def __init__(self, instrument: InstrumentView | None) -> None:
-        self.refuse = 0
+        self._is_listed = instrument is not None
         self._scales = instrument or NO_INSTRUMENT
 
     def price(
-        self, text: str | None, reason: RejectReason = RejectReason.BAD_PRICE, most: int = _I64_MAX
-    ) -> int:
-        """0 where there is none."""
-        return 0 if text is None else self._in_units(text, self._scales.price_scale, most, reason)
+        self, text: str | None, field: str = "price",
+        reason: RejectReason = RejectReason.BAD_PRICE, most: int = _I64_MAX,
+    ) -> int:  # fmt: skip
+        return self._in_units(field, text, self._scales.price_scale, most, reason)
 
-    def quantity(self, text: str | None) -> int:
+    def quantity(self, text: str | None, field: str = "order_qty") -> int:
         scale, reason = self._scales.quantity_scale, RejectReason.BAD_QUANTITY
-        return 0 if text is None else self._in_units(text, scale, ORDER_QTY_MAX, reason)
+        return self._in_units(field, text, scale, ORDER_QTY_MAX, reason)
 
     def terms(self, request: LinkedOrder | OrderChange) -> dict[str, int]:
         """The terms that a request names, but for times, which have other fields."""
@@ -72,17 +72,24 @@ class _Units:
             if term.unit is Unit.CODE:
                 found[term.name] = _CODES[term.name][text]
             elif term.unit is Unit.QUANTITY:
-                found[term.name] = self.quantity(text)
+                found[term.name] = self.quantity(text, term.name)
             else:
-                found[term.name] = self.price(text, term.refusal, term.most)
+                found[term.name] = self.price(text, term.name, term.refusal, term.most)
         return found
 
-    def _in_units(self, text: str, scale: int, most: int, reason: RejectReason) -> int:
-        units = read_decimal(text, scale)
-        if units is None or abs(units) > most:
-            self.refuse = self.refuse or int(reason)
-            return 0
-        return units
+    def _in_units(
+        self, field: str, text: str | None, scale: int, most: int, reason: RejectReason
+    ) -> int:
+        units = 0 if text is None else read_decimal(text, scale)
+        if units is not None and abs(units) <= most:
+            return units
+        if not self._is_listed:
+            raise wrong_field("symbol", "is not listed", "UNKNOWN_INSTRUMENT")
+        if units is not None:
+            problem = f"exceeds the maximum of {write_decimal(most, scale)}"
+        else:
+            problem = f"has more than {scale} decimal places" if scale else "must be a whole number"
+        raise wrong_field(field, f"{text} {problem}", words.REFUSALS[reason])
 
 
 def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | None) -> NewOrder:
@@ -113,7 +120,6 @@ def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | 
         capacity=_AGENCY,
         iso=_HIDES,
         cross_type=_HIDES,
-        refuse_reason=units.refuse,
         **terms,
     )  # fmt: skip
 
@@ -127,6 +133,18 @@ def check_changeable(order: OrderState, described: Order | None = None) -> None:
         way, why = "FIX", "the order is an earlier day's FIX order with unknown attributes"
     text = f"{why}; replace it over {way}, or cancel it and enter a new order"
     raise Refusal("NOT_OFFERED", text, order=described)
+
+
+def check_amounts(change: OrderChange, instrument: InstrumentView, described: Order) -> None:
+    """Reject an amount that does not fit the instrument's units. Raises: Refusal."""
+    units = _Units(instrument)
+    try:
+        units.quantity(change.order_qty)
+        units.price(change.price)
+        units.terms(change)
+    except Refusal as refusal:
+        refusal.order = described
+        raise
 
 
 def check_price_change(change: OrderChange, order: OrderState) -> None:
@@ -190,7 +208,6 @@ def replace_order(change: OrderChange, order: OrderState, names: Names) -> Repla
         cl_ord_id=b"",
         display=_HIDES if order.is_hidden else _SHOWS,
         iso=_HIDES,
-        refuse_reason=units.refuse,
         **terms,
     )  # fmt: skip
 

@@ -27,6 +27,7 @@ from oms.messages.order import (
     change,
     read_event,
 )
+from oms.messages.sent_quantity import sent_quantity_e4
 
 Scales = tuple[int, int]  # digits behind the point, of prices and of quantities
 # first_seq, event_seq, place, order_id, what, reason, price, quantity, open, is_asked_for and
@@ -213,7 +214,7 @@ class OrderRows:
                 return event, None  # a refused request, or a mass cancel that was refused
             row = OrderRow(order, scales, factors_of(scales), day)
             if event.kind in REFUSALS:
-                row.canceled = e4(order.order_qty, row.factors[1])
+                row.canceled = e4(order.order_qty, row.factors[1]) or sent_quantity_e4(data, offset)
                 return event, row
             self._rows[order.first_seq] = row
         kind = event.kind

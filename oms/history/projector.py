@@ -232,11 +232,12 @@ class Projector:
             explanation = refusal_at(data, offset, row.scales).text
         self._changed[first_seq] = row
         reason = _REASONS[kind][event.reason] if kind in _REASONS else ""
+        amount = event.qty * quantity
         if kind == _K.ORDER_REJECTED and event.event_seq == first_seq:
-            row.order.reason = reason
+            row.order.reason, amount = reason, row.canceled
         line = (
             first_seq, event.event_seq, place, event.order_id, words.ORDER_EVENTS[kind], reason,
-            e4(event.price, price), event.qty * quantity, event.leaves_qty * quantity,
+            e4(event.price, price), amount, event.leaves_qty * quantity,
             int(event.client_seq > 0), explanation,
         )  # fmt: skip
         if event.event_seq == first_seq:

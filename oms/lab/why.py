@@ -39,6 +39,7 @@ from oms.messages.queue_places import quantity_ahead, stands_at
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import refusal_at
+from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_trip, trip_of
 from oms.messages.views import Directory
 from oms.replay.units import Units
@@ -82,6 +83,7 @@ def explain(log: Log | Entries, name: str, user: str = "", units: Units | None =
     replay.advance()
     if refusal := _refusal(replay.engine, replay.engine.events(), offset):
         why.became = f"rejected: {refusal}"
+        why._sent_quantity = sent_quantity(replay.engine.events(), offset)  # noqa: SLF001
     elif order.is_over and order.order_qty <= order.traded:
         why.became = "ended by a replace whose total quantity was already filled"
     else:
@@ -147,6 +149,7 @@ class Why:
         self._busted = 0
         self._own = order.session_id, order.user_ref_num
         self._qty = self._left = order.leaves or order.order_qty
+        self._sent_quantity = ""  # It is set if the log could not hold the order's quantity.
         self._ahead: int | None = -1
         self._is_dormant = False
         self._others = why_links.OtherOrders(order, self._quantity)
@@ -178,7 +181,8 @@ class Why:
             stop = f", trail {self._price(order.terms.trail)}"
         elif order.terms.stop_price:
             stop = f", stop price {stop_price}"
-        what = f"{self._quantity(self._qty)} {symbols.get(order.instrument_id, '(unknown symbol)')}"
+        quantity = self._sent_quantity or self._quantity(self._qty)
+        what = f"{quantity} {symbols.get(order.instrument_id, '(unknown symbol)')}"
         link = f" ({why_links.membership_text(order.link)})" if order.link_bits else ""
         return f"{words.SIDES[order.side]} {what} at {at}{stop}{link}"
 

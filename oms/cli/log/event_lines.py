@@ -18,6 +18,7 @@ from oms.messages.links import membership_at
 from oms.messages.order import REFUSALS, happened, read_event
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
+from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_trip, trip_at
 from oms.messages.words import Words
 
@@ -140,7 +141,7 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
         WORDS[kind],
         *names,
         side=words.SIDES[event.side] if event.side else "",
-        quantity=_quantity(event.qty, scale) if has_qty else "",
+        quantity=(sent_quantity(data, offset) or _quantity(event.qty, scale)) if has_qty else "",
         price=price if has_qty else "",
         open_quantity=_quantity(leaves, scale) if has_qty else "",
         match_id=event.match_id if kind in FILLS else 0,

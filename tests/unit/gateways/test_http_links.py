@@ -278,7 +278,7 @@ def test_an_id_of_the_day_before_is_free_for_another_request() -> None:
         (bracket(stop_loss={"symbol": "ELM"}), "BAD_LINK", "/legs/1", "same account and symbol"),
         (bracket(stop_loss={"stop_price": "99.5"}), "STOP_REACHED", "/legs/1", "entry price 99.00"),
         (bracket(take_profit={"price": "102.005"}), "BAD_PRICE", "/legs/0/price", "use 102 or"),
-        (bracket(take_profit={"price": "1.00001"}), "BAD_PRICE", "/legs/0", "legs[0]: "),
+        (bracket(take_profit={"price": "1.00001"}), "BAD_PRICE", "/legs/0/price", "legs[0]: "),
         (bracket(symbol="OAC"), "UNKNOWN_INSTRUMENT", "/entry/symbol", "did you mean OAK?"),
         (bracket(stop_loss={"account": "A9"}), "NOT_ENTITLED", "/legs/1", "account 'A9'"),
         (bracket(stop_loss={"price": "9"}), "MALFORMED", "/legs/1/price", "not allowed for a STOP"),

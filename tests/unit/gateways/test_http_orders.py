@@ -2,7 +2,9 @@
 
 import pytest
 
+from oms.bounds import EVENT_BYTES
 from oms.messages.commands import CancelOrder, Login, Meant, Named
+from oms.messages.enums import EventKind
 from tests.support.link_venue import SESSION
 from tests.unit.gateways.served_api import ServedApi, order, play
 
@@ -335,5 +337,27 @@ def test_the_filter_open_selects_open_or_closed_orders() -> None:
         ):  # fmt: skip
             listed = (await served.call("GET", f"/v1/orders?account=A1{query}")).body["orders"]
             assert [one["client_order_id"] for one in listed] == expected
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(
+    ("changes", "code", "detail"),
+    [
+        ({"order_qty": "1.5"}, "BAD_QUANTITY", "order_qty 1.5 must be a whole number"),
+        ({"order_qty": "2147483648"}, "BAD_QUANTITY", "the maximum of 2147483647"),
+        ({"min_qty": "0.5"}, "BAD_QUANTITY", "min_qty 0.5 must be a whole number"),
+        ({"price": "99.00001"}, "BAD_PRICE", "price 99.00001 has more than 4 decimal places"),
+        ({"order_qty": "1.5", "symbol": "OAC"}, "UNKNOWN_INSTRUMENT", "symbol is not listed"),
+    ],
+)
+def test_an_amount_that_the_log_cannot_hold_is_not_logged_as_zero(changes, code, detail) -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        rejected = await api.call("POST", "/v1/orders", order("x-1", **changes))
+        assert (rejected.status, rejected.body["code"]) == (422, code)
+        assert detail in rejected.body["detail"]
+        assert EventKind.ORDER_REJECTED not in api.venue.events[::EVENT_BYTES]
+        assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
 
     play(scenario)
