@@ -172,6 +172,7 @@ class Venue:
         """Change an order. Returns it, and whether the request is a repeat."""
         state, states = await self._known_state(asker, order)
         view = self.names.instruments[state.instrument_id]
+        translate.check_amounts(change, view, order)
         if self.repeats.changed(states, state, change, view):
             return describe.order(state, self.names), True
         translate.check_changeable(state, order)
@@ -479,7 +480,23 @@ class Venue:
         self.reader.tops.setdefault(instrument_id, (bid, ask))
 
     async def book(self, symbol: str, depth: int, min_seq: int) -> c.Book:
-        """The best levels of a book, from a node."""
+        """The best displayed levels of a book.
+
+        Outside continuous trading, a node's book can include orders that wait for an auction, with
+        a market order at its collar. Market data leaves them out, and is used instead.
+        """
+        was_continuous = self._is_continuous(symbol)
+        found = await self._book_of_node(symbol, depth, min_seq)
+        if (was_continuous and self._is_continuous(symbol)) or not (found.bids or found.asks):
+            return found
+        await self.wait_for_seq(min_seq)
+        return await self.shown_book(symbol, depth)
+
+    def _is_continuous(self, symbol: str) -> bool:
+        view = self.instrument(symbol)
+        return self.reader.phases.get(view.instrument_id, view.phase) == Phase.CONTINUOUS
+
+    async def _book_of_node(self, symbol: str, depth: int, min_seq: int) -> c.Book:
         request = GetBook(self.instrument(symbol).instrument_id, depth)
         found, seq = await self.questions.ask(request, BookView, min_seq)
         return describe.book(found, self.names, seq)
@@ -488,7 +505,7 @@ class Venue:
         """The best levels of a book as market data has it."""
         instrument_id = self.instrument(symbol).instrument_id
         if instrument_id > INSTRUMENT_ID_MAX:
-            return await self.book(symbol, levels, 0)
+            return await self._book_of_node(symbol, levels, 0)
         found, seq = await self.books.best_levels(instrument_id, levels)
         return describe.book(found, self.names, seq)
 
