@@ -7,7 +7,6 @@ verbs. Its first record has a number, from which `base` follows, and record n st
 
 import contextlib
 import os
-import sys
 import zlib
 from bisect import bisect_left
 from collections import deque
@@ -18,6 +17,7 @@ from typing import Final, NamedTuple
 
 from oms import system
 from oms.bounds import EVENT_BYTES
+from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
 
@@ -108,6 +108,30 @@ class EventFile:
         offset = (from_event_seq - 1 - self.base) * EVENT_BYTES
         return self._pread(count * EVENT_BYTES, offset)
 
+    def read_intact(self, from_event_seq: int, count: int) -> bytes:
+        """Like `read`, but only up to the first record that a power cut has lost."""
+        data = self.read(from_event_seq, count)
+        data = data[: len(data) - len(data) % EVENT_BYTES]
+        numbers = memoryview(data).cast("Q")[_SEQ_OFFSET // 8 :: EVENT_BYTES // 8].tolist()
+        if numbers == list(range(from_event_seq, from_event_seq + len(numbers))):
+            return data
+        intact = next(at for at, number in enumerate(numbers) if number != from_event_seq + at)
+        return data[: intact * EVENT_BYTES]
+
+    def is_whole_day(self) -> bool:
+        """Whether every record is in its place, and the last day in the file has ended.
+
+        A file is archived before it is synced. If a power cut tears it, and the node then catches
+        up from a snapshot, no replay writes the file again.
+        """
+        at, has_ended = self.base + 1, False
+        while data := self.read_intact(at, CRC_RECORDS):
+            kinds = data[::EVENT_BYTES]
+            started, ended = kinds.rfind(EventKind.DAY_STARTED), kinds.rfind(EventKind.DAY_ENDED)
+            has_ended = has_ended if started == ended else ended > started
+            at += len(kinds)
+        return has_ended and at > self.event_seq and not self.odd_bytes
+
     def kinds(self, from_event_seq: int) -> bytes:
         """The kinds of the records from that number on, as many as are read at once."""
         if self._packed is None:
@@ -166,20 +190,30 @@ def archived(node: Path) -> Iterator[Path]:
 def read_archived(node: Path, from_event_seq: int, count: int) -> bytes:
     """Records of days that are over, from one day at a time; empty when no file has them."""
     days = list(archived(node))
-    number = bisect_left(days, True, key=lambda path: _base(path) < from_event_seq)
-    for path in days[number : number + 1]:
-        with contextlib.suppress(OSError), contextlib.closing(EventFile.open(path)) as file:
-            return file.read(from_event_seq, count)
+
+    def begins_before(number: int) -> bool:
+        with _first_usable(days[number:]) as file:
+            return file is None or file.base < from_event_seq
+
+    number = bisect_left(range(len(days)), True, key=begins_before)
+    with contextlib.suppress(OSError), _first_usable(days[number:]) as file:
+        return b"" if file is None else file.read_intact(from_event_seq, count)
     return b""
 
 
-def _base(path: Path) -> int:
-    """The number before a file's first event; above all others if the file cannot be read."""
-    try:
-        with contextlib.closing(EventFile.open(path)) as file:
-            return file.base
-    except OSError:
-        return sys.maxsize
+@contextlib.contextmanager
+def _first_usable(paths: list[Path]) -> Iterator[EventFile | None]:
+    """Open the first file that has a first record. Any other file has no place among the days."""
+    for path in paths:
+        try:
+            file = EventFile.open(path)
+        except OSError:
+            continue
+        with contextlib.closing(file):
+            if file.event_seq > file.base:
+                yield file
+                return
+    yield None
 
 
 class _Day(NamedTuple):

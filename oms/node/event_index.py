@@ -164,16 +164,21 @@ class EventIndex:
         self.restart()
 
     def recall(self, archived: EventFile) -> None:
-        """Index the day before, which another process of this node has ended. Owns the file."""
+        """Index the day before, which another process of this node has ended. Owns the file.
+
+        A torn file is not used, because a topic's records are found by their positions.
+        """
         at = max(archived.base, archived.event_seq - RECALLED_RECORDS)
-        while data := archived.read(at + 1, CHUNK_RECORDS):
-            records = np.frombuffer(data[: len(data) // EVENT_BYTES * EVENT_BYTES], EVENT_DTYPE)
-            if not len(records):
-                break
+        while data := archived.read_intact(at + 1, CHUNK_RECORDS):
+            records = np.frombuffer(data, EVENT_DTYPE)
             for topics in (self.accounts, self.instruments):
                 topics.add(records, at - archived.base)
             at += len(records)
-        self.roll(archived)
+        if at < archived.event_seq:
+            archived.close()
+            self.roll(None)
+        else:
+            self.roll(archived)
 
     def restart(self) -> None:
         """Index the event log anew: it has another file, or missing records have come."""

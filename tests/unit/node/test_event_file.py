@@ -3,8 +3,12 @@
 import zlib
 from pathlib import Path
 
+import pytest
+
+from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.node.event_file import AllEvents, EventFile, read_archived
+from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from tests.support.node_parts import event
 
@@ -76,3 +80,36 @@ def test_a_file_says_itself_where_it_begins(tmp_path: Path) -> None:
     assert (file.has(9), file.has(11), file.has(12)) == (True, True, False)
     assert file.read(9, 3) == b""
     file.close()
+
+
+@pytest.mark.parametrize("lost", [(0, 6), (0, 1), (2, 4)])
+def test_a_torn_day_is_not_replayed_and_hides_no_other_day(tmp_path: Path, lost) -> None:
+    """A power cut has left zeros in place of some records of the second of four days."""
+    three_days(tmp_path)
+    log = EventLog(tmp_path / "events.log")
+    log.roll(tmp_path / "archive" / "20261122" / "events.log")
+    log.close()
+    start, end = (count * EVENT_BYTES for count in lost)
+    torn = bytearray(records(4, 6))
+    torn[start:end] = bytes(end - start)
+    (tmp_path / "archive" / "20261121" / "events.log").write_bytes(torn)
+    assert read_archived(tmp_path, 4, 99) == records(4, lost[0])
+    assert read_archived(tmp_path, 4 + lost[0], 99) == b""
+    assert read_archived(tmp_path, 1, 99) == records(1, 3)
+    assert read_archived(tmp_path, 10, 99) == records(10, 2)
+
+
+@pytest.mark.parametrize("is_torn", [False, True])
+def test_a_torn_day_is_not_recalled_for_the_topics(tmp_path: Path, *, is_torn: bool) -> None:
+    """Topics are read by position, so a missing record would shift all later ones."""
+    trades = [event(EventKind.TRADE, seq, topic_seq=seq, instrument_id=1) for seq in (1, 2, 3)]
+    if is_torn:
+        trades[1] = bytes(EVENT_BYTES)
+    (tmp_path / "yesterday").write_bytes(b"".join(trades))
+    log = EventLog(tmp_path / "events.log")
+    log.begin_at(3)
+    index = EventIndex(log)
+    index.recall(EventFile.open(tmp_path / "yesterday"))
+    assert index.instruments.read(1, 2, 1) == (b"" if is_torn else trades[1])
+    index.roll(None)
+    log.close()
