@@ -24,14 +24,6 @@ def present_nodes(data: Path) -> list[NodeFolder]:
     return [_node_folder(venue, name) for name in present or names]
 
 
-def one_node(data: Path, node_id: str | None) -> NodeFolder:
-    """The named node's folder, or the first that exists. Raises: SettingsError."""
-    venue = open_folder(data)
-    names = [node.node_id for node in venue.venue.nodes]
-    there = (name for name in names if not venue.is_lost(name))
-    return _node_folder(venue, node_id or next(there, names[0]))
-
-
 def _node_folder(venue: DataFolder, node_id: str) -> NodeFolder:
     if venue.is_operators:
         raise InvalidArgument(

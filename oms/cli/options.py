@@ -36,11 +36,14 @@ Folder = Annotated[
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")]
 NodeOfLog = Annotated[
-    str | None, typer.Option("--node", help="The node whose log is read (default: the first node).")
+    str | None,
+    typer.Option("--node", help="The node whose log is read (default: the most complete one)."),
 ]
 NodeOfOutputs = Annotated[
     str | None,
-    typer.Option("--node", help="The node whose event log is read (default: the first node)."),
+    typer.Option(
+        "--node", help="The node whose event log is read (default: the most complete one)."
+    ),
 ]
 JsonLines = Annotated[bool, typer.Option("--json", help="Print JSON lines instead of text.")]
 

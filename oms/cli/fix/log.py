@@ -13,9 +13,7 @@ from oms.cli.fix.day import Day
 from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
 from oms.cli.fix.wire import print_wire_log
-from oms.cli.log.directory import directory_of, newest_event
-from oms.cli.log.events import file_of, no_day, wait_written
-from oms.cli.node_folders import one_node
+from oms.cli.log.node_choice import best_day_file
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.errors import InvalidArgument
 from oms.fix_file import read_fix_settings
@@ -123,7 +121,7 @@ def log_verb(
 
 def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Form) -> int:
     """Returns 1 when some of the client's messages cannot be read. Raises: SettingsError."""
-    date = wanted.day and trading_date(wanted.day)
+    date = trading_date(wanted.day) if wanted.day else 0
     assumed = parse_version(wanted.version or "")
     if wanted.version and not assumed:
         raise InvalidArgument(
@@ -132,13 +130,9 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
             do="omit --version to use the version that is recorded in the log",
             read=_READ,
         )
-    folder = one_node(data, node)
-    directory = directory_of(data, folder)
+    source = best_day_file(data, node, date)
+    folder, directory, day, path, is_torn = source
     session = find_session(directory, name)
-    day = date or directory.trading_date
-    path = file_of(folder, day, directory.trading_date)
-    if path == folder.events:
-        wait_written(folder, newest_event(data))
     usual = assumed or FixVersion(session.version)
     parties = Parties(
         venue=_comp_id(data).encode(),
@@ -152,14 +146,16 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
             folder,
             file,
             day,
-            is_all=path != folder.events,
+            is_all=source.is_archived,
             session=session,
             directory=directory,
             parties=parties,
             logons=Logons(usual or FixVersion.FIX44),
         )
         if not found.has_day:
-            raise no_day(folder, day, directory.trading_date)
+            raise source.no_day()
+        if is_torn:
+            found.faults.append(source.torn_text)
         printer = _Printer(parties, form)
         for message in found.messages(
             wanted.from_number, has_client=form in {Form.TEXT, Form.JSON}

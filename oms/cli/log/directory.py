@@ -22,6 +22,7 @@ from oms.replication.journal_reader import JournalReader
 ANSWER_S: Final = 1.0
 RECORDS: Final = 8_192  # read at once
 _CHANGED: Final = int(EventKind.DIRECTORY_CHANGED)
+_LOST: Final = 0  # The kind of a record that a power cut has replaced with zeros.
 
 
 class Rescaled(NamedTuple):
@@ -46,14 +47,14 @@ def directory_of(data: Path, folder: NodeFolder) -> views.Directory:
     return kept_directory(folder)
 
 
-def newest_event(data: Path) -> int:
-    """Number of the last event of all running nodes; 0 when none runs."""
+def running_statuses(data: Path) -> list[link.Status]:
+    """The statuses of the nodes that respond; empty without the administrator's key."""
     venue = LocalVenue.open(data)
     if not venue.folder.may_ask:
-        return 0
+        return []
     with NodeRequests(venue.nodes, venue.keys) as requests:
         answers = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S, venue.asked()).values()
-    return max((status.event_seq for status in answers if status is not None), default=0)
+    return [status for status in answers if status is not None]
 
 
 def kept_directory(folder: NodeFolder) -> views.Directory:
@@ -120,16 +121,19 @@ def _find_rescalings(folder: NodeFolder, from_event_seq: int) -> list[tuple[int,
     events = AllEvents(folder.events)
     found: list[tuple[int, int]] = []
     try:
-        at = from_event_seq
+        at, lost = from_event_seq, 0
         while kinds := events.kinds(at):
+            if not lost and _LOST in kinds:
+                lost = at + kinds.index(_LOST)
             place = kinds.find(_CHANGED)
             while place >= 0:
                 found += _rescalings_in(events.read(at + place, 1))
                 place = kinds.find(_CHANGED, place + 1)
             at += len(kinds)
-        if at <= events.event_seq:
+        if lost or at <= events.event_seq:
+            last = (lost or at) - 1
             say(
-                f"{folder.node_id}: some events after event {at - 1} are missing; prices are"
+                f"{folder.node_id}: some events after event {last} are missing; prices are"
                 " correct unless those events changed an instrument's decimal places"
             )
     finally:

@@ -10,7 +10,8 @@ import msgspec
 import typer
 
 from oms.cli.log.directory import open_log
-from oms.cli.node_folders import chosen_nodes, one_node
+from oms.cli.log.node_choice import open_best_log
+from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
 from oms.cli.texts import say
@@ -100,8 +101,8 @@ def inspect(
     if index is not None:
         from_index, count = index, 1
     has_records = records or as_json or index is not None
-    folder = one_node(data, node)
-    with open_log(folder) as reader:
+    folder, reader = open_best_log(data, node, from_index)
+    with reader:
         first = from_index or max(reader.first_index, reader.last_index - count + 1)
         shown = 0
         try:
@@ -172,8 +173,8 @@ def export(
 
     Example: oms log export --out log.jsonl
     """
-    folder = one_node(data, node)
-    with open_log(folder) as reader:
+    folder, reader = open_best_log(data, node, from_index)
+    with reader:
         first = reader.first_index if from_index is None else from_index
         last = reader.last_index if to_index is None else to_index
         if not reader.first_index <= first <= last <= reader.last_index:

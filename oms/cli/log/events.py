@@ -2,7 +2,6 @@
 
 import csv
 import sys
-import time
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from enum import Enum
@@ -16,24 +15,17 @@ import typer
 from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
-from oms.cli.log.directory import RECORDS, Rescaled, directory_of, newest_event, rescalings
+from oms.cli.log.directory import RECORDS, Rescaled, rescalings
 from oms.cli.log.event_lines import FILLS, WORDS, EventLine, LogNames, event_line, row, text_line
-from oms.cli.node_folders import one_node
+from oms.cli.log.node_choice import best_day_file
 from oms.cli.options import Folder, JsonLines, NodeOfOutputs, with_options
 from oms.cli.texts import say
-from oms.config import SettingsError
-from oms.errors import InvalidArgument
 from oms.history.safe_text import date_text
 from oms.messages import views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of, unpack_event, whole_end
-from oms.node.event_file import EventFile, archived
-from oms.node.snapshot_shelf import NodeFolder
+from oms.node.event_file import EventFile
 
-# A node writes its events within 0.1 s or so. If one takes longer, the events written so far are
-# printed.
-WRITTEN_S: Final = 2.0
-_POLL_S: Final = 0.02
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
 # Where numbers stand in a record: in words of 8 bytes, then of 4.
 _SEQ_AT: Final = place_of("event_seq") // 8
@@ -92,19 +84,14 @@ def events_verb(
 
 def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int:
     """Returns 1 when some of them are not in the node's files (yet). Raises: SettingsError."""
-    date = wanted.day and trading_date(wanted.day)
-    folder = one_node(data, node)
-    directory = directory_of(data, folder)
-    day = date or directory.trading_date
-    path = file_of(folder, day, directory.trading_date)
-    if path == folder.events:
-        wait_written(folder, newest_event(data))
+    found = best_day_file(data, node, trading_date(wanted.day) if wanted.day else 0)
+    folder, directory, day, path, is_torn = found
     file = EventFile.open(path)
     try:
         lines = _Lines(file, directory, wanted, rescalings(folder, file.base + 1))
         put = _printer(form)
         count = 0
-        for line in lines.of(day, is_all=path != folder.events):
+        for line in lines.of(day, is_all=found.is_archived):
             put(line)
             count += 1
     finally:
@@ -115,25 +102,14 @@ def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int
             " another --node"
         )
         return 1
+    if is_torn:
+        say(f"{folder.node_id}: {found.torn_text}")
+        return 1
     if not lines.has_day:
-        raise no_day(folder, day, directory.trading_date)
+        raise found.no_day()
     if not count:
         say(f"{folder.node_id}: no matching events on {date_text(day)}")
     return 0
-
-
-def wait_written(folder: NodeFolder, event_seq: int) -> None:
-    deadline = time.monotonic() + WRITTEN_S
-    while True:
-        file = EventFile.open(folder.events)
-        missing = event_seq - file.event_seq
-        file.close()
-        if missing <= 0:
-            return
-        if time.monotonic() > deadline:
-            say(f"{folder.node_id} is {missing:,} events behind; try another --node")
-            return
-        time.sleep(_POLL_S)
 
 
 class _Lines:
@@ -180,7 +156,7 @@ class _Lines:
             self.missing += sum(map(ne, numbers, range(at, at + count)))
             ids = memoryview(data).cast("I")
             for position, kind in enumerate(data[::EVENT_BYTES]):
-                if kind not in self._kinds:
+                if kind not in self._kinds or numbers[position] != at + position:
                     continue
                 if kind == _DAY_STARTED and not is_all:
                     is_day = unpack_event(data, position * EVENT_BYTES).order_id == day
@@ -214,21 +190,3 @@ def _printer(form: Form) -> Callable[[EventLine], object]:
         write(EventLine.__struct_fields__)
         return lambda line: write(row(line))
     return lambda line: out.write(f"{text_line(line)}\n")
-
-
-def file_of(folder: NodeFolder, day: int, current: int) -> Path:
-    path = next((path for path in archived(folder.path) if path.parent.name == str(day)), None)
-    if path is None and not folder.events.exists():
-        raise no_day(folder, day, current)
-    return path or folder.events
-
-
-def no_day(folder: NodeFolder, day: int, current: int) -> SettingsError:
-    days = sorted(int(path.parent.name) for path in archived(folder.path))
-    return InvalidArgument(
-        what=f"{folder.node_id} has no events for {date_text(day)}",
-        why=f"the node has events for {', '.join(map(date_text, [*days, current]))}",
-        do="choose another --day or --node, or move the day's directory back to"
-        f" {folder.path}/archive",
-        read="docs/logs.md, Inspect and verify the log",
-    )

@@ -147,11 +147,13 @@ class VenueLog:
             self._close_readers()
             self._readers = [open_log(folder) for folder in folders]
         readers = self._readers
-        ends = sorted((reader.last_index for reader in readers), reverse=True)
-        last = ends[node_count // 2] if to_index is None else to_index
+        # A former leader can have entries that later leaders have replaced.
+        newest = max(readers, key=lambda reader: (reader.last_term, reader.last_index))
+        ends = [_shared_end(reader, newest) for reader in readers]
+        last = sorted(ends, reverse=True)[node_count // 2] if to_index is None else to_index
         self.last_index = max(self.last_index, last)
-        for folder, reader in zip(folders, readers, strict=True):
-            if reader.first_index <= from_index and reader.last_index >= last:
+        for folder, reader, end in zip(folders, readers, ends, strict=True):
+            if reader.first_index <= from_index and end >= last:
                 skips = skip_orders.load(folder.path)
                 for entry in reader.entries(from_index, last):
                     if entry.is_ours:
@@ -175,3 +177,16 @@ class VenueLog:
         if len(there) <= len(names) // 2:
             there = names  # then the error names the first lost one
         return [folder for name in there for folder in chosen_nodes(self._data, name)], len(names)
+
+
+def _shared_end(reader: JournalReader, newest: JournalReader) -> int:
+    """The last index up to which two logs agree, as far as both still have their entries."""
+    if reader.last_term == newest.last_term:
+        return reader.last_index
+    end = min(reader.last_index, newest.last_index)
+    while end >= max(reader.first_index, newest.first_index):
+        (own,), (other,) = reader.entries(end, end), newest.entries(end, end)
+        if own.term == other.term:
+            break
+        end -= 1
+    return end

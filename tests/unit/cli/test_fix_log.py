@@ -7,7 +7,6 @@ import pytest
 
 from oms.cli.fix import log as fix_log
 from oms.cli.fix.log import Form, MessageFilter
-from oms.cli.log.directory import kept_directory
 from oms.config import SettingsError
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.translate import ListedOrder, Translator
@@ -18,7 +17,7 @@ from oms.messages.enums import FixVersion, Phase, Protocol, SessionOption
 from oms.messages.links import link_policy
 from oms.node.snapshot_shelf import NodeFolder
 from tests.support.node_parts import GATEWAY, NOW_NS, order
-from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day
+from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day, use_stopped_nodes
 
 SESSION, READER = 3, 4
 USER = 2
@@ -88,9 +87,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
 
 
 def read_from(day: Day, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(fix_log, "one_node", lambda _data, _node: day.folder)
-    monkeypatch.setattr(fix_log, "directory_of", lambda _data, folder: kept_directory(folder))
-    monkeypatch.setattr(fix_log, "newest_event", lambda _data: 0)  # no node runs
+    use_stopped_nodes(monkeypatch, day.folder)
     monkeypatch.setattr(fix_log, "_comp_id", lambda _data: "QUORATE")
 
 
@@ -236,3 +233,10 @@ def test_what_is_not_there_is_refused(
     """The refusal names what there is instead."""
     with pytest.raises(SettingsError, match=why):
         fix_log.log(folder.path, None, session, wanted, Form.TEXT)
+
+
+def test_a_torn_day_is_reported(folder: NodeFolder, capsys: pytest.CaptureFixture[str]) -> None:
+    (folder.path / "archive" / str(TODAY) / "events.log").write_bytes(b"")
+    wanted = fix_log.MessageFilter(day=str(TODAY))
+    assert fix_log.log(folder.path, None, "COPIES", wanted, Form.TEXT) == 1
+    assert "the archived events of 2026-09-21 are incomplete" in capsys.readouterr().err

@@ -4,12 +4,14 @@ import csv
 import io
 import json
 from pathlib import Path
+from types import SimpleNamespace
 
 import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.cli.log import events as log_events
+from oms.cli.log import node_choice
 from oms.cli.log.directory import kept_directory, rescalings
 from oms.cli.log.event_lines import EventLine, LogNames, event_line, row, text_line
 from oms.cli.log.events import EventFilter, Form
@@ -36,11 +38,11 @@ EVIL = b"=2+5|x"
 class Day:
     """A stopped node's folder that is filled entry by entry, and rolled as a node does."""
 
-    def __init__(self, path: Path) -> None:
-        self.folder = NodeFolder(path, "n1", CLUSTER_ID, "reference")
+    def __init__(self, path: Path, node_id: str = "n1") -> None:
+        self.folder = NodeFolder(path, node_id, CLUSTER_ID, "reference")
         path.mkdir()
         self.folder.snapshots.mkdir()
-        where = {"cluster_id": CLUSTER_ID, "node_id": "n1", "segment_bytes": 1 << 20}
+        where = {"cluster_id": CLUSTER_ID, "node_id": node_id, "segment_bytes": 1 << 20}
         DiskJournal.format(self.folder.journal, **where)
         self._journal = DiskJournal(self.folder.journal, on_fatal=raise_fatal, **where)
         self._journal.setCurrentTerm(1, None)
@@ -98,10 +100,15 @@ def two_days(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     trade(day, 3)
     day.say(msgspec.structs.replace(order(5), price=0))
     day.end()
-    monkeypatch.setattr(log_events, "one_node", lambda _data, _node: day.folder)
-    monkeypatch.setattr(log_events, "directory_of", lambda _data, folder: kept_directory(folder))
-    monkeypatch.setattr(log_events, "newest_event", lambda _data: 0)  # no node runs
+    use_stopped_nodes(monkeypatch, day.folder)
     return day.folder
+
+
+def use_stopped_nodes(monkeypatch: pytest.MonkeyPatch, *folders: NodeFolder) -> None:
+    """Make the commands find these nodes in any data directory."""
+    monkeypatch.setattr(node_choice, "present_nodes", lambda _data: list(folders))
+    monkeypatch.setattr(node_choice, "directory_of", lambda _data, folder: kept_directory(folder))
+    monkeypatch.setattr(node_choice, "running_statuses", lambda _data: [])
 
 
 def fills(folder: NodeFolder, capsys: pytest.CaptureFixture[str], wanted: EventFilter) -> list[str]:
@@ -179,6 +186,18 @@ def test_events_that_are_still_being_fetched_are_counted(
     assert "n1: 2 events are still missing" in capsys.readouterr().err
 
 
+@pytest.mark.parametrize("damage", ["empty", "cut", "first sector lost"])
+def test_a_torn_day_is_not_printed_as_if_it_were_complete(
+    two_days: NodeFolder, capsys: pytest.CaptureFixture[str], damage: str
+) -> None:
+    file = two_days.path / "archive" / str(TODAY) / "events.log"
+    data = file.read_bytes()
+    torn = {"empty": b"", "cut": data[:1024], "first sector lost": bytes(512) + data[512:]}
+    file.write_bytes(torn[damage])
+    assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 1
+    assert "n1: the archived events of 2026-09-21 are incomplete" in capsys.readouterr().err
+
+
 def test_what_happened_before_the_command_is_waited_for(
     two_days: NodeFolder, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -187,13 +206,14 @@ def test_what_happened_before_the_command_is_waited_for(
     behind = 2  # the last order, and its refusal
     two_days.events.write_bytes(whole[: -behind * EVENT_BYTES])
     last = int.from_bytes(whole[-EVENT_BYTES + 8 : -EVENT_BYTES + 16], "little")
-    monkeypatch.setattr(log_events, "newest_event", lambda _data: last)
-    monkeypatch.setattr(log_events, "WRITTEN_S", 0.0)
+    running = [SimpleNamespace(event_seq=last)]
+    monkeypatch.setattr(node_choice, "running_statuses", lambda _data: running)
+    monkeypatch.setattr(node_choice, "WRITTEN_S", 0.0)
     before = fills(two_days, capsys, EventFilter())
     assert log_events.events(two_days.path, None, EventFilter(), Form.TEXT) == 0
     assert f"n1 is {behind} events behind" in capsys.readouterr().err
-    monkeypatch.setattr(log_events, "WRITTEN_S", 60.0)
-    monkeypatch.setattr(log_events.time, "sleep", lambda _s: two_days.events.write_bytes(whole))
+    monkeypatch.setattr(node_choice, "WRITTEN_S", 60.0)
+    monkeypatch.setattr(node_choice.time, "sleep", lambda _s: two_days.events.write_bytes(whole))
     assert len(fills(two_days, capsys, EventFilter())) > len(before)
 
 

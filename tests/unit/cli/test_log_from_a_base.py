@@ -7,7 +7,7 @@ import pytest
 from typer import Exit
 
 from oms.cli import snapshot
-from oms.cli.log import entries
+from oms.cli.log import entries, node_choice
 from oms.config import SettingsError
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal import DiskJournal
@@ -35,7 +35,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
         journal.add(entry, log_index, term)
     journal.sync()
     journal.close()
-    monkeypatch.setattr(entries, "one_node", lambda _data, _node: made.folder)
+    monkeypatch.setattr(node_choice, "present_nodes", lambda _data: [made.folder])
     for module in (entries, snapshot):
         monkeypatch.setattr(module, "chosen_nodes", lambda _data, _node: [made.folder])
     return made.folder
