@@ -49,7 +49,7 @@ class _Units:
     """Converts text into an instrument's units, and None into 0. Raises: Refusal."""
 
     def __init__(self, instrument: InstrumentView | None) -> None:
-        self._is_listed = instrument is not None
+        self._instrument = instrument
         self._scales = instrument or NO_INSTRUMENT
 
     def price(
@@ -83,12 +83,14 @@ class _Units:
         units = 0 if text is None else read_decimal(text, scale)
         if units is not None and abs(units) <= most:
             return units
-        if not self._is_listed:
+        if self._instrument is None:
             raise wrong_field("symbol", "is not listed", "UNKNOWN_INSTRUMENT")
         if units is not None:
             problem = f"exceeds the maximum of {write_decimal(most, scale)}"
         else:
             problem = f"has more than {scale} decimal places" if scale else "must be a whole number"
+            if reason == RejectReason.BAD_QUANTITY:
+                problem += f"; the lot size is {write_decimal(self._instrument.lot_size, scale)}"
         raise wrong_field(field, f"{text} {problem}", words.REFUSALS[reason])
 
 
