@@ -91,6 +91,8 @@ class _Units:
             problem = f"has more than {scale} decimal places" if scale else "must be a whole number"
             if reason == RejectReason.BAD_QUANTITY:
                 problem += f"; the lot size is {write_decimal(self._instrument.lot_size, scale)}"
+            elif not self._instrument.tick_table:
+                problem += f"; the tick size is {write_decimal(self._instrument.tick_size, scale)}"
         raise wrong_field(field, f"{text} {problem}", words.REFUSALS[reason])
 
 

@@ -127,17 +127,12 @@ FOREIGN = [
     ("POST", "/v1/orders", {"is_hidden": "yes"}, "true or false"),
     ("POST", "/v1/orders", {"symbol": "oak"}, "did you mean OAK?"),
     ("POST", "/v1/orders", {"symbol": "BTC-USD"}, "symbols include OAK, ELM"),
-    (
-        "POST",
-        "/v1/orders",
-        {"order_qty": "0.5"},
-        "multiples of 0.01, and quantities multiples of 1",
-    ),
+    ("POST", "/v1/orders", {"order_qty": "0.5"}, "must be a whole number; the lot size is 1"),
     (
         "POST",
         "/v1/orders",
         {"price": "99.00001"},
-        "multiples of 0.01, and quantities multiples of 1",
+        "more than 4 decimal places; the tick size is 0.01",
     ),
     (
         "POST",
