@@ -61,7 +61,8 @@ class MarketReader(abc.ABC):
             self.read_stream(message)
         for of, symbol in enumerate(world.SYMBOLS, 1):
             view, levels = self.truth.instruments[of], self.public.levels(of)
-            if self._has_changed((of, "book"), (levels, view.phase, self.truth.is_day_open)):
+            book = levels, self.public.levels(of, with_undisplayed=True)
+            if self._has_changed((of, "book"), (book, view.phase, self.truth.is_day_open)):
                 self._run(self._check_quote(view, levels))
                 self._run(self.check_book(symbol, levels))
             trading = self.public.trades(of), view.new_shares, view.old_shares, view.last_price
