@@ -22,13 +22,9 @@ Side = list[tuple[str, str]]  # Prices and quantities, with the best price first
 
 
 async def order_book(request: DialectRequest) -> object:
+    venue = request.call.venue
     (symbol,) = await market.symbols_asked_for(request)
     levels = market.row_limit(request, LEVELS, LEVELS_MAX)
-    return await checked_snapshot(request.call.venue, symbol, levels)
-
-
-async def checked_snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
-    """A snapshot for a request, which must not get an outdated book. Raises: Refusal."""
     if venue.leader.leader_id is None:
         await venue.book(symbol, 1, 0)  # This fails if the gateway is cut off from every node.
     return await snapshot(venue, symbol, levels)

@@ -9,9 +9,10 @@ from collections.abc import Awaitable, Callable
 from decimal import Decimal
 from typing import Final
 
+from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import history
-from oms.gateways.dialects.binance import depth, klines, market
+from oms.gateways.dialects.binance import klines, market
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.table import Answers, DialectRequest
@@ -25,7 +26,7 @@ _WINDOW: Final = re.compile(r"([1-9][0-9]?)([mhd])")
 _UNITS: Final = {"m": (1, 59), "h": (60, 23), "d": (1_440, 7)}  # The minutes, and the most units.
 _IS_MINI: Final = {"FULL": False, "MINI": True}
 _CHANGES: Final = ("priceChange", "priceChangePercent", "weightedAvgPrice")
-_NO_LEVEL: Final = (write_amount("0"), write_amount("0"))
+_NO_LEVEL: Final = c.Level("0", "0", 0)
 
 SymbolReader = Callable[[DialectRequest, str], Awaitable[JsonMessage]]
 
@@ -56,17 +57,15 @@ async def last_price(request: DialectRequest, symbol: str) -> JsonMessage:
 
 
 async def best_prices(request: DialectRequest, symbol: str) -> JsonMessage:
-    """The first levels of `depth`, which lacks the undisplayed orders that wait for an auction."""
-    book = await depth.checked_snapshot(request.call.venue, symbol, 1)
-    (bid_price, bid_qty), (ask_price, ask_qty) = (
-        book[side][0] if book[side] else _NO_LEVEL for side in ("bids", "asks")
-    )
+    route = "GET /v1/instruments/{symbol}/book"
+    book = await request.perform(c.Book, route, {"symbol": symbol}, {"depth": 1})
+    bid, ask = (side[0] if side else _NO_LEVEL for side in (book.bids, book.asks))
     return {
         "symbol": symbol,
-        "bidPrice": bid_price,
-        "bidQty": bid_qty,
-        "askPrice": ask_price,
-        "askQty": ask_qty,
+        "bidPrice": write_amount(bid.price),
+        "bidQty": write_amount(bid.qty),
+        "askPrice": write_amount(ask.price),
+        "askQty": write_amount(ask.qty),
     }
 
 
