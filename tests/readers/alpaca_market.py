@@ -44,10 +44,6 @@ class AlpacaMarket(MarketReader):
             elif row["T"] == "error":
                 raise Disagreement(self.name, "an error on the stream", str(row))
 
-    def quoted_levels(self, of):
-        """The quote counts the orders that wait for an auction (README.md here, Known gaps)."""
-        return self.public.levels(of, with_undisplayed=True)
-
     async def quote(self, symbol):
         return _quote((await self._get(symbol, "quotes/latest"))["quote"])
 

@@ -52,16 +52,12 @@ class MarketReader(abc.ABC):
     async def check_book(self, symbol, levels):  # noqa: B027 - Only Binance has more than a quote.
         """Compare the API's other views of an instrument's book."""
 
-    def quoted_levels(self, of):
-        """The levels whose best prices `quote` must return."""
-        return self.public.levels(of)
-
     def check(self):
         for message in self.socket.take() if self.socket else ():
             self.read_stream(message)
         for of, symbol in enumerate(world.SYMBOLS, 1):
             view, levels = self.truth.instruments[of], self.public.levels(of)
-            book = levels, self.public.levels(of, with_undisplayed=True)
+            book = levels, self.truth.stage.engine.book(of, 1)  # An undisplayed order can leak.
             if self._has_changed((of, "book"), (book, view.phase, self.truth.is_day_open)):
                 self._run(self._check_quote(view, levels))
                 self._run(self.check_book(symbol, levels))
@@ -74,11 +70,11 @@ class MarketReader(abc.ABC):
         return state != before
 
     async def _check_quote(self, view, levels):
-        quoted = _best(self.quoted_levels(view.instrument_id))
-        agree(self.name, "the best prices", await self.quote(view.symbol), quoted, view.symbol)
+        best = tuple(side[0] if side else NO_LEVEL for side in levels)
+        agree(self.name, "the best prices", await self.quote(view.symbol), best, view.symbol)
         if self.socket and view.phase == Phase.CONTINUOUS:  # An auction has no such events.
             streamed = self.streamed_quotes.get(view.symbol, (NO_LEVEL, NO_LEVEL))
-            agree(self.name, "the best prices on the stream", streamed, _best(levels), view.symbol)
+            agree(self.name, "the best prices on the stream", streamed, best, view.symbol)
 
     async def _check_trades(self, of, symbol):
         if self.socket:
@@ -92,10 +88,6 @@ class MarketReader(abc.ABC):
             kept = kept[::-1][: max(len(shown), self.public.recent_count(of))][::-1]
         agree(self.name, "the public trades", shown, kept, symbol)
         await self.check_trading(of, symbol, kept)
-
-
-def _best(levels):
-    return tuple(side[0] if side else NO_LEVEL for side in levels)
 
 
 def exact(number):

@@ -106,7 +106,7 @@ class PublicTruth:
         scaled_seq = self._truth.scales_changed_seq.get(of, 0)
         return any(executions[0].event_seq < scaled_seq for *_, executions in self._trades[of])
 
-    def levels(self, of, *, with_undisplayed=False):
+    def levels(self, of):
         """The displayed bids and asks, as prices and quantities with the best price first.
 
         The engine's levels also have the orders that wait for an auction, which are not displayed.
@@ -116,7 +116,7 @@ class PublicTruth:
         waiting = [one for one in truth.live.values() if one.instrument_id == of and _waits(one)]
         for is_buy, levels in ((True, book.bids), (False, book.asks)):
             quantities = {one.price: one.qty for one in levels}
-            for view in () if with_undisplayed else waiting:
+            for view in waiting:
                 if (view.side == Side.BUY) == is_buy:
                     quantities[view.price] -= view.leaves_qty
             shown = [(price, qty) for price, qty in quantities.items() if qty]

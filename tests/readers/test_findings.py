@@ -168,7 +168,7 @@ FINDINGS = {
         carol replace c2 10 @ 10.05 named c4 by=rest
         carol buy 10 AAPL @ 10.05 post=cancel named c5 by=rest
     """,
-    "Binance's best prices lack the undisplayed orders that wait for an auction": """
+    "the bots' best prices lack the undisplayed orders that wait for an auction": """
         admin phase AAPL OPENING_AUCTION
         bob buy 5 AAPL @ 9.90 #1
         bob buy 10 AAPL @ market #2 at_the_open
