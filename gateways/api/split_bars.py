@@ -1,11 +1,12 @@
-"""Converts the bars of one trading day to the shares that exist after its stock splits.
+"""Converts bars to the shares that exist after stock splits.
 
-Called by `bars.py`. Amounts are in units of 0.0001, to which adjusted values are rounded. A minute
-that contains a split is made again from its trades.
+`bars.py` and the dialects call this module. Amounts are in units of 0.0001, to which adjusted
+values are rounded. A minute that contains a split is made again from its trades.
 """
 
 import math
 from collections.abc import AsyncIterator, Sequence
+from fractions import Fraction
 from typing import Final
 
 from oms.gateways.api.minutes import MINUTE_NS, Bar, Trade, TradeRange, bar_of
@@ -27,17 +28,17 @@ async def adjusted_bars(
     for bar in bars:
         first_ns, last_ns = bar.start_ns, bar.start_ns + MINUTE_NS - 1
         if not any(first_ns <= one.time_ns <= last_ns for one in splits):
-            adjusted.append(_adjust(bar, splits, first_ns))
+            adjusted.append(adjust(bar, splits, first_ns))
             continue
         minute = day._replace(
             since_ns=max(first_ns, day.since_ns), until_ns=min(last_ns, day.until_ns)
         )
-        trades = _all_trades(history, symbol, minute)
-        adjusted += [_adjust(bar_of(one, first_ns), splits, one.time_ns) async for one in trades]
+        trades = all_trades(history, symbol, minute)
+        adjusted += [adjust(bar_of(one, first_ns), splits, one.time_ns) async for one in trades]
     return adjusted
 
 
-async def _all_trades(
+async def all_trades(
     history: TradeHistory, symbol: str, wanted: TradeRange
 ) -> AsyncIterator[Trade]:
     while page := await history.trades(symbol, wanted, _PAGE_TRADES):
@@ -46,10 +47,21 @@ async def _all_trades(
         wanted = wanted.after(page[-1].trade_id)
 
 
-def _adjust(bar: Bar, splits: Sequence[Split], time_ns: int) -> Bar:
-    """Apply the splits since that time. The result has only prices and a quantity."""
-    ratio = math.prod(one.ratio for one in splits if one.time_ns >= time_ns)
-    if ratio == 1:
-        return Bar(*bar[:6])
-    open_, high, low, close = (round(price / ratio) for price in bar[1:5])
-    return Bar(bar.start_ns, open_, high, low, close, round(bar.qty * ratio))
+def ratio_since(splits: Sequence[Split], time_ns: int) -> Fraction:
+    """How many shares one share of that time has become through these splits."""
+    return math.prod((one.ratio for one in splits if one.time_ns >= time_ns), start=Fraction(1))
+
+
+def adjust(bar: Bar, splits: Sequence[Split], time_ns: int) -> Bar:
+    """Apply the splits since that time."""
+    if not splits:
+        return bar
+    ratio = ratio_since(splits, time_ns)
+    return bar._replace(
+        open=round(bar.open / ratio),
+        high=round(bar.high / ratio),
+        low=round(bar.low / ratio),
+        close=round(bar.close / ratio),
+        qty=round(bar.qty * ratio),
+        taker_buy_qty=round(bar.taker_buy_qty * ratio),
+    )

@@ -9,12 +9,12 @@ import math
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta, tzinfo
 from decimal import Decimal
-from fractions import Fraction
 from typing import Final, NamedTuple
 
 from oms.gateways.api import minutes
-from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, Trade, TradeRange, bar_of, join
+from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, bar_of, join
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.split_bars import adjust, all_trades, ratio_since
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.trade_history import DIGITS, BarQuery, TradeHistory
 from oms.gateways.dialects.table import DialectRequest
@@ -25,7 +25,6 @@ _SECOND_NS: Final = 1_000_000_000
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC).replace(tzinfo=None)
 _FIRST_MONDAY: Final = _EPOCH + timedelta(days=4)
 _ZONE_STEP_MINUTES: Final = 15  # The offset of every named time zone is a multiple of it.
-_PAGE_TRADES: Final = 2_048
 
 
 class PublicTrade(NamedTuple):
@@ -155,7 +154,7 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
         if refusal.code != "NOT_OFFERED":
             raise
         return None
-    return _amount(round(trade.price / _ratio_since(splits, trade.time_ns)))
+    return _amount(round(trade.price / ratio_since(splits, trade.time_ns)))
 
 
 async def candles(
@@ -218,7 +217,7 @@ async def _adjusted_bars(
     async for bar in history.bars(symbol, query):
         start_ns = bar.start_ns - bar.start_ns % step_ns
         if not any(start_ns <= split.time_ns < start_ns + step_ns for split in splits):
-            yield _adjust(bar, _ratio_since(splits, start_ns)) if splits else bar
+            yield adjust(bar, splits, start_ns)
         elif start_ns != taken_apart_ns:
             taken_apart_ns = start_ns
             step = query.period._replace(since_ns=start_ns, until_ns=start_ns + step_ns - 1)
@@ -226,33 +225,8 @@ async def _adjusted_bars(
                 async for part in _adjusted_bars(history, symbol, BarQuery(step), splits):
                     yield part
             else:
-                async for trade in _all_trades(history, symbol, step):
-                    yield _adjust(bar_of(trade, start_ns), _ratio_since(splits, trade.time_ns))
-
-
-async def _all_trades(
-    history: TradeHistory, symbol: str, wanted: TradeRange
-) -> AsyncIterator[Trade]:
-    while page := await history.trades(symbol, wanted, _PAGE_TRADES):
-        for trade in page:
-            yield trade
-        wanted = wanted.after(page[-1].trade_id)
-
-
-def _ratio_since(splits: list[Split], time_ns: int) -> Fraction:
-    """How many of today's shares one share of that time has become."""
-    return math.prod((one.ratio for one in splits if one.time_ns >= time_ns), start=Fraction(1))
-
-
-def _adjust(bar: Bar, ratio: Fraction) -> Bar:
-    return bar._replace(
-        open=round(bar.open / ratio),
-        high=round(bar.high / ratio),
-        low=round(bar.low / ratio),
-        close=round(bar.close / ratio),
-        qty=round(bar.qty * ratio),
-        taker_buy_qty=round(bar.taker_buy_qty * ratio),
-    )
+                async for trade in all_trades(history, symbol, step):
+                    yield adjust(bar_of(trade, start_ns), splits, trade.time_ns)
 
 
 def _candle(bar: Bar) -> Candle:

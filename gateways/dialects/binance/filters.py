@@ -30,8 +30,6 @@ async def check_order(request: DialectRequest, body: JsonObject) -> None:
     instrument = venue.names.symbols[entry.symbol]
     account_id = venue.names.own_account(request.call.asker)
     order = translate.new_order(entry, account_id, instrument)
-    if order.refuse_reason:
-        raise Refusal(REFUSALS[order.refuse_reason], ticks.steps(instrument, venue.names))
     if problem := await venue.check_steps(order, account_id, instrument):
         raise problem
     account, _ = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
