@@ -118,7 +118,9 @@ class PublicTruth:
             quantities = {one.price: one.qty for one in levels}
             for view in waiting:
                 if (view.side == Side.BUY) == is_buy:
-                    quantities[view.price] -= view.leaves_qty
+                    quantities[view.price] -= min(
+                        view.display_qty or view.leaves_qty, view.leaves_qty
+                    )
             shown = [(price, qty) for price, qty in quantities.items() if qty]
             sides.append([(truth.price(price, of), truth.shares(qty, of)) for price, qty in shown])
         return tuple(sides)
