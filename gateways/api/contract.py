@@ -43,6 +43,7 @@ class LinkedOrder(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     stop_price: fields.Decimal | None = None
     trigger: fields.Trigger | None = None  # for stop orders; the default is LAST_TRADE
     trail: fields.Decimal | None = None  # for trailing stops: the distance from the market's price
+    trail_percent: fields.Decimal | None = None  # in place of `trail`
     peg_offset: fields.SignedDecimal | None = None
     note: fields.Note | None = None
 
@@ -77,6 +78,7 @@ class OrderChange(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     display_qty: fields.Decimal | None = None
     stop_price: fields.Decimal | None = None
     trail: fields.Decimal | None = None
+    trail_percent: fields.Decimal | None = None
     peg_offset: fields.SignedDecimal | None = None
     note: fields.Note | None = None
     enter_within_ms: Annotated[int, Meta(ge=1, le=ENTER_WITHIN_MS)] = ENTER_WITHIN_MS
@@ -130,6 +132,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     self_trade: fields.SelfTrade | None = None
     trigger: fields.Trigger | None = None  # for stop orders
     trail: str | None = None
+    trail_percent: str | None = None
     peg_offset: str | None = None
     note: str | None = None
     is_triggered: bool = False  # a stop order that has entered the book

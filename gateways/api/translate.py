@@ -15,12 +15,12 @@ from oms.gateways.api.contract import MassCancel as MassCancelRequest
 from oms.gateways.api.names import NO_INSTRUMENT, Names
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_decimal, read_time, write_decimal
-from oms.messages import kept_terms, words
+from oms.messages import kept_terms, trails, words
 from oms.messages.commands import CancelOrder, MassCancel, Meant, NewOrder, ReplaceOrder
 from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce
 from oms.messages.order import OrderState
 from oms.messages.reasons import RejectReason
-from oms.messages.records import RULES_OF_STATED_TYPES
+from oms.messages.records import RULES_OF_STATED_TYPES, RULES_OF_TRAIL_RATIOS
 from oms.messages.signed import ECHO_BYTES_MAX
 from oms.messages.terms import STAYING, TERMS, Unit, asked_by
 from oms.messages.views import InstrumentView
@@ -38,8 +38,8 @@ _CODES: Final = {term.name: term.words.codes() for term in TERMS}
 _NEEDED: Final = {  # fields, with the order types that need them
     "price": ("LIMIT", "STOP_LIMIT", "TRAILING_STOP_LIMIT"),
     "stop_price": ("STOP", "STOP_LIMIT"),
-    "trail": ("TRAILING_STOP", "TRAILING_STOP_LIMIT"),
 }
+_TRAILING: Final = ("TRAILING_STOP", "TRAILING_STOP_LIMIT")
 _WITHOUT_PRICE: Final = ("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP")
 _STOP_MARKET: Final = (OrdType.STOP, OrdType.TRAILING_STOP)
 _FOR_MARKET_ORDER: Final = '; for a market order, send "ord_type": "MARKET"'
@@ -63,7 +63,10 @@ class _Units:
         return self._in_units(field, text, scale, ORDER_QTY_MAX, reason)
 
     def terms(self, request: LinkedOrder | OrderChange) -> dict[str, int]:
-        """The terms that a request names, but for times, which have other fields."""
+        """The terms that a request names, but for times, which have other fields.
+
+        Raises: Refusal.
+        """
         found = {}
         for term in TERMS:
             text = getattr(request, term.name, None)
@@ -75,6 +78,10 @@ class _Units:
                 found[term.name] = self.quantity(text, term.name)
             else:
                 found[term.name] = self.price(text, term.name, term.refusal, term.most)
+        if request.trail_percent is not None:
+            found["trail"] = _ratio(request.trail_percent, request.trail)
+        elif "trail" in found:
+            found["trail"] = trails.of_distance(found["trail"])
         return found
 
     def _in_units(
@@ -96,6 +103,29 @@ class _Units:
         raise wrong_field(field, f"{text} {problem}", words.REFUSALS[reason])
 
 
+def _ratio(percent: str, distance: str | None) -> int:
+    if distance is not None:
+        raise wrong_field("trail_percent", "cannot be combined with trail")
+    trail = trails.of_percent(percent)
+    if trail is None:
+        raise wrong_field("trail_percent", trails.PERCENT_RULE)
+    return trail
+
+
+def has_trail_ratios(names: Names) -> bool:
+    return names.directory.rule_version >= RULES_OF_TRAIL_RATIOS
+
+
+def require_trail_ratios(names: Names, field: str = "trail_percent") -> None:
+    """Reject a field that gives a trail as a ratio, if the rules have none. Raises: Refusal."""
+    if not has_trail_ratios(names):
+        detail = (
+            f"requires rule version {RULES_OF_TRAIL_RATIOS}, but the venue uses version"
+            f" {names.directory.rule_version}; an operator can upgrade it with `oms admin rules`"
+        )
+        raise wrong_field(field, detail, "NOT_OFFERED")
+
+
 def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | None) -> NewOrder:
     if entry.ord_type in _WITHOUT_PRICE and entry.price is not None:
         raise wrong_field("price", f"is not allowed for a {entry.ord_type} order")
@@ -103,6 +133,8 @@ def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | 
         if entry.ord_type in types and getattr(entry, field) is None:
             hint = _FOR_MARKET_ORDER if entry.ord_type == "LIMIT" else ""
             raise wrong_field(field, f"is required for a {entry.ord_type} order{hint}")
+    if entry.ord_type in _TRAILING and entry.trail is None and entry.trail_percent is None:
+        raise wrong_field("trail", f"or trail_percent is required for a {entry.ord_type} order")
     units = _Units(instrument)
     order_qty, price = units.quantity(entry.order_qty), units.price(entry.price)
     terms = units.terms(entry)
@@ -179,6 +211,8 @@ def _stated_type(change: OrderChange, order: OrderState, names: Names) -> int:
 def replace_order(change: OrderChange, order: OrderState, names: Names) -> ReplaceOrder:
     """A change; fields that are not named stay as they are. Raises: Refusal, naming the field."""
     check_price_change(change, order)
+    if change.trail_percent is not None:
+        require_trail_ratios(names)
     ord_type = _stated_type(change, order, names)
     units = _Units(names.instruments[order.instrument_id])
     time_in_force = change.time_in_force or TimeInForce(order.time_in_force).name

@@ -147,6 +147,8 @@ class Venue:
         """Enter an order. Returns it, and whether the request is a repeat."""
         account_id = self.account_id(asker, entry.account, reads=False)
         view = self.names.symbols.get(entry.symbol)
+        if entry.trail_percent is not None:
+            translate.require_trail_ratios(self.names)
         request = translate.new_order(entry, account_id, view)
         states = await self.orders_of(asker, account_id)
         known = self.repeats.entered(states, self.names.sharing(asker), name, request)

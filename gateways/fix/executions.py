@@ -125,7 +125,7 @@ class ExecutionWriter:
         fields.append((b"38", write_decimal(own.order_qty, quantity_scale)))
         fields += self._terms.fields(
             own, side, terms_at(data, offset), price_scale=price_scale,
-            quantity_scale=quantity_scale,
+            quantity_scale=quantity_scale, has_ratios=wording is CURRENT,
         )  # fmt: skip
         if is_trade:
             fields.append((b"32", write_decimal(qty, quantity_scale)))

@@ -14,6 +14,7 @@ from oms.messages.enums import EventFlag, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import ASKED, OrderName, pick, place_of, unpack_terms
 from oms.messages.kept_terms import KeptTerms
 from oms.messages.terms import NO_TERMS, TERMS, Unit
+from oms.messages.trails import ratio_of
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal
 
@@ -47,6 +48,8 @@ _PLAIN_TERMS: Final = tuple(
     if term.fix_tag not in {b"", b"18", b"211"}
 )
 _TRAILS: Final = b"a"  # FIX 4.2 has no such instruction
+_IN_BASIS_POINTS: Final = b"1"  # A value of PegOffsetType (836), which FIX 4.2 does not have.
+_BASIS_POINT_SCALE: Final = 2  # A millionth is the second decimal of a basis point.
 
 _ENTERED: Final = pick("flags", "timestamp_ns", "time_in_force", "display")
 _HIDES_AT, _ASKED_AT = place_of("hides"), place_of("asked")
@@ -93,8 +96,10 @@ class TermsWriter:
         self._times = TIMES_42 if is_42 else TIMES_44
 
     def fields(
-        self, order: OrderName, side: int, kept: KeptTerms, *, price_scale: int, quantity_scale: int
-    ) -> list[Field]:
+        self, order: OrderName, side: int, kept: KeptTerms, *, price_scale: int,
+        quantity_scale: int, has_ratios: bool,
+    ) -> list[Field]:  # fmt: skip
+        """`has_ratios` is false before rule version 9, where every trail was a distance."""
         terms, ord_type = kept.terms, order.ord_type
         letter = self._ord_types.get(ord_type, b"")
         if self._is_42 and order.time_in_force == TimeInForce.AT_THE_CLOSE:
@@ -112,6 +117,9 @@ class TermsWriter:
             b"18": self._exec_inst(ord_type, terms.post_only),
             b"211": write_decimal(distance, price_scale) if distance else b"",
         }
+        if is_trailing and has_ratios and (ratio := ratio_of(terms.trail)):
+            found[b"211"] = b"" if self._is_42 else write_decimal(ratio, _BASIS_POINT_SCALE)
+            found[b"836"] = b"" if self._is_42 else _IN_BASIS_POINTS
         for name, tag, unit in _PLAIN_TERMS:
             if amount := getattr(terms, name):
                 is_time = unit is Unit.TIME

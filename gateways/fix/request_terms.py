@@ -10,6 +10,7 @@ from typing import Final
 from oms.bounds import ORDER_QTY_MAX
 from oms.gateways.fix.objections import Objection
 from oms.gateways.fix.screening import Fields
+from oms.messages import trails
 from oms.messages.enums import OrdType, PostOnly, Side, TimeInForce
 from oms.messages.reasons import RejectReason
 from oms.wire.fix_values import NS, read_decimal, read_time
@@ -208,7 +209,7 @@ class RequestTerms:
         if self._followed == _TRAILS:
             limited = b"44" in fields
             self.ord_type = int(OrdType.TRAILING_STOP_LIMIT if limited else OrdType.TRAILING_STOP)
-            self.trail = abs(self._distance(_TRAIL_MAX, _R.BAD_STOP))
+            self.trail = trails.of_distance(abs(self._distance(_TRAIL_MAX, _R.BAD_STOP)))
             return
         self.ord_type = int(_PEGS.get(self._followed, 0))
         offset = self._distance(_PEG_OFFSET_MAX, _R.BAD_PEG)

@@ -80,6 +80,8 @@ class Translator:
             if bracket := link_members.of_order(entry, name):
                 return self._new_link(bracket, names, log_ns, not_after_ns)
             account_id = self._account_id(names, entry.account)
+            if entry.trail_percent is not None:
+                translate.require_trail_ratios(names)
             request = translate.new_order(entry, account_id, names.symbols.get(entry.symbol))
             echo = translate.entry_echo(request, name, entry.note, lambda: log_ns)
         elif "change" in said:

@@ -48,7 +48,7 @@ def _answers_replace(message: m.Replaced, order: Order) -> bool:
 
 def _moves_price(terms: Terms, price: int) -> bool:
     """Whether the venue returns another price than the one sent: the order's worst one."""
-    return bool(terms.peg or terms.trail or (terms.stop_price and price == m.PRICE_MARKET))
+    return bool(terms.peg or terms.is_trailing or (terms.stop_price and price == m.PRICE_MARKET))
 
 
 def _firm_of(appendage: bytes) -> str:

@@ -200,7 +200,7 @@ class OrderTable:
         said, display_qty = numbers_of(message.appendage), order.terms.display_qty
         order.time_in_force = TIME_OF_CROSS.get(said.get(Tag.CROSS_TYPE, 0), "DAY")
         order.terms = terms_of_message(message.display, message.appendage)
-        if not (order.terms.stop_price or order.terms.trail):  # It was triggered meanwhile.
+        if not (order.terms.stop_price or order.terms.is_trailing):  # It was triggered meanwhile.
             order.has_stop_limit = None
         if display_qty > order.order_qty:  # It was not sent, but applies if the order grows again.
             order.terms = replace(order.terms, display_qty=display_qty)

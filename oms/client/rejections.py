@@ -91,7 +91,7 @@ def _subject_at(fields: LinkFields, place: int) -> Subject:
 def _leg_prices(order: Order) -> str:
     """The prices of the limit leg and the stop leg, which the rejection does not contain."""
     legs = [] if order.link is None else order.link.legs
-    limits = [leg.price for leg in legs if not (leg.terms.stop_price or leg.terms.trail)]
+    limits = [leg.price for leg in legs if not (leg.terms.stop_price or leg.terms.is_trailing)]
     stops = [limit_units(leg.terms.stop_price) for leg in legs if leg.terms.stop_price]
     if not (limits and stops):
         return ""

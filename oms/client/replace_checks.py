@@ -30,7 +30,7 @@ def stop_options(replacement: Order, original: Order) -> list[Option]:
         return []
     is_market, terms = replacement.price == m.PRICE_MARKET, replacement.terms
     options = []
-    if is_market and not (terms.stop_price or terms.trail):
+    if is_market and not (terms.stop_price or terms.is_trailing):
         options.append(Option(Tag.STOP_PRICE, 0))  # The order keeps its stop price.
     if original.has_stop_limit is None and replacement.price != original.price:
         options.append(Option(Tag.KEEP_STOP, ord("Y")))
@@ -38,7 +38,7 @@ def stop_options(replacement: Order, original: Order) -> list[Option]:
 
 
 def _is_waiting_stop(order: Order) -> bool:
-    is_stop = order.terms.stop_price or order.terms.trail or order.has_stop_limit is not None
+    is_stop = order.terms.stop_price or order.terms.is_trailing or order.has_stop_limit is not None
     return bool(is_stop) and not order.is_triggered
 
 

@@ -196,12 +196,12 @@ class Session(Generic[OrderT]):
         order.order_qty = order.leaves_qty = whole_number(qty, "qty")
         order.price = self._read_limit(symbol, price)
         tif = tif.upper()
-        is_at_once = price is None and not (terms.stop_price or terms.trail)
+        is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
         order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
         order.firm = firm
         order.cl_ord_id = cl_ord_id
         order.terms = terms
-        if terms.stop_price or terms.trail:
+        if terms.stop_price or terms.is_trailing:
             order.has_stop_limit = order.price != m.PRICE_MARKET
         return order
 

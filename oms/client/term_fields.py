@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from oms.client.prices import PriceUnits, limit_units, price_units, whole_number
 from oms.client.terms import NO_TERMS, PEG_OF_CODE, PRICE_TYPE_CODE, SELF_TRADE_CODE, Terms
+from oms.messages import trails
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, parse_appendage
 
@@ -23,12 +24,15 @@ def term_options(terms: Terms) -> list[Option]:
     """The optional fields that Enter and Replace share, in the order of their tags."""
     if terms is NO_TERMS:  # most orders have none
         return []
-    has_trigger = bool(terms.stop_price or terms.trail or terms.is_if_touched)
-    return [
+    has_trigger = bool(terms.stop_price or terms.is_trailing or terms.is_if_touched)
+    options = [
         Option(tag, field.write(terms))
         for tag, field in _FIELDS.items()
         if getattr(terms, field.name) or (has_trigger and tag == Tag.STOP_TRIGGER)
     ]
+    if terms.trail_percent:  # An older gateway skips the ratio, and must not see a market order.
+        options.insert(-1, Option(Tag.STOP_TRAIL, 0))
+    return options
 
 
 def display(terms: Terms) -> int:
@@ -66,7 +70,9 @@ def without_stop(terms: Terms, triggered: Terms) -> Terms:
     """Remove the stop terms if they only repeat those of a triggered order, which has no stop."""
     if _stop_of(terms) != _stop_of(triggered):
         return terms
-    return replace(terms, stop_price=0, trail=0, is_stop_on_best=False, is_if_touched=False)
+    return replace(
+        terms, stop_price=0, trail=0, trail_percent="", is_stop_on_best=False, is_if_touched=False
+    )
 
 
 def with_present_stop(terms: Terms, waiting: Terms) -> Terms:
@@ -74,13 +80,31 @@ def with_present_stop(terms: Terms, waiting: Terms) -> Terms:
 
     The venue then keeps the present stop price.
     """
-    if not (terms.trail and waiting.trail) or _stop_of(terms)[0] != _stop_of(waiting)[0]:
+    are_trailing = terms.is_trailing and waiting.is_trailing
+    if not are_trailing or _stop_of(terms)[0] != _stop_of(waiting)[0]:
         return terms
     return replace(terms, stop_price=0)
 
 
-def _stop_of(terms: Terms) -> tuple[int, int]:
-    return price_units(terms.stop_price or "0"), price_units(terms.trail or "0")
+def _stop_of(terms: Terms) -> tuple[int, int, int]:
+    ratio = _trail_ratio(terms) if terms.trail_percent else 0
+    return price_units(terms.stop_price or "0"), price_units(terms.trail or "0"), ratio
+
+
+def _trail_ratio(terms: Terms) -> int:
+    percent: object = terms.trail_percent  # A number would be ambiguous beside price units.
+    if terms.trail:
+        raise ValueError("trail_percent cannot be combined with trail")
+    trail = trails.of_percent(percent) if isinstance(percent, str) else None
+    if trail is None:
+        raise ValueError(
+            f'trail_percent must be a string such as "1.5", and {trails.PERCENT_RULE}: {percent!r}'
+        )
+    return trails.ratio_of(trail)
+
+
+def _trail_percent(ratio: int) -> str:
+    return trails.percent_of(trails.of_ratio(ratio) or 0)
 
 
 def _trigger_code(terms: Terms) -> int:
@@ -116,4 +140,5 @@ _FIELDS: Final = {
     Tag.STOP_PRICE: _Field("stop_price", lambda t: limit_units(t.stop_price), PriceUnits),
     Tag.STOP_TRIGGER: _Field("is_stop_on_best", _trigger_code, ord("B").__eq__),
     Tag.STOP_TRAIL: _Field("trail", lambda t: limit_units(t.trail), PriceUnits),
+    Tag.STOP_TRAIL_RATIO: _Field("trail_percent", _trail_ratio, _trail_percent),
 }

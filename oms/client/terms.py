@@ -53,6 +53,8 @@ class Terms(msgspec.Struct, frozen=True):
         is_peg_shown: Whether a pegged order is displayed. By default it is hidden.
         is_if_touched: Whether the stop order waits for a better price, as a take-profit does. A
             purchase is triggered by a trade at or below the stop price, and a sale at or above it.
+        trail_percent: The distance of a trailing stop as a percentage of the best price that it has
+            seen, in place of `trail`. It is a string such as "1.5", with at most four decimals.
     """
 
     min_qty: int = 0
@@ -68,9 +70,15 @@ class Terms(msgspec.Struct, frozen=True):
     self_trade: str = ""
     is_peg_shown: bool = False
     is_if_touched: bool = False
+    trail_percent: str = ""
 
     def __repr__(self) -> str:
         return object_text(self, [name for name in self.__struct_fields__ if getattr(self, name)])
+
+    @property
+    def is_trailing(self) -> bool:
+        """Whether these are the attributes of a trailing stop."""
+        return bool(self.trail or self.trail_percent)
 
     def shown(self, quantity_scale: int = 0) -> str:
         """Format the attributes that are set.

@@ -20,7 +20,7 @@ from oms.errors import InvalidArgument
 from oms.lab import why_auctions, why_links
 from oms.lab.tape import Rows, fills_of, play_alone
 from oms.lab.why_log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
-from oms.messages import words
+from oms.messages import trails, words
 from oms.messages.enums import CommandKind, EventKind, OrdType, Side
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
@@ -175,10 +175,12 @@ class Why:
         symbols = {one.instrument_id: one.symbol.strip(_BLANKS) for one in instruments}
         at = self._price(order.limit) if order.limit else "market"
         stop, stop_price = "", self._price(order.terms.stop_price)
+        percent = trails.percent_of(order.terms.trail)
+        trail = f"{percent}%" if percent else self._price(order.terms.trail)
         if order.terms.trail and order.terms.stop_price:
-            stop = f", trail {self._price(order.terms.trail)}, initial stop price {stop_price}"
+            stop = f", trail {trail}, initial stop price {stop_price}"
         elif order.terms.trail:
-            stop = f", trail {self._price(order.terms.trail)}"
+            stop = f", trail {trail}"
         elif order.terms.stop_price:
             stop = f", stop price {stop_price}"
         quantity = self._sent_quantity or self._quantity(self._qty)

@@ -61,12 +61,14 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         expire_ns: The expiry time (GTD) or lifetime (GTT), in nanoseconds.
         stop_price: The stop price.
         trigger: What triggers a stop order, which is "LAST_TRADE", "BEST_PRICE" or "IF_TOUCHED".
-        trail: The distance of a trailing stop.
+        trail: The distance of a trailing stop that has no `trail_percent`.
         peg_offset: The offset of a pegged order.
         link_id: The ID of the order's link. It is 0 for a rejected link, and for a bust after
             the order has ended.
         link_role: "ENTRY" or "LEG" for a linked order.
         is_dormant: Whether the order is still waiting for its link's entry or for its auction.
+        trail_percent: The distance of a trailing stop as a percentage, such as "1.5". It is set in
+            the same events as `trail`.
     """
 
     event: str
@@ -112,6 +114,7 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     link_id: int = 0
     link_role: str = ""
     is_dormant: bool = False
+    trail_percent: str = ""
 
     def __repr__(self) -> str:
         """Format the fields that apply to this event."""

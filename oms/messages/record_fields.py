@@ -12,7 +12,7 @@ import msgspec
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.messages import records as r
-from oms.messages import words
+from oms.messages import trails, words
 from oms.messages.enums import CommandKind, LaterKind, NameRole, Protocol
 from oms.messages.reasons import RejectReason
 
@@ -90,7 +90,9 @@ def command_fields(record: bytes) -> CommandText:
     values = reader.unpack(record)
     fields: dict[str, Value] = {}
     for key, value in zip(names, values, strict=False):
-        if key not in _UNSAID and (value.strip(b"\0 ") if isinstance(value, bytes) else value):
+        if key == "trail" and (percent := trails.percent_of(value)):
+            fields["trail_percent"] = percent
+        elif key not in _UNSAID and (value.strip(b"\0 ") if isinstance(value, bytes) else value):
             fields[key] = _value_text(key, value)
     if record[0] == CommandKind.SET_TICKS and (rows := _rows(values[len(names) :])):
         fields["rows"] = rows

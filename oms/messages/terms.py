@@ -12,7 +12,7 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from oms.bounds import ORDER_QTY_MAX
-from oms.messages import words
+from oms.messages import trails, words
 from oms.messages.commands import NewOrder, ReplaceOrder
 from oms.messages.enums import PostOnly, SelfTrade, Trigger
 from oms.messages.event_records import OrderTerms
@@ -82,6 +82,8 @@ TERMS: Final = (
     Term("expire_ns", Unit.TIME, 15, b"126"),
     Term("peg_offset", Unit.PRICE, 7, b"211", _I32_MAX, RejectReason.BAD_PEG),
 )  # fmt: skip
+# A `trail` that is a ratio is shown as this term, which no command or record has.
+_TRAIL_PERCENT: Final = Term("trail_percent", Unit.CODE, 218)
 TERMS_BY_NAME: Final = {term.name: term for term in TERMS}
 NO_TERMS: Final = OrderTerms(*(0 for _ in OrderTerms._fields))
 STAYING: Final = tuple(term.name for term in TERMS if term.stays)
@@ -112,11 +114,13 @@ def in_words(terms: OrderTerms, scales: tuple[int, int]) -> str:
 
 
 def named_terms(terms: OrderTerms) -> Iterator[tuple[Term, int | str]]:
-    """The terms that an order has, codes as words; unknown codes are left out."""
+    """The terms that an order has, codes and ratios as text; unknown codes are left out."""
     waits = bool(terms.stop_price or terms.trail)
     for term in TERMS:
         value = getattr(terms, term.name)
-        if term.unit is not Unit.CODE:
+        if term.name == "trail" and (percent := trails.percent_of(value)):
+            yield _TRAIL_PERCENT, percent
+        elif term.unit is not Unit.CODE:
             if value:
                 yield term, value
         elif value in term.words and (value or waits):

@@ -3,9 +3,10 @@
 Called wherever a trail is entered or shown, and by the reference engine. Commands, events and views
 have one number for both. A distance is a price up to PRICE_MAX. A ratio is TRAIL_RATIO_BASE plus
 its millionths, which are above 0 and below one. Clients never see that number: each protocol has
-separate fields, and a gateway rejects a distance that is large enough to be read as a ratio.
+separate fields, and gateways pass every distance through `of_distance`.
 """
 
+import re
 from decimal import Decimal
 from typing import Final
 
@@ -13,6 +14,7 @@ from oms.bounds import TRAIL_RATIO_BASE, TRAIL_RATIO_ONE
 
 PERCENT_SCALE: Final = 4  # A millionth is the fourth decimal of a percentage.
 PERCENT_RULE: Final = f"must be above 0 and below 100, with at most {PERCENT_SCALE} decimals"
+_PERCENT: Final = re.compile(r"[0-9]+(\.[0-9]{0,4}0*)?|\.[0-9]{1,4}0*")
 
 
 def ratio_of(trail: int) -> int:
@@ -33,12 +35,20 @@ def percent_of(trail: int) -> str:
     return f"{Decimal(ratio).scaleb(-PERCENT_SCALE).normalize():f}" if ratio else ""
 
 
+def of_distance(distance: int) -> int:
+    """The trail for a client's distance. One that would be read as a ratio is lowered to the
+    nearest number that is not, which the engine still rejects as too large.
+    """
+    return TRAIL_RATIO_BASE if ratio_of(distance) else distance
+
+
+def of_ratio(millionths: int) -> int | None:
+    """The trail for a ratio, or None if the ratio is not above 0 and below one."""
+    return TRAIL_RATIO_BASE + millionths if 0 < millionths < TRAIL_RATIO_ONE else None
+
+
 def of_percent(percent: str) -> int | None:
     """The trail for a percentage, or None if the text violates PERCENT_RULE."""
-    whole, _, fraction = percent.partition(".")
-    digits = whole.lstrip("0") + fraction.rstrip("0").ljust(PERCENT_SCALE, "0")
-    is_exact = len(fraction.rstrip("0")) <= PERCENT_SCALE
-    if not (is_exact and digits.isascii() and digits.isdigit()):
+    if not _PERCENT.fullmatch(percent):
         return None
-    is_within = len(digits) < len(str(TRAIL_RATIO_ONE)) and int(digits) > 0
-    return TRAIL_RATIO_BASE + int(digits) if is_within else None
+    return of_ratio(int(Decimal(percent).scaleb(PERCENT_SCALE)))

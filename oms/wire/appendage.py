@@ -63,6 +63,7 @@ class Tag(IntEnum):
     REJECT_LIMIT = 215  # private
     CROSS_TYPE = 216  # private
     KEEP_STOP = 217  # private
+    STOP_TRAIL_RATIO = 218  # private
 
 
 class Option(NamedTuple):
@@ -80,7 +81,7 @@ _FORMATS: Final[dict[str, tuple[Tag, ...]]] = {  # all others have one byte
     "q": (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT),
     "I": (
         Tag.MIN_QTY, Tag.MAX_FLOOR, Tag.RANDOM_RESERVES, Tag.EXPIRE_TIME, Tag.DISPLAY_QUANTITY,
-        Tag.STOP_TRAIL, Tag.EXECUTED_QUANTITY, Tag.REJECTED_USER_REF_NUM,
+        Tag.STOP_TRAIL, Tag.EXECUTED_QUANTITY, Tag.REJECTED_USER_REF_NUM, Tag.STOP_TRAIL_RATIO,
     ),
     "i": (Tag.PEG_OFFSET, Tag.DISCRETION_PEG_OFFSET),
     "H": (Tag.GROUP_ID, Tag.REJECT_CODE),

@@ -25,6 +25,7 @@ from oms.messages.reasons import (
     earlier,
 )
 from oms.messages.terms import NO_TERMS, TERMS, TERMS_BY_NAME, Unit
+from oms.messages.trails import ratio_of
 from oms.messages.words import NS_PER_S
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
@@ -165,6 +166,9 @@ def terms_appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> 
         value = getattr(terms, term.name)
         if value or (term.name == "trigger" and terms.stop_price):
             found[term.ouch_tag] = term.letters.get(value, value)
+    if ratio := ratio_of(terms.trail):
+        del found[Tag.STOP_TRAIL]
+        found[Tag.STOP_TRAIL_RATIO] = ratio
     found.pop(Tag.EXPIRE_TIME, None)
     if tif == _GTT and terms.expire_ns:
         found[Tag.EXPIRE_TIME] = min(terms.expire_ns // NS_PER_S, _U32_MAX)
@@ -277,6 +281,8 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
 
 def _converted_terms(terms: OrderTerms) -> list[Option]:
     """The terms after a split. Zeros are included, because rounding can remove a term."""
+    if ratio_of(terms.trail):  # A split leaves a ratio unchanged, and the order has no distance.
+        terms = terms._replace(trail=0)
     options = [Option(term.ouch_tag, getattr(terms, term.name)) for term in _CONVERTED]
     if terms.stop_price:
         options.append(Option(Tag.STOP_TRIGGER, TERMS_BY_NAME["trigger"].letters[terms.trigger]))

@@ -96,6 +96,22 @@ def every_editable_field_of_a_change_is_sent(console):
 
 
 @case
+def a_trail_is_an_amount_or_a_percentage(console):
+    console.fill(ord_type="TRAILING_STOP")
+    assert console.text("#send") == "Enter either a trail amount or a trail percent."
+    console.fill(trail_percent="1.5 %")
+    assert "trail 1.5%" in console.text("#send")
+    console.press("#send")
+    console.expect(lambda: [one["trail_percent"] for one in console.orders()], ["1.5"])
+    console.page.wait(lambda: "trail 1.5%" in console.text("#mine"))
+    begin_change(console)
+    console.fill(trail_percent="", trail="1")
+    assert "trail 1.00" in console.text("#send")
+    console.press("#send")
+    console.expect(lambda: [one["trail"] for one in console.orders()], ["1"])
+
+
+@case
 def a_change_is_blocked_after_a_split(console):
     order = console.order("BUY", 10, "99.00", time_in_force="GTC")
     begin_change(console)

@@ -104,6 +104,8 @@ class AlpacaReader(BotReader):
             "order_qty": Fraction(order["qty"]),
             "cum_qty": Fraction(order["filled_qty"]),
             "stop_price": Fraction(order["stop_price"] or 0),
+            "trail": Fraction(order["trail_price"] or 0),
+            "trail_percent": Fraction(order["trail_percent"] or 0),
             "ord_status": "NEW" if status in {"accepted", "held"} else status.upper(),
         }
         self.drop_other_limits(order_id, fields)

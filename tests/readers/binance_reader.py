@@ -10,6 +10,7 @@ from oms.gateways.dialects.binance.stream import BinanceConnection
 from oms.messages.commands import MassCancel, NewOrder
 from oms.messages.enums import EventKind, OrdType, SelfTrade, Side, TimeInForce, Trigger
 from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.trails import ratio_of
 from oms.messages.words import NS_PER_MS
 from tests.readers.bot_gateway import SECRET, BotGateway
 from tests.readers.bot_reader import CAROL, TRADERS, BotReader, Fill, Shown
@@ -168,6 +169,12 @@ class BinanceReader(BotReader):
             "ord_status": "NEW" if status == "PENDING_NEW" else status,
         }
         self.drop_other_limits(order["orderId"], fields)
+        view = self.truth.live.get(order["orderId"])
+        if view is not None and "trailingDelta" in order and (ratio := ratio_of(view.trail)):
+            # At Binance, the `stopPrice` of such an order would be where it begins to trail.
+            agree(self.name, "the stopPrice of a ratio", fields.pop("stop_price"), 0, str(order))
+            is_rounded = abs(order["trailingDelta"] * 100 - ratio) < 100
+            agree(self.name, "whether trailingDelta is the ratio", is_rounded, True, str(order))
         average = Fraction(order["cummulativeQuoteQty"]) / (filled or 1)
         is_buy = order["side"] == "BUY"
         return Shown(order["orderId"], status in OPEN, is_buy, status, average, fields)

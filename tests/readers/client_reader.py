@@ -12,6 +12,7 @@ from oms.lab.wire import Latency, Wire
 from oms.messages import commands as c
 from oms.messages import links
 from oms.messages.enums import OrdType, SelfTrade, Side, TimeInForce, Trigger
+from oms.messages.trails import percent_of
 from oms.messages.words import NS_PER_S
 from oms.wire.ouch_messages import PRICE_MARKET
 from tests.readers import own_terms
@@ -176,6 +177,7 @@ class ClientReader:
             "display_qty": truth.shares(terms.display_qty, of),
             "peg_offset": truth.price(terms.peg_offset, of),
             "trail": truth.price(terms.trail, of),
+            "trail_percent": Fraction(terms.trail_percent or 0),
             "trigger": Trigger.IF_TOUCHED if terms.is_if_touched else terms.is_stop_on_best,
             "link_id": order.link.link_id if order.link else 0,
             "link_role": _role(order),
@@ -186,7 +188,7 @@ class ClientReader:
             fields["price"] = 0
         else:  # OUCH reports the collar price of a stop order that has no limit.
             fields["worst_price"] = truth.price(order.price, of)
-        if not terms.trail:  # A trailing stop's price moves without a message.
+        if not terms.is_trailing:  # A trailing stop's price moves without a message.
             fields["stop_price"] = truth.price(terms.stop_price, of)
         return fields
 
@@ -216,10 +218,12 @@ def _price(command):
 
 def _terms(command, peg=""):
     is_hidden = command.display == ord("N")
+    percent = percent_of(command.trail)
     terms = Terms(
         min_qty=command.min_qty, display_qty=command.display_qty, is_hidden=is_hidden,
         is_post_only=bool(command.post_only), lives_s=command.expire_ns // NS_PER_S,
-        stop_price=PriceUnits(command.stop_price), trail=PriceUnits(command.trail),
+        stop_price=PriceUnits(command.stop_price), trail_percent=percent,
+        trail=PriceUnits(0 if percent else command.trail),
         is_stop_on_best=command.trigger == Trigger.BEST_PRICE,
         is_if_touched=command.trigger == Trigger.IF_TOUCHED,
         peg=peg, peg_offset=PriceUnits(command.peg_offset),

@@ -91,7 +91,10 @@ def _fields(report, *, is_named):
         offset = _amount(report, b"211")
         fields |= {"ord_type": peg, "peg_offset": offset if side == Side.BUY else -offset}
     elif report[b"40"] == b"P":  # A trailing stop's price moves without a report.
-        fields["trail"] = _amount(report, b"211")
+        if report.get(b"836") == b"1":
+            fields |= {"trail": 0, "trail_percent": _amount(report, b"211") / 100}
+        else:  # FIX 4.2 has no offset for a ratio.
+            fields["trail"] = _amount(report, b"211")
     else:
         fields |= {"ord_type": ORD_TYPES[report[b"40"]], "stop_price": _amount(report, b"99")}
     if report.get(b"378") in TRIGGERED:  # This report still has the type of the stop order.

@@ -139,6 +139,12 @@ class Generator(random.Random):
     def distance(self, ticks):
         return self.money(ticks * self.tick_at(self.market))
 
+    def trail(self, ticks):
+        """A distance, or for an even number of ticks a percentage that is close to it."""
+        if ticks % 2:
+            return self.distance(ticks)
+        return f"{min(100 * ticks * self.tick_at(self.market) / self.market, 50):.4f}%"
+
     def quantity(self):
         return self.instrument.lot_size * self.choice((1, 2, 3, 5, 6, 10, 12, 30))
 

@@ -62,7 +62,7 @@ def _stop_loss(dice, who, sign, qty):
     limit = dice.choice(("market", dice.price(sign * (ticks + dice.randint(0, 2)))))
     terms = f"{lifetime(dice, who)} stop={dice.price(sign * ticks)}"
     if dice.chance(0.2):
-        terms += f" trail={dice.distance(ticks)}"
+        terms += f" trail={dice.trail(ticks)}"
     return _order(dice, sign, qty, limit), terms
 
 

@@ -86,7 +86,7 @@ def _stop(dice, who, sign):
         return limit, terms.strip()
     terms = f"{lifetime(dice, who)} stop={dice.price(sign * ticks)}"
     if dice.chance(0.35):
-        terms += f" trail={dice.distance(ticks)}"
+        terms += f" trail={dice.trail(ticks)}"
     if dice.chance(0.3):
         terms += " trigger=best"
     return limit, terms.strip()
@@ -159,7 +159,7 @@ def replace(dice, view, who, target):
     elif view.stop_price and dice.chance(0.6):
         terms += f" stop={dice.price(sign * dice.randint(1, 4))}"
     elif view.trail:
-        terms += f" trail={dice.distance(dice.randint(1, 4))}"
+        terms += f" trail={dice.trail(dice.randint(1, 4))}"
     elif view.ord_type == OrdType.LIMIT and dice.chance(0.2):
         terms += f" show={dice.instrument.lot_size}"
     elif view.is_hidden and not route:

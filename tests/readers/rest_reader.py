@@ -20,6 +20,7 @@ from oms.messages import words
 from oms.messages.enums import DayLimit, OrdType, Phase, TimeInForce, Trigger
 from oms.messages.links import Membership
 from oms.messages.terms import TERMS, Unit
+from oms.messages.trails import percent_of
 from oms.process_log import Log
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
@@ -31,7 +32,7 @@ from tests.scenarios.language import Numbering, parse
 ACCOUNTS = {world.account_id(name): firm.decode() for name, firm in world.FIRMS.items()}
 AMOUNTS = (
     "price", "leaves_qty", "cum_qty", "order_qty", "stop_price", "trail", "display_qty",
-    "peg_offset",
+    "peg_offset", "trail_percent",
 )  # fmt: skip
 DEPTH = 100
 MONEY = 10**words.MONEY_DIGITS
@@ -129,11 +130,15 @@ class RestReader:
         scales = {Unit.PRICE: view.price_scale, Unit.QUANTITY: view.quantity_scale}
         units = {"order_qty": Unit.QUANTITY, "price": Unit.PRICE}
         units |= {term.name: term.unit for term in TERMS if term.unit in scales}
-        return {
+        amounts = {
             name: write_decimal(getattr(request, name), scales[unit])
             for name, unit in units.items()
             if getattr(request, name)
         }
+        if percent := percent_of(request.trail):
+            del amounts["trail"]
+            amounts["trail_percent"] = percent
+        return amounts
 
     def _link_fields(self, link):
         orders = [

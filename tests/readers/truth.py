@@ -23,6 +23,7 @@ from oms.messages.enums import (
 )
 from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import CancelReason
+from oms.messages.trails import percent_of
 from oms.reference import engine as reference
 from oms.reference import stop_terms
 
@@ -227,7 +228,9 @@ class Truth:
             fields["display_qty"] = self.shares(view.display_qty, of)
         if view.stop_price:
             fields["stop_price"] = self.price(view.stop_price, of)
-            fields["trail"] = self.price(view.trail, of)
+            percent = Fraction(percent_of(view.trail) or 0)
+            fields["trail"] = 0 if percent else self.price(view.trail, of)
+            fields["trail_percent"] = percent
             fields["trigger"] = view.trigger
         return fields
 

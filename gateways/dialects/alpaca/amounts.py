@@ -1,4 +1,4 @@
-"""Converts an order's `notional` and `trail_percent` into a quantity and a distance."""
+"""Reads an order's `notional` and `trail_percent`, and converts them where that is necessary."""
 
 from decimal import ROUND_DOWN, Decimal
 from typing import Final
@@ -43,7 +43,9 @@ def read_percent(request: DialectRequest, name: str) -> Decimal | None:
 
 
 async def trail_for(request: DialectRequest, symbol: str, percent: Decimal) -> str:
-    """That percentage of the last price, rounded down to ticks. Raises: Refusal."""
+    """That percentage of the last price, rounded down to ticks, for a venue whose rule version has
+    only fixed distances. Raises: Refusal.
+    """
     listing = await instrument(request, symbol)
     price = _market_price(listing)
     tick = _tick_at(listing, price)

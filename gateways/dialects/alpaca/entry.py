@@ -4,6 +4,7 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import translate
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
@@ -45,6 +46,8 @@ def _read_note(request: DialectRequest) -> OrderNote:
         raise wrong_field("extended_hours", "requires a limit order that is day or gtc")
     notional = amounts.read_notional(request)
     percent = amounts.read_percent(request, "trail_percent")
+    if translate.has_trail_ratios(request.call.venue.names):
+        percent = None
     return OrderNote(
         notional=None if notional is None else queries.plain(notional),
         trail_percent=None if percent is None else queries.plain(percent),
@@ -57,11 +60,15 @@ def _read_note(request: DialectRequest) -> OrderNote:
 async def _read_entry(request: DialectRequest, note: OrderNote) -> JsonObject:
     """The order in the words of the REST API. Raises: Refusal."""
     is_buy = request.word("side", {"buy": True, "sell": False})
-    if note.trail_percent:
-        symbol = request.parameters["symbol"]
-        trail = await amounts.trail_for(request, symbol, Decimal(note.trail_percent))
+    percent = amounts.read_percent(request, "trail_percent")
+    if percent:  # The table of order types requires `trail_price`.
+        trail = queries.plain(percent)
+        if note.trail_percent:
+            trail = await amounts.trail_for(request, request.parameters["symbol"], percent)
         request = request._replace(parameters={**request.parameters, "trail_price": trail})
     body = WORDS.read_order(request) | {"note": note.text(), "side": "BUY"}
+    if percent and not note.trail_percent:
+        body["trail_percent"] = body.pop("trail")
     if note.is_gtc:  # A market order never rests in the book.
         body["time_in_force"] = "DAY"
     if note.notional:
@@ -141,14 +148,14 @@ async def _enter(request: DialectRequest, body: JsonObject, order_class: str) ->
 
 
 def _differs_only_by_market(body: JsonObject, order: c.Order) -> bool:
-    """Whether a request with `notional` or `trail_percent` is the one that entered this order."""
+    """Whether a request with a converted amount is the one that entered this order."""
     note = _note_of(body)
     if not (note.notional or note.trail_percent):
         return False
-    amounts_asked = {"price": order.price}
+    amounts_asked = {"price": order.price, "trail_percent": order.trail_percent}
     if not note.notional:
         amounts_asked["order_qty"] = order.order_qty
-    if not order.trail:
+    if not (order.trail or order.trail_percent):
         amounts_asked["stop_price"] = order.stop_price
     return (
         note == read_note(order.note)

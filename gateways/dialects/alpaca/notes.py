@@ -19,7 +19,7 @@ class OrderNote(NamedTuple):
 
     revision: int = 0  # The number of replaces so far. Each one gives the order another ID.
     notional: str | None = None
-    trail_percent: str | None = None
+    trail_percent: str | None = None  # It is set only if the venue's order has a fixed distance.
     position_intent: str | None = None
     extended_hours: bool = False
     is_market: bool = False  # The client's market order is a limit order at the venue.

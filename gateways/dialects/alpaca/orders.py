@@ -9,10 +9,11 @@ from typing import Final
 from uuid import uuid4
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import translate
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.alpaca import amounts, entry, parameters, reports
+from oms.gateways.dialects.alpaca import amounts, entry, parameters, reports, trailing
 from oms.gateways.dialects.alpaca.errors import translate_error
 from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
 from oms.gateways.dialects.alpaca.reports import Revision
@@ -60,7 +61,8 @@ async def _list_orders(request: DialectRequest) -> object:
         return [
             await reports.nested_json(request, one, links.get(one.order.link_id)) for one in page
         ]
-    return [reports.order_json(one, links.get(one.order.link_id)) for one in page]
+    names = request.call.venue.names
+    return [reports.order_json(one, names, links.get(one.order.link_id)) for one in page]
 
 
 async def _matching_revisions(request: DialectRequest) -> list[Revision]:
@@ -139,29 +141,26 @@ async def _replace_order(request: DialectRequest) -> object:
         raise wrong_field("qty", "or another parameter to change is required", code="MISSING")
     order, revision = await _find_order(request)
     note = read_note(order.note)
+    is_percent = bool(order.trail_percent or note.trail_percent)
+    if is_percent and (percent := amounts.read_percent(request, "trail")):
+        translate.require_trail_ratios(request.call.venue.names, "trail")
+        del body["trail"]
+        body["trail_percent"] = queries.plain(percent)
+        note = note._replace(trail_percent=None)
     if revision + 1 == note.revision and body.get("client_order_id") == order.client_order_id:
-        return await _repeat_replace(request, order, body)
+        return await _change(request, order, body)  # This is a repeat of the last replace.
     _check_current(order, revision)
     _check_changes(request, order)
-    if note.trail_percent and (percent := amounts.read_percent(request, "trail")):
-        body["trail"] = await amounts.trail_for(request, order.symbol, percent)
-        note = note._replace(trail_percent=queries.plain(percent))
-    if "trail" in body and not order.is_triggered:
-        trail = (
-            Decimal(str(body["trail"])) if note.trail_percent else queries.amount(request, "trail")
-        )
-        body.setdefault("stop_price", _stop_price_for(order, trail))
+    if "trail" in request.parameters and not order.is_triggered:
+        trail = amounts.read_percent(request, "trail") if is_percent else None
+        stop_price = trailing.stop_price_for(
+            order, trail or queries.amount(request, "trail"), request.call.venue.names,
+            is_percent=is_percent,
+        )  # fmt: skip
+        body.setdefault("stop_price", queries.plain(stop_price))
     if await _is_own(request, order):
         body.setdefault("client_order_id", str(uuid4()))
         body["note"] = _next_note(note, body).text()
-    return await _change(request, order, body)
-
-
-async def _repeat_replace(request: DialectRequest, order: c.Order, body: JsonObject) -> object:
-    """Answer a request with the client order ID of the last replace. Raises: Refusal."""
-    percent = read_note(order.note).trail_percent
-    if percent and amounts.read_percent(request, "trail") == Decimal(percent):
-        del body["trail"]  # The distance depends on the market at the time of the first request.
     return await _change(request, order, body)
 
 
@@ -169,15 +168,6 @@ async def _change(request: DialectRequest, order: c.Order, body: JsonObject) -> 
     path = {"order_id": order.order_id}
     changed = await request.perform(c.Order, "PATCH /v1/orders/{order_id}", path, body=body)
     return await reports.report(request, await reports.current_revision(request, changed))
-
-
-def _stop_price_for(order: c.Order, trail: Decimal) -> str:
-    """A new trail keeps the high water mark at Alpaca, but the stop price at the venue."""
-    widening = trail - Decimal(order.trail or 0)
-    stop_price = Decimal(order.stop_price or 0) + (widening if order.side == "BUY" else -widening)
-    if stop_price <= 0:
-        raise wrong_field("trail", "must be less than the high water mark")
-    return queries.plain(stop_price)
 
 
 def _next_note(note: OrderNote, body: JsonObject) -> OrderNote:
@@ -211,7 +201,7 @@ def _check_changes(request: DialectRequest, order: c.Order) -> None:
     is_changeable = {
         "limit_price": order.price and kind not in {"market", "stop"},
         "stop_price": "stop" in kind,
-        "trail": order.trail,
+        "trail": order.trail or order.trail_percent,
     }
     for name, is_allowed in is_changeable.items():
         if name in request.parameters and not is_allowed:

@@ -4,16 +4,16 @@ At Alpaca, a replace ends an order and creates another one. The venue changes th
 one order of the venue appears as a series of *revisions*, each with its own ID.
 """
 
-from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.account_history import Replacement
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.names import Names
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.alpaca import classes
+from oms.gateways.dialects.alpaca import classes, trailing
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
 from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
@@ -90,7 +90,7 @@ def order_type(order: c.Order) -> str:
     return "MARKET" if read_note(order.note).is_market else linked.shown_type(order)
 
 
-def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
+def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> JsonObject:
     """An order without its legs. `link` is its link, if it has one."""
     order, number = revision.order, revision.number
     note, ord_type = read_note(order.note), order_type(order)
@@ -126,20 +126,16 @@ def order_json(revision: Revision, link: c.Link | None = None) -> JsonObject:
         "status": status,
         "extended_hours": note.extended_hours,
         "legs": None,
-        **_trailing_fields(order, note),
+        **_trailing_fields(order, note, names),
     }
 
 
-def _trailing_fields(order: c.Order, note: OrderNote) -> JsonObject:
-    high_water_mark = None
-    if order.trail and order.stop_price:
-        stop_price, trail = Decimal(order.stop_price), Decimal(order.trail)
-        mark = stop_price - trail if order.side == "BUY" else stop_price + trail
-        high_water_mark = queries.plain(mark)
+def _trailing_fields(order: c.Order, note: OrderNote, names: Names) -> JsonObject:
+    mark = trailing.high_water_mark(order, names)
     return {
-        "trail_percent": note.trail_percent,
+        "trail_percent": order.trail_percent or note.trail_percent,
         "trail_price": None if note.trail_percent else order.trail,
-        "hwm": high_water_mark,
+        "hwm": None if mark is None else queries.plain(mark),
     }
 
 
@@ -152,11 +148,12 @@ async def nested_json(
     request: DialectRequest, revision: Revision, link: c.Link | None
 ) -> JsonObject:
     """An order with its legs, if it is the first order of a link. Raises: Refusal."""
-    row = order_json(revision, link)
+    names = request.call.venue.names
+    row = order_json(revision, names, link)
     if link is not None and is_parent(revision):
         legs = [leg for leg in linked.orders_of(link) if leg.order_id != revision.order.order_id]
         row["legs"] = [
-            order_json(await current_revision(request, leg), link) for leg in legs
+            order_json(await current_revision(request, leg), names, link) for leg in legs
         ] or None
     return row
 
@@ -166,4 +163,6 @@ async def report(
 ) -> JsonObject:
     """Describe an order with what is known of its link. Raises: Refusal."""
     link = (await linked.links_of(request, [revision.order])).get(revision.order.link_id)
-    return await nested_json(request, revision, link) if is_nested else order_json(revision, link)
+    if is_nested:
+        return await nested_json(request, revision, link)
+    return order_json(revision, request.call.venue.names, link)

@@ -43,7 +43,7 @@ class TradeUpdates:
         def update(name: str, about: Revision = revision) -> JsonMessage:
             return {
                 "event": name,
-                "order": reports.order_json(about, link),
+                "order": reports.order_json(about, request.call.venue.names, link),
                 "timestamp": event.time,
             }
 

@@ -78,19 +78,14 @@ async def _enter_old_oco(request: DialectRequest) -> object:
 
 
 async def _enter_oto(request: DialectRequest) -> object:
-    entry = await _read_entry(request)
+    entry = await _read(request, _WORKING, _LIMITS)
     pending = await _read_leg(request, _PENDING, _LIMITS + _STOPS + _TAKE_PROFITS)
     return await _enter(request, entry, [pending])
 
 
 async def _enter_otoco(request: DialectRequest) -> object:
-    entry = await _read_entry(request)
+    entry = await _read(request, _WORKING, _LIMITS)
     return await _enter(request, entry, await _read_pair(request, *_PENDING_PAIR))
-
-
-async def _read_entry(request: DialectRequest) -> linked.Part:
-    queries.amount(request, _WORKING.parameters["price"])  # A trailing order is measured from it.
-    return await _read(request, _WORKING, _LIMITS)
 
 
 async def _read_pair(request: DialectRequest, above: _Slot, below: _Slot) -> list[linked.Part]:
@@ -123,8 +118,7 @@ async def _read(request: DialectRequest, slot: _Slot, types: Sequence[str]) -> l
     if terms.get("timeInForce") == "GTC" and not kind.endswith("LIMIT"):
         del terms["timeInForce"]  # Such an order is GTC in any case.
     try:
-        start_price = request.parameters.get(_WORKING.parameters["price"])
-        body = await read_order(request._replace(parameters=terms), start_price)
+        body = await read_order(request._replace(parameters=terms))
     except Refusal as refusal:
         if not refusal.errors:
             raise

@@ -8,14 +8,14 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 
-_NOTE: Final = re.compile(r"Bq(?P<amount>\d+(\.\d+)?)|B(?P<kind>[sp])(?P<delta>\d+)")
+TAKE_PROFIT: Final = "Bp"  # The note of a trailing take-profit order.
+_AMOUNT: Final = re.compile(r"Bq(\d+(?:\.\d+)?)")
 
 
 class Noted(NamedTuple):
     """The content of a note."""
 
     quote_order_qty: str = "0"
-    trailing_delta: int = 0
     is_take_profit: bool = False  # A trailing take-profit is the same order as a trailing stop.
 
 
@@ -24,14 +24,7 @@ def of_amount(quote_order_qty: str) -> str:
     return f"Bq{quote_order_qty}"
 
 
-def of_trailing(delta: int, *, is_take_profit: bool) -> str:
-    """The note of a trailing order."""
-    return f"B{'p' if is_take_profit else 's'}{delta}"
-
-
 def read(order: c.Order) -> Noted:
     """Read an order's note. Any other text is ignored."""
-    found = _NOTE.fullmatch(order.note or "")
-    if found is None:
-        return Noted()
-    return Noted(found["amount"] or "0", int(found["delta"] or 0), found["kind"] == "p")
+    found = _AMOUNT.fullmatch(order.note or "")
+    return Noted(found[1] if found else "0", is_take_profit=order.note == TAKE_PROFIT)

@@ -8,6 +8,7 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import translate
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
@@ -36,11 +37,8 @@ _DEPENDENT: Final = (*_OF_LIMIT, *_OF_STOP, "quoteOrderQty")
 PARAMETERS: Final = " ".join((*_DEPENDENT, "quantity", "newClientOrderId", self_trade.PARAMETER))
 
 
-async def read_order(request: DialectRequest, start_price: str | None = None) -> JsonObject:
-    """The body for the common API. Raises: Refusal.
-
-    A trailing order measures its distance from `start_price`, or else from the last price.
-    """
+async def read_order(request: DialectRequest) -> JsonObject:
+    """The body for the common API. Raises: Refusal."""
     parameters = request.parameters
     side = request.word("side", {word: word for word in ("BUY", "SELL")})
     _check_combination(parameters, request.word("type", _ALLOWED))
@@ -55,7 +53,7 @@ async def read_order(request: DialectRequest, start_price: str | None = None) ->
     elif kind == "MARKET":
         body |= await _market_quantity(request)
     elif kind != "LIMIT":
-        body |= await _stop_terms(request, start_price)
+        body |= _stop_terms(request)
     return body
 
 
@@ -70,7 +68,7 @@ def _not_offered(name: str, detail: str) -> Refusal:
     return wrong_field(name, f"{detail} at this venue", code="NOT_OFFERED")
 
 
-async def _stop_terms(request: DialectRequest, start_price: str | None) -> JsonObject:
+def _stop_terms(request: DialectRequest) -> JsonObject:
     parameters, kind = request.parameters, request.parameters["type"]
     is_take_profit = kind.startswith("TAKE_PROFIT")
     if parameters.get("timeInForce", "GTC") != "GTC":
@@ -89,21 +87,12 @@ async def _stop_terms(request: DialectRequest, start_price: str | None) -> JsonO
     if not 1 <= delta <= TRAILING_DELTA_MAX:
         detail = f"must be from 1 to {TRAILING_DELTA_MAX}"
         raise wrong_parameter("trailingDelta", detail, "BAD_TRAIL")
+    translate.require_trail_ratios(request.call.venue.names, "trailingDelta")
     return {
         "ord_type": "TRAILING_STOP",
-        "trail": await _trail(request, delta, start_price),
-        "note": notes.of_trailing(delta, is_take_profit=is_take_profit),
+        "trail_percent": queries.plain(Decimal(delta) * 100 / BASIS_POINTS),
+        "note": notes.TAKE_PROFIT if is_take_profit else None,
     }
-
-
-async def _trail(request: DialectRequest, delta: int, start_price: str | None) -> str:
-    """Convert basis points to the fixed distance by which the venue's orders trail."""
-    instrument = await _instrument(request)
-    price = start_price or instrument.last_price or instrument.reference_price
-    if price is None:
-        raise Refusal("NO_REFERENCE_PRICE", "no price is available to measure trailingDelta from")
-    unit = Decimal(1).scaleb(-instrument.price_digits)
-    return queries.plain(max(unit, (Decimal(price) * delta / BASIS_POINTS).quantize(unit)))
 
 
 async def _instrument(request: DialectRequest) -> c.Instrument:

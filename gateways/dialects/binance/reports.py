@@ -122,10 +122,10 @@ def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
     }
     if order.display_qty:
         fields["icebergQty"] = write_amount(order.display_qty)
-    if order.stop_price and not noted.trailing_delta:
+    if order.stop_price and not order.trail_percent:
         fields["stopPrice"] = write_amount(order.stop_price)
-    if order.trail:
-        fields["trailingDelta"] = noted.trailing_delta or _trailing_delta(order)
+    if order.trail or order.trail_percent:
+        fields["trailingDelta"] = _trailing_delta(order)
         started_at = order.released_at or order.created_at
         fields["trailingTime"] = NONE if order.is_dormant else ms(started_at)
     if status == "EXPIRED":
@@ -146,7 +146,9 @@ def _type(order: c.Order, noted: notes.Noted) -> str:
 
 
 def _trailing_delta(order: c.Order) -> int:
-    """The trail of an order from another protocol, in basis points of the price that it follows."""
+    """The trail in basis points. That of an order from another protocol may have to be rounded."""
+    if order.trail_percent:
+        return max(round(Decimal(order.trail_percent) * _BASIS_POINTS / 100), 1)
     trail, stop_price = Decimal(order.trail or 0), Decimal(order.stop_price or 0)
     followed = stop_price - trail if order.side == "BUY" else stop_price + trail
     return round(trail * _BASIS_POINTS / max(followed, trail))

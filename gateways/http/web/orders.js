@@ -14,8 +14,8 @@ import {inWords, pricing, verb} from "./words.js";
 const FILTERS = {All: () => true, Open: isOpen, Closed: (order) => !isOpen(order)};
 const TERMS = [
   "account", "symbol", "side", "order_qty", "ord_type", "time_in_force", "price", "stop_price",
-  "trail", "peg_offset", "display_qty", "min_qty", "post_only", "self_trade", "trigger",
-  "expire_at", "is_hidden",
+  "trail", "trail_percent", "peg_offset", "display_qty", "min_qty", "post_only", "self_trade",
+  "trigger", "expire_at", "is_hidden",
 ];
 
 const pager = new Pager($("orderPages"));

@@ -9,7 +9,8 @@ import {$, put} from "./rows.js";
 import {onSelectionChange, select} from "./selection.js";
 import {instrument, isOpen, position, state} from "./state.js";
 import {
-  arrange, CHANGEABLE, contents, currentSide, fields, form, read, setSide, sideButtons, write,
+  arrange, CHANGEABLE, contents, currentSide, fields, form, read, setSide, sideButtons, TRAILS,
+  write,
 } from "./ticket_form.js";
 import {describeOrder, sideClass} from "./words.js";
 
@@ -60,11 +61,13 @@ function draftChange(values, problem) {
     const isSame = field === "expire_at"
       ? value.slice(0, 19) === before?.slice(0, 19)
       : units(value) === units(before);
+    if (value === null && TRAILS.includes(field)) continue; // The other field replaces this one.
     if (!isSame) body[field] = value ?? "0";
   }
   if (!Object.keys(body).length) return {problem: "Edit a field to change the order."};
   const edited = Object.fromEntries(Object.keys(body).map((field) => [field, values[field]]));
   const order = {...current, min_qty: null, ...edited};
+  for (const field of TRAILS) order[field] = values[field];
   if (fields.price.disabled) order.price = null;
   const subject = `Change order ${order.order_id} to ${order.side === "BUY" ? "buy" : "sell"}`;
   const label = describeOrder(order, `${subject} ${grouped(order.order_qty)} ${order.symbol}`);

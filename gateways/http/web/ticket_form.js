@@ -10,8 +10,12 @@ export const sideButtons = [...form.querySelectorAll(".sides button")];
 
 /** The fields that a change can send. All others are locked while an order is being changed. */
 export const CHANGEABLE = [
-  "order_qty", "price", "stop_price", "trail", "peg_offset", "display_qty", "min_qty", "expire_at",
+  "order_qty", "price", "stop_price", "trail", "trail_percent", "peg_offset", "display_qty",
+  "min_qty", "expire_at",
 ];
+/** A trailing stop has exactly one of these fields. */
+export const TRAILS = ["trail", "trail_percent"];
+const PERCENT_DECIMALS = 4;
 const QUANTITIES = ["order_qty", "display_qty", "min_qty"];
 const inputs = [...fields].filter((input) => input.name);
 
@@ -73,6 +77,11 @@ function readAmount(input) {
   return {problem: explain(result, input.value, input.dataset.noun, example)};
 }
 
+function readPercent(input) {
+  const result = readNumber(input.value.replace(/%\s*$/, ""), {decimals: PERCENT_DECIMALS});
+  return result.value ? result : {problem: explain(result, input.value, input.dataset.noun, "1.5")};
+}
+
 function readField(input) {
   if (input.type === "checkbox") return {value: input.checked || null};
   if (!input.value.trim() && !input.required) return {value: null};
@@ -81,6 +90,7 @@ function readField(input) {
     if (!time) return {problem: "Enter the date and time at which the order expires."};
     return {value: `${new Date(time).toISOString().slice(0, 19)}Z`};
   }
+  if (input.name === "trail_percent") return readPercent(input);
   return input.dataset.noun ? readAmount(input) : {value: input.value};
 }
 
@@ -97,6 +107,9 @@ export function read() {
     if (isInvalid !== (input.ariaInvalid === "true")) input.ariaInvalid = isInvalid || null;
     problem ??= result.problem ?? null;
     if (result.value !== undefined) values[input.name] = result.value;
+  }
+  if (!fields.trail.disabled && TRAILS.filter((name) => values[name]).length !== 1) {
+    problem ??= "Enter either a trail amount or a trail percent.";
   }
   return {values, problem};
 }

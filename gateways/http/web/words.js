@@ -32,7 +32,8 @@ export function pricing(order) {
   if (type in PEGS) return [PEGS[type], ...labeled("offset", "peg_offset"), ...limit];
   if (type === "MARKET_TO_LIMIT" && !order.price) return ["at market to limit"];
   if (!type.includes("STOP")) return order.price && type !== "MARKET" ? labeled("at", "price") : ["at market"];
-  const stop = [...labeled("trail", "trail"), ...labeled("stop", "stop_price")];
+  const trail = order.trail_percent ? [`trail ${order.trail_percent}%`] : labeled("trail", "trail");
+  const stop = [...trail, ...labeled("stop", "stop_price")];
   return type.endsWith("LIMIT") ? [...stop, ...limit] : stop;
 }
 

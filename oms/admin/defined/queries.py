@@ -14,6 +14,7 @@ from oms.admin.operation import About, Facts, Query, Read, Role
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind
 from oms.messages.queue_places import quantity_ahead
+from oms.messages.trails import percent_of
 
 _GROUP: Final = "Queries"
 _KINDS: Final = {
@@ -220,4 +221,7 @@ def plain(value: object) -> object:
 
 
 def plain_fields(value: msgspec.Struct) -> dict[str, object]:
-    return {name: plain(getattr(value, name)) for name in value.__struct_fields__}
+    fields = {name: plain(getattr(value, name)) for name in value.__struct_fields__}
+    if isinstance(value, views.OrderView) and (percent := percent_of(value.trail)):
+        fields |= {"trail": 0, "trail_percent": percent}
+    return fields

@@ -26,6 +26,7 @@ from oms.cli.tables import print_tables, table
 from oms.messages import views
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS
+from oms.messages.trails import percent_of
 
 _RISK: Final = (  # The fields of an account in `show risk --json`.
     "account_id", "is_killed", "max_order_qty", "max_order_value", "long_limit", "short_limit",
@@ -265,7 +266,9 @@ def _stop_or_peg_text(order: views.OrderView, scale: int) -> str:
         return f" pegged{away} {stands}"
     if not order.stop_price:
         return ""
-    trails = f" trail {price_text(order.trail, scale)}" if order.trail else ""
+    percent = percent_of(order.trail)
+    trail = f"{percent}%" if percent else price_text(order.trail, scale)
+    trails = f" trail {trail}" if order.trail else ""
     watches = "best price" if order.trigger == Trigger.BEST_PRICE else "last trade"
     kind = "if touched" if order.trigger == Trigger.IF_TOUCHED else "stop"
     return f" {kind} {price_text(order.stop_price, scale)}{trails} by {watches}"

@@ -113,7 +113,9 @@ def test_rows_of_feed_messages_show_decimal_prices():
 
 def test_no_public_message_prints_a_price_or_money_in_units():
     """This also covers classes and fields that are added later."""
-    is_amount = re.compile(r"price|trail|offset|cash|hold|cost|realised|exposure|value|fee$").search
+    is_amount = re.compile(
+        r"price|trail$|offset|cash|hold|cost|realised|exposure|value|fee$"
+    ).search
     public = [getattr(module, name) for module in (oms.client, oms.lab) for name in module.__all__]
     amounts = 0
     for kind in public:

@@ -132,12 +132,12 @@ def test_money_and_prices_have_the_sdks_fields() -> None:
     play(scenario)
 
 
-def test_a_trail_in_percent_is_one_of_the_last_price_in_ticks() -> None:
+def test_a_trail_in_percent_gives_a_stop_price_on_a_tick() -> None:
     async def scenario(served: ServedApi) -> None:
         await with_others(served)
         await ask(served, "POST", "/orders", **ORDER | {"type": "market", "qty": 1})
         trailing = {"type": "trailing_stop", "side": "sell", "qty": 1, "time_in_force": "gtc"}
-        for percent, trail in ((0.25, "0.25"), ("0.0001", "0.01")):
+        for percent, trail in ((0.25, "0.26"), ("0.0001", "0.01")):
             said = await ask(
                 served, "POST", "/orders", **ORDER | trailing | {"trail_percent": percent}
             )

@@ -163,20 +163,6 @@ def test_a_market_order_for_all_the_cash_is_one_market_order():
     play(scenario)
 
 
-def test_a_trail_in_percent_stays_in_percent_when_it_is_replaced():
-    async def scenario(served):
-        bot = AlpacaTrader(served)
-        await bot.others_trade_at(100)
-        order = await bot.enter("sell", type="trailing_stop", trail_percent=2)
-        await bot.others_trade_at(104)
-        names = "trail_percent trail_price hwm stop_price"
-        assert values(await bot.get(f"/orders/{order['id']}"), names) == ("2", None, "104", "102")
-        changed = await bot.call("PATCH", f"/orders/{order['id']}", trail=5)
-        assert values(changed, names) == ("5", None, "104", "98.8")
-
-    play(scenario)
-
-
 def test_the_other_attributes_are_reported_or_rejected():
     async def scenario(served):
         bot = AlpacaTrader(served)

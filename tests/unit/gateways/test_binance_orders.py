@@ -88,8 +88,8 @@ def test_self_trade_prevention_expires_the_orders_that_its_mode_names():
             103,
         ),
         ({"type": "TAKE_PROFIT", "stopPrice": 98, "side": "BUY"}, 102, 98),
-        ({"type": "STOP_LOSS", "trailingDelta": 200}, 103, 101),
-        ({"type": "TAKE_PROFIT", "trailingDelta": 200}, 103, 101),
+        ({"type": "STOP_LOSS", "trailingDelta": 200}, 103, 100),
+        ({"type": "TAKE_PROFIT", "trailingDelta": 200}, 103, 100),
     ],
 )
 def test_a_triggered_order_keeps_its_terms_and_begins_to_work(terms, harmless_price, trigger_price):

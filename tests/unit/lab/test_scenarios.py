@@ -11,6 +11,7 @@ from oms.lab.venue import Venue
 from oms.lab.wire import Latency
 from oms.messages import commands as c
 from oms.messages.enums import OrdType, PostOnly, SelfTrade, Side, TimeInForce, Trigger
+from oms.messages.trails import percent_of
 from tests.scenarios import render, world
 from tests.scenarios.play import SCENARIOS, Player
 
@@ -116,13 +117,15 @@ class AtTheDoor(Player):
     def _enter(self, client, command):
         is_new = isinstance(command, c.NewOrder)
         ord_type = command.ord_type if is_new else OrdType.LIMIT
+        percent = percent_of(command.trail)
         terms = Terms(
             min_qty=0 if command.time_in_force == TimeInForce.FOK else command.min_qty,
             display_qty=command.display_qty, is_hidden=command.display == ord("N"),
             is_post_only=command.post_only == PostOnly.CANCEL,
             stop_price=PriceUnits(command.stop_price),
             is_if_touched=command.trigger == Trigger.IF_TOUCHED,
-            is_stop_on_best=command.trigger == Trigger.BEST_PRICE, trail=PriceUnits(command.trail),
+            is_stop_on_best=command.trigger == Trigger.BEST_PRICE,
+            trail=PriceUnits(0 if percent else command.trail), trail_percent=percent,
             peg=PEGS.get(ord_type, ""), peg_offset=PriceUnits(command.peg_offset),
             self_trade=SELF.get(command.self_trade, ""),
         )  # fmt: skip

@@ -5,6 +5,7 @@ from typing import get_args
 import msgspec
 import pytest
 
+from oms.bounds import TRAIL_RATIO_BASE
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import CommandKind
@@ -124,3 +125,9 @@ def test_what_is_no_batch_is_refused(cut: int) -> None:
         batch_summary(batch[:cut])
     with pytest.raises(ValueError, match="not a Quorate log entry"):
         batch_summary(b"\x52" + batch[1:160])
+
+
+def test_a_ratio_is_shown_as_a_percentage() -> None:
+    order = msgspec.structs.replace(example(c.NewOrder), trail=TRAIL_RATIO_BASE + 15_000)
+    (text,) = batch_commands(pack_batch(NOW_NS, [order]))
+    assert (text.fields.get("trail"), text.fields["trail_percent"]) == (None, "1.5")
