@@ -63,12 +63,12 @@ STOPS: Final = [
     ),
     Change(
         "ratio rounded down", "a stop price is nearer to the market than its ratio allows",
-        "stop_terms.pxd", " + TRAIL_RATIO_ONE - 1", "",
+        "stop_terms.pxd", "price * ratio + TRAIL_RATIO_ONE - 1", "price * ratio",
         "return (price * ratio + TRAIL_RATIO_ONE - 1) // TRAIL_RATIO_ONE",
     ),
     Change(
         "ratio quiet too long", "a sale with a ratio misses the first price that moves it",
-        "trailing.pxd", "ONE - 1)", "ONE)",
+        "trailing.pxd", "next_stop * TRAIL_RATIO_ONE - 1", "next_stop * TRAIL_RATIO_ONE",
         "highest = (next_stop * TRAIL_RATIO_ONE - 1) // (TRAIL_RATIO_ONE - ratio)",
     ),
     Change(
