@@ -102,8 +102,9 @@ class Generator:
         dice.last_refs.clear()
         dice.time_ns += rng.choice((0, 1, 1_000, 1_000_000))
         if self._is_crowded and len(venue.live) < CROWD_MIN and rng.random() < CROWD_SHARE:
-            self.crowd_orders += orders.CROWD_ORDERS
-            return Step(dice.time_ns, tuple(Planned(order) for order in orders.crowd(dice, venue)))
+            crowd = orders.crowd(dice, venue)  # It is empty if nobody may enter orders.
+            self.crowd_orders += len(crowd)
+            return Step(dice.time_ns, tuple(Planned(order) for order in crowd))
         if rng.random() < 0.01:
             planned = tuple(self._planned(venue) for _ in range(rng.randint(1, 3)))
             raw = wrong.garbage(dice, venue, Step(dice.time_ns, planned))
