@@ -71,6 +71,7 @@ PRICE_MAX: Final = 2_000_000_000  # 10^-4: 200,000.0000, what an ITCH u32 price 
 TRAIL_RATIO_BASE: Final = 4_000_000_000  # A trail just above this is a ratio (messages/trails.py).
 TRAIL_RATIO_ONE: Final = 1_000_000  # Such a ratio is counted in millionths, and is less than one.
 ORDER_QTY_MAX: Final = 0x7FFF_FFFF  # shares
+DISPLAY_PART: Final = 1_000  # An iceberg order displays at least one in so many of its shares.
 TIMESTAMP_MAX: Final = (1 << 62) - 1  # of an entry, and of what is due; nanoseconds since 1970
 MONEY_MAX: Final = (1 << 62) - 1  # 10^-4 currency units
 ORDER_RATE_MAX: Final = 1_000_000  # commands in one window of an order rate

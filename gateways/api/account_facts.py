@@ -5,6 +5,7 @@ current trading day comes from the reporting database, and is then remembered.
 """
 
 import asyncio
+import heapq
 import sqlite3
 from collections import defaultdict
 from collections.abc import Callable
@@ -27,10 +28,11 @@ WHERE command = 'ADD_ACCOUNT' AND result = 'APPLIED' AND json_extract(fields, '$
 ORDER BY log_index LIMIT 1
 """
 _EARLIER_FILLS: Final = """
-SELECT f.day, f.instrument_id, iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.shares_e4
+SELECT f.day, f.instrument_id, iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.shares_e4,
+  f.event_seq, f.busted_seq
 FROM fill_rows AS f JOIN kinds AS k USING (kind)
   JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-WHERE f.account_id = :account_id AND f.busted_seq IS NULL AND e.time_ns > :reset_ns AND f.day IN (
+WHERE f.account_id = :account_id AND e.time_ns > :reset_ns AND f.day IN (
   SELECT day FROM days WHERE last_seq < :day_seq ORDER BY day DESC LIMIT :day_count
 )
 ORDER BY f.day, f.event_seq
@@ -115,6 +117,17 @@ def _earlier_day_trades(account_id: int, period: Period, db: sqlite3.Connection)
         return None
     values = period._asdict() | {"account_id": account_id, "day_count": EARLIER_DAYS}
     days: defaultdict[int, DayTrades] = defaultdict(DayTrades)
-    for day, instrument_id, change, position in db.execute(_EARLIER_FILLS, values):
-        days[day].add(instrument_id, change, position)
+    # A stored position includes the fills that were busted only later. This heap has, for each of
+    # them, the event of the bust, the instrument and the change.
+    later_busts: list[tuple[int, int, int]] = []
+    excess: defaultdict[int, int] = defaultdict(int)
+    for day, instrument_id, change, position, seq, bust_seq in db.execute(_EARLIER_FILLS, values):
+        while later_busts and later_busts[0][0] < seq:
+            _, busted_id, busted_change = heapq.heappop(later_busts)
+            excess[busted_id] -= busted_change
+        if bust_seq is None:
+            days[day].add(instrument_id, change, position - excess[instrument_id])
+        else:
+            heapq.heappush(later_busts, (bust_seq, instrument_id, change))
+            excess[instrument_id] += change
     return sum(one.count for one in days.values())

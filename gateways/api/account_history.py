@@ -10,13 +10,19 @@ from copy import copy
 from typing import Final, NamedTuple
 
 from oms.gateways.api.balance_changes import BalanceChanges
-from oms.messages.enums import Side
-from oms.messages.event_records import Event, unpack_event
+from oms.gateways.api.prevented_matches import PreventedMatches
+from oms.messages.enums import EventKind, Side
+from oms.messages.event_records import Event, unpack_event, unpack_prevented
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
+from oms.messages.reasons import CancelReason
 
 REPLACEMENTS_MAX: Final = 10_000  # The newest ones are kept.
 _RECENT_FILLS_MAX: Final = 10_000  # A node's answer is never older than so many fills.
 _BUY: Final = int(Side.BUY)
+_CANCELED: Final = int(EventKind.ORDER_CANCELED)
+_ENTRIES: Final = frozenset(
+    (int(EventKind.ORDER_ACCEPTED), REPLACED, int(EventKind.ORDER_RESTATED))
+)
 
 
 class Turnover(NamedTuple):
@@ -63,6 +69,7 @@ class AccountHistory:
         self.fill_count: int | None = None  # It is unknown unless the first event has been seen.
         self.last_bust_seq = 0
         self.balance_changes = BalanceChanges()
+        self.prevented = PreventedMatches()
         self._counted_since = 0
         self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
         self._recent_fills: deque[Event] = deque(maxlen=_RECENT_FILLS_MAX)
@@ -77,7 +84,11 @@ class AccountHistory:
         happened = orders.apply(data, offset)
         event, order = happened.event, happened.order
         self.balance_changes.note(event)
-        if event.kind == BUSTED:
+        if event.kind in _ENTRIES:
+            self.prevented.note_entry(event)
+        elif event.kind == _CANCELED and event.reason == CancelReason.SELF_TRADE:
+            self.prevented.note_cancel(event, unpack_prevented(data, offset))
+        elif event.kind == BUSTED:
             self.last_bust_seq = event.event_seq
         if event.topic_seq == 1:
             self.fill_count = 0

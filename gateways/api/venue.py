@@ -18,7 +18,6 @@ from oms.gateways.api import describe, ticks, translate
 from oms.gateways.api.books import INSTRUMENT_ID_MAX, Books
 from oms.gateways.api.channel_table import ChannelTable
 from oms.gateways.api.channels import Channel, MarketContent
-from oms.gateways.api.fee_rates import FeeRates
 from oms.gateways.api.gateway_logins import GatewayLogins
 from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.api.names import Asker, Names
@@ -27,6 +26,7 @@ from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import CODES, Refusal, wrong_field
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
+from oms.gateways.api.recent_directory import RecentDirectory
 from oms.gateways.api.repeats import Repeats
 from oms.gateways.api.requests import Outcome, Requests
 from oms.gateways.api.text import write_time
@@ -81,7 +81,7 @@ class Venue:
         self.gateway = gateway
         self._link = link
         self.questions = Questions(link, self.reader)
-        self.fee_rates = FeeRates(self.questions, self.requests.log_ns)
+        self.recent_directory = RecentDirectory(self.questions, self.reader, self.requests.log_ns)
         self._live_orders = LiveOrders(self.questions, self.reader, self.past_days)
         self._channels = ChannelTable(
             self.reader, self.requests, self.questions, self._live_orders, lambda: self.names, log

@@ -17,6 +17,7 @@ from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.views import AccountView
 from oms.messages.words import NS_PER_MS
 
 DAY_MS: Final = 86_400_000
@@ -58,6 +59,14 @@ async def account_content(request: DialectRequest, account: str) -> AccountConte
     channel = await request.call.venue.account_channel(request.call.asker, account)
     assert isinstance(channel.content, AccountContent)
     return channel.content
+
+
+async def is_entry_stopped(request: DialectRequest, account: AccountView) -> bool:
+    """Whether a kill switch of the account, the user or the venue is on. Raises: Refusal."""
+    directory = await request.call.venue.recent_directory.read()
+    own_id = request.call.asker.session_id
+    is_user_killed = any(one.is_killed for one in directory.sessions if one.session_id == own_id)
+    return account.is_killed or directory.is_killed or is_user_killed
 
 
 def amount(request: DialectRequest, name: str) -> Decimal:

@@ -88,8 +88,10 @@ class DialectStreamRoute:
         try:
             await connection.begin()
         except Refusal as refusal:
-            error = self._endpoint.dialect.refuse(refusal, "", {}).body
-            await respond(send, HTTPStatus.FORBIDDEN, _encode(error), [JSON])
+            status, error, headers = self._endpoint.dialect.refuse(refusal, "", {})
+            if status != HTTPStatus.TOO_MANY_REQUESTS:
+                status = HTTPStatus.FORBIDDEN
+            await respond(send, status, _encode(error), [JSON, *headers])
             return
         await send({"type": "websocket.accept"})
         checking = asyncio.ensure_future(_recheck_secrets(connection))

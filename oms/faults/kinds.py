@@ -235,7 +235,12 @@ def _read_reason(wish: Wish, reasons: Collection[str]) -> str:
     if reason and wish.fault != "refuse":
         raise InvalidWish("reason", f"reason applies only to the fault refuse, not to {wish.fault}")
     if wish.fault == "refuse" and reason not in reasons:
-        raise InvalidWish("reason", f"reason must be one of {', '.join(reasons)}, not {reason!r}")
+        choices = ", ".join(reasons)
+        if not reason:
+            raise InvalidWish(
+                "reason", f"reason is required for the fault refuse; use one of {choices}"
+            )
+        raise InvalidWish("reason", f"reason must be one of {choices}, not {reason!r}")
     return reason
 
 

@@ -15,6 +15,7 @@ from oms.gateways.dialects.alpaca import holdings
 from oms.gateways.dialects.alpaca.holdings import money
 from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds
 from oms.gateways.dialects.table import DialectRequest, Operation
+from oms.messages.enums import ShortSale
 from oms.messages.views import AccountView
 
 _FIRST_CURRENCY: Final = 1
@@ -33,20 +34,22 @@ async def _describe_account(request: DialectRequest) -> object:
     for one, price in zip(opening, await holdings.previous_closes(request, opening), strict=True):
         last_equity += one.opening_qty * price
         last_margin += abs(one.opening_qty) * price
+    equity, gross_value = cash + long_value + short_value, long_value - short_value
+    initial_margin = gross_value + money(account.hold)
     amounts = {
         "cash": cash,
         "buying_power": free_cash,
-        "regt_buying_power": free_cash,
+        "regt_buying_power": max(equity - initial_margin, Decimal(0)),
         "effective_buying_power": free_cash,
         "non_marginable_buying_power": free_cash,
-        "equity": cash + long_value + short_value,
-        "portfolio_value": cash + long_value + short_value,
+        "equity": equity,
+        "portfolio_value": equity,
         "last_equity": last_equity,
         "long_market_value": long_value,
         "short_market_value": short_value,
-        "position_market_value": long_value - short_value,
-        "initial_margin": long_value - short_value + money(account.hold),
-        "maintenance_margin": long_value - short_value,
+        "position_market_value": gross_value,
+        "initial_margin": initial_margin,
+        "maintenance_margin": gross_value,
         "last_maintenance_margin": last_margin,
     }
     names = request.call.venue.names
@@ -54,13 +57,18 @@ async def _describe_account(request: DialectRequest) -> object:
         "id": account_uuid(account.account_id),
         "account_number": names.accounts[account.account_id],
         "currency": names.currencies.get(_FIRST_CURRENCY) or queries.CURRENCY,
-        "trading_blocked": account.is_killed,
+        "trading_blocked": await queries.is_entry_stopped(request, account),
         "account_blocked": account.is_killed,
-        "shorting_enabled": account.short_limit > 0,
+        "shorting_enabled": _may_sell_short(account),
         **{name: queries.plain(amount) for name, amount in amounts.items()},
         **await _recorded_fields(request, account, seq),
         **WORDS.same["account"],
     }
+
+
+def _may_sell_short(account: AccountView) -> bool:
+    is_forbidden = account.limits is not None and account.limits.short_sale == ShortSale.FORBIDDEN
+    return account.short_limit > 0 and not is_forbidden
 
 
 async def _recorded_fields(request: DialectRequest, account: AccountView, seq: int) -> JsonObject:
@@ -79,7 +87,7 @@ async def _describe_settings(request: DialectRequest) -> object:
     account, _ = await holdings.account_view(request)
     instruments = request.call.venue.names.instruments.values()
     return {
-        "no_shorting": account.short_limit == 0,
+        "no_shorting": not _may_sell_short(account),
         "fractional_trading": any(one.quantity_scale for one in instruments),
         **WORDS.same["configurations"],
     }

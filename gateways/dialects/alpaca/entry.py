@@ -60,6 +60,7 @@ def _read_note(request: DialectRequest) -> OrderNote:
 async def _read_entry(request: DialectRequest, note: OrderNote) -> JsonObject:
     """The order in the words of the REST API. Raises: Refusal."""
     is_buy = request.word("side", {"buy": True, "sell": False})
+    _check_type(request)
     percent = amounts.read_percent(request, "trail_percent")
     if percent:  # The table of order types requires `trail_price`.
         trail = queries.plain(percent)
@@ -78,6 +79,16 @@ async def _read_entry(request: DialectRequest, note: OrderNote) -> JsonObject:
     if not is_buy:  # Alpaca has one word for both, and a refusal would use up the client order ID.
         body["side"] = "SELL" if await _position(request) > 0 else "SELL_SHORT"
     return body
+
+
+def _check_type(request: DialectRequest) -> None:
+    """Reject a price or a time in force that the order's type does not have. Raises: Refusal."""
+    given, (_, _, prices) = request.parameters, request.word("type", WORDS.types)
+    for name in ("limit_price", "stop_price", "trail_price"):
+        if name in given and name not in prices.split() and queries.amount(request, name):
+            raise wrong_field(name, f"is not allowed for a {given['type']} order")
+    if "stop" in given["type"] and given["time_in_force"] not in {"day", "gtc"}:
+        raise wrong_field("time_in_force", f"must be day or gtc for a {given['type']} order")
 
 
 async def _position(request: DialectRequest) -> Decimal:

@@ -200,12 +200,15 @@ def _check_changes(request: DialectRequest, order: c.Order) -> None:
     kind = WORDS.types_shown[reports.order_type(order)]
     is_changeable = {
         "limit_price": order.price and kind not in {"market", "stop"},
-        "stop_price": "stop" in kind,
+        "stop_price": kind in {"stop", "stop_limit"},
         "trail": order.trail or order.trail_percent,
     }
     for name, is_allowed in is_changeable.items():
         if name in request.parameters and not is_allowed:
             raise wrong_field(name, f"cannot be changed for a {kind} order")
+    for name in ("stop_price", "trail"):
+        if name in request.parameters and order.is_triggered:
+            raise wrong_field(name, "cannot be changed after the order was triggered")
     if "qty" in request.parameters and queries.amount(request, "qty") <= Decimal(order.cum_qty):
         raise wrong_field("qty", f"must be more than the filled quantity, {order.cum_qty}")
 

@@ -6,6 +6,8 @@ one order of the venue appears as a series of *revisions*, each with its own ID.
 
 from typing import Final, NamedTuple
 
+import msgspec
+
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.account_history import Replacement
@@ -98,6 +100,8 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
     updated_at = in_microseconds(revision.replaced_at or order.updated_at)
     is_replaced = revision.replaced_at is not None
     status = "replaced" if is_replaced else classes.status_of(order, link)
+    if _has_ended_while_trailing(revision):
+        order = msgspec.structs.replace(order, stop_price=None)
     end_time = "replaced_at" if is_replaced else WORDS.events.get(status.upper())
     return {
         "id": revision.id,
@@ -128,6 +132,13 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
         "legs": None,
         **_trailing_fields(order, note, names),
     }
+
+
+def _has_ended_while_trailing(revision: Revision) -> bool:
+    """No event has the last stop price of such an order, so a gateway knows only an older one."""
+    order = revision.order
+    is_trailing = bool(order.trail or order.trail_percent)
+    return is_trailing and not revision.is_open and not order.is_triggered
 
 
 def _trailing_fields(order: c.Order, note: OrderNote, names: Names) -> JsonObject:

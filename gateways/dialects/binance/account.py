@@ -85,13 +85,14 @@ async def _account(request: DialectRequest) -> object:
     omits_zero, asker = flag(request, "omitZeroBalances"), request.call.asker
     view, account = await _read_account(request)
     rates = await _rates(request, view, account.seq)
+    is_stopped = await queries.is_entry_stopped(request, view)
     return {
         "makerCommission": round(Decimal(rates["maker"]) * _BASIS_POINTS),
         "takerCommission": round(Decimal(rates["taker"]) * _BASIS_POINTS),
         "buyerCommission": 0,
         "sellerCommission": 0,
         "commissionRates": rates | _NO_SIDE_RATES,
-        "canTrade": not account.is_killed and asker.may(view.account_id, Entitlement.ENTER),
+        "canTrade": not is_stopped and asker.may(view.account_id, Entitlement.ENTER),
         "canWithdraw": False,
         "canDeposit": False,
         "brokered": False,
@@ -128,7 +129,11 @@ async def _rates(request: DialectRequest, view: AccountView, seq: str) -> dict[s
     """The account's rates for makers and takers, as fractions of a fill's value."""
     if not view.fee_schedule:
         return _NO_RATES
-    schedule = await request.call.venue.fee_rates.schedule(view.fee_schedule, int(seq))
+    recent = request.call.venue.recent_directory
+    schedules = {one.schedule_id: one for one in (await recent.read()).fees}
+    if view.fee_schedule not in schedules:  # The gateway has not yet seen its creation.
+        schedules = {one.schedule_id: one for one in (await recent.read(int(seq))).fees}
+    schedule = schedules[view.fee_schedule]
     rates = {"maker": schedule.maker_rate, "taker": schedule.taker_rate}
     return {role: write_amount(Decimal(rate).scaleb(-_RATE_DIGITS)) for role, rate in rates.items()}
 

@@ -6,6 +6,7 @@ fails a filter. The checks repeat those of the engine, which alone decides about
 
 from typing import Final
 
+from oms.bounds import DISPLAY_PART, ORDER_QTY_MAX, PRICE_MAX
 from oms.gateways.api import contract as c
 from oms.gateways.api import ticks, translate
 from oms.gateways.api.calls import JsonObject, convert
@@ -13,7 +14,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.commands import NewOrder
-from oms.messages.enums import Side
+from oms.messages.enums import OrdType, Side, Trigger
 from oms.messages.event_records import Figures
 from oms.messages.link import GetAccount
 from oms.messages.reasons import RejectReason
@@ -22,6 +23,7 @@ from oms.messages.views import AccountView, InstrumentView
 from oms.messages.words import REFUSALS
 
 _BASIS_POINTS: Final = 10_000
+_Breach = tuple[RejectReason, Figures]
 
 
 async def check_order(request: DialectRequest, body: JsonObject) -> None:
@@ -33,15 +35,48 @@ async def check_order(request: DialectRequest, body: JsonObject) -> None:
     if problem := await venue.check_steps(order, account_id, instrument):
         raise problem
     account, _ = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
-    if breach := _breach(venue, order, instrument, account):
+    breach = (
+        _invalid_quantity(order, instrument)
+        or _invalid_price(venue, order, instrument)
+        or _exceeded_limit(venue, order, instrument, account)
+    )
+    if breach:
         reason, figures = breach
         measured = refusal_of(reason, figures, (instrument.price_scale, instrument.quantity_scale))
         raise Refusal(REFUSALS[reason], measured.text, measured=measured)
 
 
-def _breach(
+def _invalid_quantity(order: NewOrder, instrument: InstrumentView) -> _Breach | None:
+    shown = order.display_qty
+    if order.order_qty <= 0:
+        return RejectReason.BAD_QUANTITY, Figures(order.order_qty, 0, ORDER_QTY_MAX)
+    if 0 < shown * DISPLAY_PART < order.order_qty:
+        return RejectReason.BAD_DISPLAY, Figures(shown, 0, order.order_qty)
+    if shown % instrument.lot_size:
+        return RejectReason.DISPLAY_OFF_LOT, Figures(shown, 0, instrument.lot_size)
+    return None
+
+
+def _invalid_price(venue: Venue, order: NewOrder, instrument: InstrumentView) -> _Breach | None:
+    stop_price, price = order.stop_price, order.price
+    if order.ord_type in {OrdType.STOP, OrdType.STOP_LIMIT}:
+        if not 0 < stop_price <= PRICE_MAX:
+            return RejectReason.BAD_STOP, Figures(stop_price, 0, PRICE_MAX)
+        tick = ticks.tick_at(instrument, venue.names, stop_price)
+        if stop_price % tick:
+            return RejectReason.STOP_OFF_TICK, Figures(stop_price, 0, tick)
+    if order.ord_type == OrdType.STOP_LIMIT and order.trigger != Trigger.IF_TOUCHED:
+        is_beyond_limit = price < stop_price if order.side == Side.BUY else price > stop_price
+        if is_beyond_limit:
+            return RejectReason.STOP_BEYOND_LIMIT, Figures(stop_price, 0, price)
+    if order.ord_type in {OrdType.LIMIT, OrdType.STOP_LIMIT} and not 0 < price <= PRICE_MAX:
+        return RejectReason.BAD_PRICE, Figures(price, 0, PRICE_MAX)
+    return None
+
+
+def _exceeded_limit(
     venue: Venue, order: NewOrder, instrument: InstrumentView, account: AccountView
-) -> tuple[RejectReason, Figures] | None:
+) -> _Breach | None:
     """The first limit that the order exceeds. An order without a limit price has no value yet."""
     most_qty = -(-account.max_order_qty * instrument.new_shares // instrument.old_shares)
     if order.order_qty > most_qty:

@@ -54,6 +54,8 @@ async def read_order(request: DialectRequest) -> JsonObject:
         body |= await _market_quantity(request)
     elif kind != "LIMIT":
         body |= _stop_terms(request)
+    if "icebergQty" in parameters:
+        _check_iceberg(request)
     return body
 
 
@@ -66,6 +68,14 @@ def _check_combination(parameters: Mapping[str, str], allowed: Iterable[str]) ->
 
 def _not_offered(name: str, detail: str) -> Refusal:
     return wrong_field(name, f"{detail} at this venue", code="NOT_OFFERED")
+
+
+def _check_iceberg(request: DialectRequest) -> None:
+    shown = queries.amount(request, "icebergQty")
+    if shown and request.parameters.get("timeInForce", "GTC") != "GTC":
+        raise wrong_parameter("icebergQty", "requires timeInForce GTC", "NOT_REQUIRED")
+    if shown > queries.amount(request, "quantity"):
+        raise wrong_parameter("icebergQty", "must not exceed quantity", "ICEBERG_TOO_LARGE")
 
 
 def _stop_terms(request: DialectRequest) -> JsonObject:

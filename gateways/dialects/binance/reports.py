@@ -12,7 +12,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.dialects import linked
-from oms.gateways.dialects.binance import names, notes, self_trade
+from oms.gateways.dialects.binance import names, notes, preventions, self_trade
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import WORDS, assets
 from oms.gateways.dialects.queries import ms
@@ -68,6 +68,7 @@ async def entered_json(
         fields = {name: fields[name] for name in _ACKNOWLEDGED}
     else:
         fields["workingTime"] = _working_time(order)
+        fields |= await preventions.response_fields(request, order)
     if form == "FULL":
         fields["fills"] = await _fills_json(request, order)
     return fields | {"transactTime": ms(order.created_at)}

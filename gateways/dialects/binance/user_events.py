@@ -11,7 +11,7 @@ import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.binance import account, names, reports
+from oms.gateways.dialects.binance import account, names, preventions, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.connection import JsonMessage, link_of, wait_for_answer
@@ -61,6 +61,8 @@ class UserEvents:
         report = _execution_report(request, event, shown, kind)
         if kind == "CANCELED":
             report |= {"C": report["c"], "c": self._cancel_id(event)}
+        elif kind == "TRADE_PREVENTION":
+            report |= await preventions.event_fields(request, order)
         if link is not None and event.event == "ACCEPTED" and order.order_id == link.link_id:
             return [_list_status(link, event, is_open=True), report]
         if link is not None and _ends_list(order, link):

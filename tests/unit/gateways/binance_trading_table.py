@@ -71,7 +71,10 @@ TERMS = {
 }
 ORDER = IDS | TERMS | decimals("origQty origQuoteOrderQty cummulativeQuoteQty")
 ACK = IDS | {"transactTime": int}
-RESULT = ORDER | integers("transactTime workingTime")
+PREVENTED_MATCH = integers("preventedMatchId makerOrderId?") | decimals(
+    "price takerPreventedQuantity? makerPreventedQuantity?"
+)
+RESULT = ORDER | integers("transactTime workingTime") | {"preventedMatches?": [PREVENTED_MATCH]}
 FILL = decimals("price qty commission") | {"commissionAsset": str, "tradeId": int}
 FULL = RESULT | {"fills": [FILL]}
 ENTERED = (ACK, RESULT, FULL)
@@ -219,8 +222,9 @@ ENDPOINTS = {
 EVENTS = {
     "executionReport": {
         **dict.fromkeys("escC", str),
-        **integers("E g i T t I O W? d? D? v?"),
-        **decimals("q p P F l z L Z Y Q A? B?"),
+        **integers("E g i T t I O W? d? D? v? U?"),
+        "Cs?": str,
+        **decimals("q p P F l z L Z Y Q A? B? pl? pL? pY?"),
         "n": (AMOUNT, {"0"}),
         **booleans("w m M"),
         "S": SIDE,

@@ -8,10 +8,12 @@ from oms.gateways.api import past_days
 from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.text import read_time
 from oms.messages import admin_commands as ac
+from oms.messages.enums import KillScope, RiskField, RiskScope, ShortSale
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, values
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_account import OAK, fill, without_shares
+from tests.unit.gateways.test_binance import KEY_ID
 from tests.unit.gateways.test_binance_orders import LIMIT
 from tests.unit.gateways.test_dialect_resets import reset
 
@@ -127,6 +129,8 @@ def test_the_margins_are_the_full_values_of_the_positions():
         bot.market.new_day()
         await bot.others_trade_at(101)
         assert values(await bot.get("/account"), MARGINS) == ("1310", "1310", "1300")
+        account = await bot.get("/account")
+        assert Decimal(account["buying_power"]) - Decimal(account["regt_buying_power"]) == 2 * 300
 
     play(scenario)
 
@@ -150,5 +154,51 @@ def test_binances_update_time_moves_only_when_the_account_changes():
         deposited_ms = market.now_ns // 10**6
         market.administer(ac.DepositCash, ACCOUNT_ID, 10_000)
         assert deposited_ms <= await update_time() == await update_time()
+
+    play(scenario)
+
+
+def test_a_bust_changes_the_day_trades_in_the_same_way_on_later_days(tmp_path):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await fill(bot, "buy", 10, 100)
+        match_id = bot.market.last_match_id()
+        await fill(bot, "sell", 10, 100)
+        bot.market.bust(match_id)  # The sale has now opened a short position.
+        await fill(bot, "buy", 10, 100)
+        await round_trip(bot)
+        assert await day_trades(bot) == 2
+        bot.market.new_day()
+        await bot.market.use_database(tmp_path)
+        assert await day_trades(bot) == 2
+
+    play(scenario)
+
+
+def test_the_permission_flags_follow_every_kill_switch_and_a_ban_on_short_sales():
+    async def scenario(served):
+        async def may_trade():
+            account = await bot.get("/account")
+            can_trade = (await binance.call(served, "GET", "account"))["canTrade"]
+            assert account["trading_blocked"] is not can_trade
+            return can_trade
+
+        bot = AlpacaTrader(served)
+        assert await may_trade()
+        asker, _ = served.server._service.venue.names.api_keys[KEY_ID]
+        for scope, number in (
+            (KillScope.SESSION, asker.session_id),
+            (KillScope.ACCOUNT, ACCOUNT_ID),
+            (KillScope.VENUE, 0),
+        ):
+            for is_killed in (True, False):
+                bot.market.administer(ac.SetKill, scope, number, int(is_killed))
+                assert await may_trade() is not is_killed
+        bot.market.administer(ac.SetLimits, ACCOUNT_ID, 1_000, 1 << 40, 1_000, 1_000)
+        assert (await bot.get("/account"))["shorting_enabled"]
+        ban = RiskField.SHORT_SALE, 0, 0, ShortSale.FORBIDDEN
+        bot.market.administer(ac.SetRisk, RiskScope.ACCOUNT, ACCOUNT_ID, *ban)
+        assert not (await bot.get("/account"))["shorting_enabled"]
+        assert (await bot.get("/account/configurations"))["no_shorting"]
 
     play(scenario)

@@ -54,9 +54,18 @@ def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
             (LIMIT | {"side": "SELL", "price": "94.49"}, "PERCENT_PRICE", {"price": "94.5"}),
             (STOP_LIMIT | {"price": "88.19"}, "PERCENT_PRICE", {"price": "88.2"}),
             (LIMIT | {"quantity": 40, "price": "100.01"}, "NOTIONAL", {"price": 100}),
+            (STOP | {"stopPrice": "96.005"}, "PRICE_FILTER", {"stopPrice": 96}),
+            (STOP | {"stopPrice": "0"}, "PRICE_FILTER", {"stopPrice": 96}),
+            (STOP_LIMIT | {"stopPrice": "98.005"}, "PRICE_FILTER", {"stopPrice": 98}),
+            (STOP | {"quantity": "0"}, "LOT_SIZE", {"quantity": 1}),
+            (LIMIT | {"price": "0"}, "PRICE_FILTER", {"price": 1}),
+            (LIMIT | {"side": "SELL", "price": 300_000}, "PRICE_FILTER", {"price": 110}),
+            (LIMIT | {"icebergQty": 11}, "IcebergQty exceeds QTY.", {"icebergQty": 10}),
+            (LIMIT | {"icebergQty": 1, "timeInForce": "IOC"}, "icebergQty", {"timeInForce": "GTC"}),
+            (STOP_LIMIT | {"price": 99}, "wrong side", {"price": 98}),
         ):
             rejected = await error(served, "POST", "order", **terms)
-            assert rejected["msg"] == f"Filter failure: {name}"
+            assert name in rejected["msg"]
             assert await error(served, "POST", "order/test", **terms) == rejected
             assert (
                 await error(served, "POST", "order/cancelReplace", **terms, **replace) == rejected

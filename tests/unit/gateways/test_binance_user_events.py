@@ -2,6 +2,8 @@
 
 from decimal import Decimal
 
+import pytest
+
 from oms.gateways.api import describe
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.enums import CredentialKind, Side
@@ -163,4 +165,44 @@ def test_the_work_for_a_sweep_grows_in_proportion_to_its_fills(monkeypatch):
 
     count_calls(describe, "execution")
     count_calls(DialectRequest, "perform")
+    play(scenario)
+
+
+@pytest.mark.parametrize(
+    ("mode", "taker_qty", "maker_qtys"),
+    [
+        ("EXPIRE_TAKER", "10", [None]),
+        ("EXPIRE_MAKER", None, ["3", "20"]),
+        ("EXPIRE_BOTH", "10", ["3"]),
+    ],
+)
+def test_a_prevented_trade_is_described_with_the_other_order(mode, taker_qty, maker_qtys):
+    async def scenario(served):
+        await limit(served, side="SELL", price=105)
+        makers = [
+            (await limit(served, side="SELL", quantity=qty, price=price))["orderId"]
+            for qty, price in ((3, 101), (20, 102))
+        ]
+        async with user_stream(served) as stream:
+            taker = await limit(served, price=102, selfTradePreventionMode=mode)
+            count = bool(taker_qty) + len([*filter(None, maker_qtys)])
+            _, *reports = await stream.reports(1 + count)
+        fields = "makerOrderId price makerPreventedQuantity takerPreventedQuantity"
+        assert letters(taker["preventedMatches"], fields) == [
+            (maker, price, qty, taker_qty)
+            for maker, price, qty in zip(makers, ("101", "102"), maker_qtys, strict=False)
+        ]
+        first, second, own = (
+            ("OAK", "3", "101", "303"),
+            ("OAK", "10", "102", "1020"),
+            taker["orderId"],
+        )
+        expected = {
+            "EXPIRE_TAKER": [(own, makers[0], *first)],
+            "EXPIRE_MAKER": [(makers[0], own, *first), (makers[1], own, *second)],
+            "EXPIRE_BOTH": [(makers[0], own, *first), (own, makers[0], *first)],
+        }
+        assert letters(reports, "i U Cs pl pL pY") == expected[mode]
+        assert "preventedMatches" not in await limit(served, price=90, selfTradePreventionMode=mode)
+
     play(scenario)

@@ -97,8 +97,10 @@ def test_a_request_above_the_weight_limit_has_no_effect_until_the_next_minute():
         assert (answer.status, answer.body["code"], answer.headers[USED]) == (429, -1003, "25")
         assert answer.body["msg"].startswith("Too much request weight used; current limit is 25 ")
         assert 30 < int(answer.headers["retry-after"]) < 60
-        with pytest.raises(InvalidStatus):
+        with pytest.raises(InvalidStatus) as refused:
             await connect(served, "ws-api/v3")
+        handshake = refused.value.response
+        assert (handshake.status_code, "retry-after" in handshake.headers) == (429, True)
         served.pass_time(int(answer.headers["retry-after"]) * 10**9)
         assert await binance.call(served, "GET", "openOrders", symbol="OAK") == []
 

@@ -45,6 +45,28 @@ def test_alpaca_derives_the_stop_price_from_the_mark(
     play(scenario)
 
 
+def test_alpaca_shows_no_outdated_mark_and_takes_no_stop_price():
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await bot.others_trade_at(100)
+        entry = {"symbol": "OAK", "side": "sell", "qty": 1, "time_in_force": "day"}
+        entry |= {"type": "trailing_stop", "trail_percent": 5}
+        for name, value in (("stop_price", 99), ("limit_price", 99), ("time_in_force", "ioc")):
+            assert (await bot.error("POST", "/orders", **entry | {name: value})).startswith(name)
+        first = f"/orders/{(await bot.call('POST', '/orders', **entry))['id']}"
+        assert (await bot.error("PATCH", first, stop_price=80)).startswith("stop_price")
+        await bot.others_trade_at(104)
+        second = f"/orders/{(await bot.call('PATCH', first, qty=2))['id']}"
+        assert values(await bot.get(second), TRAIL) == ("5", None, "104", "98.8")
+        await bot.call("DELETE", second, 204)
+        for _ in range(2):
+            for path in (first, second):
+                assert values(await bot.get(path), TRAIL) == ("5", None, None, None)
+            await served.restart()
+
+    play(scenario)
+
+
 def test_alpaca_keeps_the_percentage_in_a_split():
     async def scenario(served):
         bot = AlpacaTrader(served)
