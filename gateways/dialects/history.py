@@ -154,7 +154,9 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
         if refusal.code != "NOT_OFFERED":
             raise
         return None
-    return _amount(round(trade.price / ratio_since(splits, trade.time_ns)))
+    # A split rounds the last price down to the instrument's unit, and this price must equal it.
+    unit = 10 ** (DIGITS - venue.instrument(symbol).price_scale)
+    return _amount(trade.price // (ratio_since(splits, trade.time_ns) * unit) * unit)
 
 
 async def candles(

@@ -5,6 +5,7 @@ The API's present answer is compared with its later answer for a past day, with 
 """
 
 from collections import defaultdict
+from decimal import Decimal
 from fractions import Fraction
 
 import pytest
@@ -197,7 +198,13 @@ def compare_asked(said: dict[bytes, bytes], today: contract.Order, *, is_42: boo
     instructions = said.get(b"18", b"").split()
     assert (b"6" in instructions) == (today.post_only is not None), (said, today)
     if "TRAILING" in today.ord_type:
-        assert said[b"211"].decode() == today.trail
+        if today.trail_percent is None:
+            assert said[b"211"].decode() == today.trail
+        elif is_42:  # FIX 4.2 cannot express a percentage.
+            assert b"211" not in said
+        else:
+            percent = Decimal(said[b"211"].decode()) / 100
+            assert (percent, said[b"836"]) == (Decimal(today.trail_percent), b"1")
         assert is_42 or b"a" in instructions
     elif today.peg_offset is not None:
         assert said[b"211"].decode().removeprefix("-") == today.peg_offset.removeprefix("-")

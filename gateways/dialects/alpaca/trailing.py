@@ -1,7 +1,7 @@
 """Computes the high water mark of a trailing stop, and its stop price after a replace. Pure.
 
-The venue keeps the stop price instead of the mark. With a percentage, the stop price is rounded to
-a tick, so the mark is taken as the valid price that is nearest to the stop price and leads to it.
+The venue keeps the stop price instead of the mark. The stop price is rounded to a tick, so the mark
+is taken as the valid price that is nearest to the stop price and leads to it.
 """
 
 from decimal import Decimal
@@ -19,8 +19,9 @@ def high_water_mark(order: c.Order, names: Names) -> Decimal | None:
     stop_price, is_buy = Decimal(order.stop_price), order.side == "BUY"
     if order.trail_percent:
         mark = stop_price / _factor(order, Decimal(order.trail_percent))
-        return _valid_price(mark, order, names, is_up=not is_buy)
-    return stop_price - _signed(order, Decimal(order.trail or 0))
+    else:
+        mark = stop_price - _signed(order, Decimal(order.trail or 0))
+    return _valid_price(mark, order, names, is_up=not is_buy) if mark > 0 else mark
 
 
 def stop_price_for(order: c.Order, trail: Decimal, names: Names, *, is_percent: bool) -> Decimal:

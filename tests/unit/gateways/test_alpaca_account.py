@@ -105,6 +105,19 @@ def test_a_split_before_the_open_is_no_profit_and_a_short_position_gains_from_a_
     play(scenario)
 
 
+def test_a_split_whose_price_is_rounded_is_no_loss(tmp_path):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await fill(bot, "buy", 10, 100)
+        bot.market.new_day()
+        bot.market.split("OAK", 3, 2)
+        await bot.market.use_database(tmp_path)
+        assert values(await bot.get("/positions/OAK"), DAY_FIGURES) == ("66.6666", "0", "0", "0")
+        assert await profit_of_the_day(bot) == 0
+
+    play(scenario)
+
+
 def test_positions_are_closed_in_part_and_a_failure_does_not_stop_the_others():
     async def scenario(served):
         bot = await without_shares(served)

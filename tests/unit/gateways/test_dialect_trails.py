@@ -78,6 +78,23 @@ def test_alpaca_keeps_the_percentage_in_a_split():
     play(scenario)
 
 
+def test_alpacas_mark_is_a_traded_price_after_a_split_has_put_the_trail_off_the_tick():
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await bot.others_trade_at(100)
+        order = await bot.enter("sell", type="trailing_stop", trail_price=1, time_in_force="gtc")
+        split(served.venue, 3, 2)
+        await bot.others_trade_at(67)
+        assert values(await bot.get(f"/orders/{order['id']}"), TRAIL) == (
+            None,
+            "0.6667",
+            "67",
+            "66.33",
+        )
+
+    play(scenario)
+
+
 def test_alpaca_uses_a_fixed_distance_before_rule_version_9(monkeypatch):
     monkeypatch.setattr(genesis, "RULE_VERSION", 8)
 
