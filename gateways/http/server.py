@@ -187,14 +187,17 @@ class HttpServer:
             await asyncio.sleep(TICK_S)
 
     async def close(self) -> None:
-        """Answer the requests that wait, take no new ones."""
+        """Answer the requests that are in progress, accept no new ones, and disconnect."""
         if self._acceptor is not None:
             self._acceptor.close()
+            await asyncio.sleep(0)  # A connection that was just accepted appears a turn later.
         self._service.streams.close()
         for connection in list(self._state.connections):
             connection.shutdown()
         if self._state.tasks:
             await asyncio.wait(self._state.tasks, timeout=STOP_WITHIN_S)
+        for connection in list(self._state.connections):
+            connection.transport.close()  # Its request is incomplete, or has run out of time.
         if self._ticking is not None:
             self._ticking.cancel()
         self._service.close()

@@ -13,6 +13,7 @@ from oms.gateways.tcp import listener
 from oms.gateways.tcp.actions import Action
 from oms.gateways.tcp.connection import LAST_READ_WITHIN_NS
 from oms.wire import soupbin
+from tests.support.disconnects import assert_is_disconnected
 from tests.support.link_venue import SESSION
 from tests.unit.gateways.lines import OUCH, Line, OuchLine
 from tests.unit.gateways.served_venue import Scenario, ServedVenue
@@ -233,5 +234,19 @@ def test_client_that_leaves_before_its_login_is_decided_is_noticed() -> None:
         client.writer.transport.abort()
         await served.until(lambda: not served.listener.connections)
         assert not served.venue.link._courier._logins
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("turns", range(4))
+def test_no_connection_outlives_the_gateway(turns):
+    """A connection is closed however shortly before the stop it was opened."""
+
+    async def scenario(served):
+        with socket.create_connection(("127.0.0.1", served.listener.port)) as client:
+            for _ in range(turns):
+                await asyncio.sleep(0)
+            await served.listener.close()
+            await assert_is_disconnected(client)
 
     play(scenario)
