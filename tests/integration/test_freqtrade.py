@@ -4,6 +4,7 @@ import contextlib
 import csv
 import sqlite3
 import subprocess
+import time
 from decimal import Decimal
 
 import pytest
@@ -19,6 +20,15 @@ FILES = bot_peers.PEERS / "freqtrade"
 
 def oms(*words):
     return subprocess.check_output([*module_command("oms.cli.main"), *words], text=True)
+
+
+def closed_trades(file):
+    """Wait until Freqtrade has stored a closed trade, which can be after it has logged the fill."""
+    query = "SELECT exit_reason, close_profit, close_profit_abs FROM trades WHERE NOT is_open"
+    with contextlib.closing(sqlite3.connect(file)) as database:
+        while not (rows := database.execute(query).fetchall()):
+            time.sleep(0.1)
+    return rows
 
 
 @pytest.fixture(scope="module")
@@ -41,14 +51,13 @@ def test_a_crash_triggers_the_stop_loss_on_the_exchange(python, venue, venue_bot
     bot.wait_for("stoploss limit order added for BTC/USDT", timeout=300)
     venue.paths.start("BTCUSDT", "down 15% in 10s").wait()
     bot.wait_for("exit_fill")
+    [(reason, ratio, profit)] = closed_trades(tmp_path / "tradesv3.sqlite")
+    logged = list(bot.lines)  # The stop signal can interrupt Freqtrade anywhere, with a traceback.
     bot.stop()
 
-    with contextlib.closing(sqlite3.connect(tmp_path / "tradesv3.sqlite")) as database:
-        query = "SELECT exit_reason, close_profit, close_profit_abs FROM trades"
-        [(reason, ratio, profit)] = database.execute(query)
     assert reason == "stoploss_on_exchange"
     assert -0.10 < ratio < -0.05
-    assert [line for line in bot.lines if " - ERROR - " in line or "Traceback" in line] == []
+    assert [line for line in logged if " - ERROR - " in line or "Traceback" in line] == []
 
     statement = oms("report", "statement", "--account", "BOT", "--data", venue.folder.path)
     rows = list(csv.DictReader(statement.splitlines()))

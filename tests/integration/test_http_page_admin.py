@@ -177,11 +177,12 @@ def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, 
             page.open(url)
             where = {"behavior": "allow", "downloadPath": str(file.parent)}
             page.devtools("Browser.setDownloadBehavior", **where)
-            page.wait(lambda: page.run("return report.options.length"))
+            # The line about the trading day is loaded last, and it moves the button.
+            page.wait(lambda: "Trading day" in page.text("#venueState"))
             show(page, "Reports")
             page.run(f"{ONE_ROW_PER_PAGE} report.value = 'orders'; report.onchange()")
             page.press("#download", 10)
-            page.wait(file.exists)
+            page.wait(lambda: file.exists() and file.stat().st_size)
 
     async def scenario(api):
         api.venue.allow_administration()
