@@ -8,7 +8,10 @@ is timed until the account's stream has delivered its last fill.
 
 The exit code is 1 if a median misses its target. An order may take 1 ms longer than over the REST
 API, and 500 candles may take 20 ms. A fill of the largest sweep may take twice as long as one of
-the smallest. `--beside` compares this checkout with another one in alternating runs.
+the smallest.
+
+`--beside` compares this checkout with another one. Both venues run at the same time and get the
+rounds in turn, because a machine's speed can change by a third from one minute to the next.
 """
 
 import argparse
@@ -16,28 +19,23 @@ import hmac
 import json
 import statistics
 import sys
-import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing, redirect_stdout
+from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 from urllib.parse import urlencode
 
 from websockets.sync.client import ClientConnection, connect
 
-sys.path.append(str(Path(__file__).resolve().parent.parent))  # Another build comes first.
+sys.path.append(str(Path(__file__).resolve().parent.parent))
 
-from oms.admin.samples import GUEST, MAKERS, TAKERS, demo_config
-from oms.cli.report.places import ReportPaths
-from oms.cli.report.tables import up_to_date
-from oms.cli.run_bot import own_key
+from oms.admin.samples import GUEST, MAKERS, TAKERS
 from oms.client import Client
-from oms.lab.made_up_past import format_with_past
-from oms.local.venue import LocalVenue
-from perf.builds_in_turn import NoFigure, build_folder, in_turn
+from perf.builds_in_turn import OWN, build_folder, compare
+from perf.dialect_venue import PAST_HOURS, DialectVenue, venue_of
 from perf.figures import Figures, progress, show
 
 ORDER_MORE_MS_MAX: Final = 1.0
@@ -47,10 +45,12 @@ SWEEPS: Final = 3  # The number of sweeps of each size.
 SWEPT: Final = "OAK"
 RUNS_BESIDE: Final = 5
 WAIT_S: Final = 120.0
-PAST_HOURS: Final = 48
 ROUND_S: Final = 0.07  # three orders in each: below a user's limit of 50 a second
-NAMES_HEARD_S: Final = 0.5  # until the gateway knows a new key
+THIS_CHECKOUT: Final = (OWN, Path(sys.executable))
 Request = tuple[str, str, str, dict[str, str]]  # method, target, body, headers
+Medians = dict[str, float]  # in milliseconds
+Run = dict[str, Medians]
+T = TypeVar("T")
 
 
 def signed(parameters: Mapping[str, object], secret: str) -> dict[str, object]:
@@ -113,53 +113,79 @@ STREAMS: Final[dict[str, tuple[str, Callable[[ClientConnection, str, str], None]
 }
 
 
-def time_sweeps(
-    venue: LocalVenue, api: str, key: tuple[str, str], password: str, sizes: Sequence[int]
-) -> dict[str, float]:
-    """The median time of a sweep of each size, in milliseconds. `password` is the seller's."""
-    host, port = venue.addresses_of("http")[0]
+def time_sweep(venue: DialectVenue, api: str, size: int, name: str) -> float:
+    """The time of one sweep in milliseconds. `name` makes its client order ID unique."""
+    host, port = venue.http
     path, subscribe, last_fill = STREAMS[api]
-    took_ms: dict[str, list[float]] = defaultdict(list)
+    key, seller_name = venue.api_keys[TAKERS[0]], MAKERS[0]
+    password = venue.passwords[seller_name]
     with (
-        Client.connect(venue.addresses_of("binary"), MAKERS[0], password, from_seq=0) as seller,
+        Client.connect(venue.binary, seller_name, password, from_seq=0) as seller,
         closing(HTTPConnection(host, port)) as connection,
         connect(f"ws://{host}:{port}{path}", proxy=None) as socket,
     ):
         subscribe(socket, *key)
         last_price: Request = ("GET", f"/binance/api/v3/ticker/price?symbol={SWEPT}", "", {})
         price = json.loads(ask(connection, last_price))["price"]
-        for number, size in enumerate(list(sizes) * SWEEPS):
-            for _ in range(size):
-                seller.enter(SWEPT, "SELL", 1, price)
-            seller.settle(WAIT_S)
-            request = requests(f"sweep{number}", "", *key, qty=size)[api]
+        for _ in range(size):
+            seller.enter(SWEPT, "SELL", 1, price)
+        seller.settle(WAIT_S)
+        request = requests(name, "", *key, qty=size)[api]
+        began = time.perf_counter()
+        ask(connection, request)
+        while last_fill not in socket.recv(WAIT_S, decode=True):
+            pass
+        return (time.perf_counter() - began) * 1_000
+
+
+def time_sweeps(venues: Sequence[DialectVenue], api: str, sizes: Sequence[int]) -> list[Medians]:
+    """For each venue, the median time of a sweep of each size."""
+    took_ms: list[dict[str, list[float]]] = [defaultdict(list) for _ in venues]
+    for number, size in enumerate(list(sizes) * SWEEPS):
+        for venue, times in rotated(list(zip(venues, took_ms, strict=True)), number):
+            times[str(size)].append(time_sweep(venue, api, size, f"sweep{number}"))
+    return [medians(times) for times in took_ms]
+
+
+class Guest:
+    """The connection that sends `requests` to one venue, and their times. No order is filled."""
+
+    def __init__(self, venue: DialectVenue, connection: HTTPConnection) -> None:
+        self._connection = connection
+        self._key = venue.api_keys[GUEST]
+        login = json.dumps({"user": GUEST, "password": venue.passwords[GUEST]})
+        self._token = json.loads(ask(connection, ("POST", "/v1/tokens", login, {})))["token"]
+        self.took_ms: dict[str, list[float]] = defaultdict(list)
+
+    def send_round(self, number: int) -> None:
+        """Send each request once. The first one is the slowest, so each round has another."""
+        turn = list(requests(str(number), self._token, *self._key).items())
+        for name, request in rotated(turn, number):
             began = time.perf_counter()
-            ask(connection, request)
-            while last_fill not in socket.recv(WAIT_S, decode=True):
-                pass
-            took_ms[str(size)].append((time.perf_counter() - began) * 1_000)
-    return medians(took_ms)
+            ask(self._connection, request)
+            self.took_ms[name].append((time.perf_counter() - began) * 1_000)
 
 
-def time_requests(
-    venue: LocalVenue, key: tuple[str, str], password: str, rounds: int
-) -> dict[str, float]:
-    """The median time of each of `requests`, in milliseconds. The orders find no seller."""
-    took_ms: dict[str, list[float]] = defaultdict(list)
-    with closing(HTTPConnection(*venue.addresses_of("http")[0])) as connection:
-        login = json.dumps({"user": GUEST, "password": password})
-        token = json.loads(ask(connection, ("POST", "/v1/tokens", login, {})))["token"]
+def time_requests(venues: Sequence[DialectVenue], rounds: int) -> list[Medians]:
+    """For each venue, the median time of each of `requests`."""
+    with ExitStack() as stack:
+        guests = [
+            Guest(venue, stack.enter_context(closing(HTTPConnection(*venue.http))))
+            for venue in venues
+        ]
         for number in range(rounds):
-            turn = [*requests(str(number), token, *key).items()]
-            for name, request in turn[number % len(turn) :] + turn[: number % len(turn)]:
-                began = time.perf_counter()
-                ask(connection, request)
-                took_ms[name].append((time.perf_counter() - began) * 1_000)
-            time.sleep(ROUND_S)
-    return medians(took_ms)
+            for guest in guests:
+                guest.send_round(number)
+                time.sleep(ROUND_S)
+    return [medians(guest.took_ms) for guest in guests]
 
 
-def medians(took_ms: Mapping[str, list[float]]) -> dict[str, float]:
+def rotated(items: list[T], steps: int) -> list[T]:
+    first = steps % len(items)
+    return items[first:] + items[:first]
+
+
+def medians(took_ms: Mapping[str, list[float]]) -> Medians:
     return {name: round(statistics.median(times), 2) for name, times in took_ms.items()}
 
 
@@ -168,40 +194,52 @@ def is_proportional(sweep_ms: Mapping[str, float]) -> bool:
     return per_fill[max(per_fill)] <= FILL_TIME_RATIO_MAX * per_fill[min(per_fill)]
 
 
-def measure(rounds: int, sizes: Sequence[int], data: Path) -> Figures:
-    config = demo_config(1)
-    passwords = {user.name: user.password for user in config.users}
-    progress(f"a venue with a past of {PAST_HOURS} hours")
-    with LocalVenue(format_with_past(data, config, PAST_HOURS, others=["http"])) as venue:
-        venue.start()
-        up_to_date(ReportPaths(data, None, None)).close()
-        with redirect_stdout(sys.stderr):
-            guest_key, buyer_key = own_key(data, GUEST), own_key(data, TAKERS[0])
-        time.sleep(NAMES_HEARD_S)
-        p50 = time_requests(venue, guest_key, passwords[GUEST], rounds)
+def measure(interpreters: Sequence[tuple[Path, Path]], rounds: int, sizes: list[int]) -> list[Run]:
+    """The times of each checkout, which is given with its interpreter."""
+    progress(f"a past of {PAST_HOURS} hours")
+    with ExitStack() as stack:
+        venues = [stack.enter_context(venue_of(*one)) for one in interpreters]
+        runs = [
+            {
+                "order_ms": {name: p50[name] for name in ("native", "binance", "alpaca")},
+                "candles_ms": {name: p50[name] for name in ("1m", "5m")},
+            }
+            for p50 in time_requests(venues, rounds)
+        ]
         progress("sweeps")
-        sweeps = {
-            api: time_sweeps(venue, api, buyer_key, passwords[MAKERS[0]], sizes) for api in STREAMS
-        }
-    orders = {name: p50[name] for name in ("native", "binance", "alpaca")}
-    candles = {name: p50[name] for name in ("1m", "5m")}
-    is_good = (
-        max(orders.values()) - p50["native"] <= ORDER_MORE_MS_MAX
-        and max(candles.values()) <= CANDLES_MS_MAX
-        and all(map(is_proportional, sweeps.values()))
+        for api in STREAMS:
+            for run, times in zip(runs, time_sweeps(venues, api, sizes), strict=True):
+                run[f"{api}_sweep_ms"] = times
+    return runs
+
+
+def meets_targets(run: Run) -> bool:
+    return (
+        max(run["order_ms"].values()) - run["order_ms"]["native"] <= ORDER_MORE_MS_MAX
+        and max(run["candles_ms"].values()) <= CANDLES_MS_MAX
+        and all(is_proportional(run[f"{api}_sweep_ms"]) for api in STREAMS)
     )
-    swept = {f"{api}_sweep_ms": times for api, times in sweeps.items()}
-    return {"order_ms": orders, "candles_ms": candles, **swept, "is_good": is_good}
 
 
-def in_microseconds(figures: dict[str, object]) -> dict[str, float]:
+def in_microseconds(run: Run) -> dict[str, float]:
     """All times of a run in one table."""
     return {
         f"{group.removesuffix('_ms')}_{name}_us": round(took_ms * 1_000)
-        for group, times in figures.items()
-        if isinstance(times, dict)
+        for group, times in run.items()
         for name, took_ms in times.items()
     }
+
+
+def compare_with(other: Path, run_count: int, rounds: int, sizes: list[int]) -> Figures:
+    """The medians of both checkouts, and their ratios. Each run has new venues."""
+    both = [THIS_CHECKOUT, (other, other / ".venv" / "bin" / "python")]
+    pairs = []
+    for number in range(run_count):
+        runs = measure(rotated(both, number), rounds, sizes)
+        ours, theirs = map(in_microseconds, rotated(runs, number))
+        progress(f"run {number + 1}/{run_count}: ours {ours}, other {theirs}")
+        pairs.append((ours, theirs))
+    return compare(pairs, "ours", "other")
 
 
 def main() -> int:
@@ -210,31 +248,17 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=200)
     parser.add_argument("--fills", type=int, nargs="+", default=[50, 400, 1_600])
     parser.add_argument("--beside", type=build_folder, help="a checkout with its own .venv")
-    parser.add_argument("--runs", type=int, default=RUNS_BESIDE, help="of each checkout")
+    parser.add_argument("--runs", type=int, default=RUNS_BESIDE, help="with --beside")
     parser.add_argument("--no-targets", action="store_true", help="exit with 0 in any case")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     if options.beside:
-        same = [
-            "--no-targets",
-            "--rounds",
-            str(options.rounds),
-            "--fills",
-            *map(str, options.fills),
-        ]
-        program = Path(__file__).resolve()
-        try:
-            compared = in_turn(
-                program, same, options.beside, rounds=options.runs, read=in_microseconds
-            )
-        except NoFigure as error:
-            raise SystemExit(f"no figure: {error}") from None
+        compared = compare_with(options.beside, options.runs, options.rounds, options.fills)
         show(compared, as_json=options.json)
         return 0
-    with tempfile.TemporaryDirectory(prefix="oms-dialects-") as folder:
-        figures = measure(options.rounds, options.fills, Path(folder) / "venue")
-    show(figures, as_json=options.json)
-    return 0 if figures["is_good"] or options.no_targets else 1
+    [run] = measure([THIS_CHECKOUT], options.rounds, options.fills)
+    show({**run, "is_good": meets_targets(run)}, as_json=options.json)
+    return 0 if meets_targets(run) or options.no_targets else 1
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """Another build beside this one: one program, each build's own interpreter and venue, in turn.
 
-Called by bench_wire.py, and floor.py (`compare`). A build is a checkout with its own `.venv`.
+`bench_wire.py` calls `in_turn`, and other programs use `compare`. A build is a checkout with its
+own `.venv`.
 Promises: only the product is of the other build, the program that measures is this one; whatever
 else the machine does meets both alike, and what is compared are the pairs of one round.
 """
