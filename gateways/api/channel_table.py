@@ -50,7 +50,14 @@ class ChannelTable:
         return account_id in self.accounts and not is_lacking
 
     async def account(self, asker: Asker, account_id: int) -> Channel:
+        """An account's channel, with as many of its orders as this user can load."""
         name = f"orders:{self._names().accounts[account_id]}"
+        task = self._channels.get(name)
+        if task is not None and task.done() and self.is_loaded_for(asker, account_id):
+            return task.result()
+        return await self._load_account(asker, account_id, name)
+
+    async def _load_account(self, asker: Asker, account_id: int, name: str) -> Channel:
         topic = topics.executions(account_id)
 
         async def learn(channel: Channel) -> None:

@@ -101,7 +101,11 @@ def _reject_repeated_keys(pairs: list[tuple[str, object]]) -> None:
 
 def read_query(text: bytes) -> dict[str, str]:
     """Decode a query, which has each parameter once. Raises: Refusal."""
-    pairs = parse_qsl(text.decode("latin-1"), keep_blank_values=True)
+    query = text.decode("latin-1")
+    if "%" in query or "+" in query:
+        pairs = parse_qsl(query, keep_blank_values=True)
+    else:  # Most queries have nothing to unescape, and the library takes much longer for them.
+        pairs = [field.partition("=")[::2] for field in query.split("&") if field]
     given = dict(pairs)
     if len(given) != len(pairs):
         raise Refusal("MALFORMED", "a query parameter appears twice")

@@ -40,7 +40,7 @@ class Asker(NamedTuple):
     rights: dict[int, int]
 
     def may(self, account_id: int, rights: int) -> bool:
-        return bool(self.rights.get(account_id, 0) & rights)
+        return bool(self.rights.get(account_id, 0) & int(rights))  # A flag's `&` is slow.
 
     def is_granted(self, account_id: int) -> bool:
         """Whether the user has a grant on the account. The engine accepts no request without it."""

@@ -26,8 +26,9 @@ class ApiProcess(process.GatewayProcess):
     needs_tls = True
 
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
-        self._secret = keys.load(Path(settings.keys), keys.Role.GATEWAY).secret
-        self.data = Path(settings.keys).parent
+        self._keys = Path(settings.keys)
+        self._secret = keys.load(self._keys, keys.Role.GATEWAY).secret
+        self.data = self._keys.parent
         super().__init__(settings, log)
         if self.provoked is not None:
             self.provoked.reasons = CODES
@@ -35,7 +36,7 @@ class ApiProcess(process.GatewayProcess):
     def secret_of(self, number: bytes, user_id: int, key_id: str) -> str:
         """The secret of an API key. Raises: Refusal, if this machine lacks the file for it."""
         try:
-            return keys.api_secret(Path(self.settings.keys), number, user_id, key_id)
+            return keys.api_secret(self._keys, number, user_id, key_id)
         except SettingsError as error:
             name = f"keys/{keys.API_KEYS}{number.decode()}"
             text = f"the gateway's host lacks {name}; copy it from the operator's directory"
@@ -69,11 +70,10 @@ class ApiProcess(process.GatewayProcess):
 
         Only a host with the owner's key creates the first secret, so that all hosts agree on it.
         """
-        folder = Path(self.settings.keys)
-        is_owners = (folder / keys.secret_file(keys.Role.ADMIN)).exists()
-        has_one = any(one.suffix[1:].isdecimal() for one in folder.glob(f"{keys.API_KEYS}*"))
+        is_owners = (self._keys / keys.secret_file(keys.Role.ADMIN)).exists()
+        has_one = any(one.suffix[1:].isdecimal() for one in self._keys.glob(f"{keys.API_KEYS}*"))
         try:
-            return keys.newest_api_keys(folder) if is_owners or has_one else None
+            return keys.newest_api_keys(self._keys) if is_owners or has_one else None
         except OSError:  # A service may not write into its directory of keys.
             return None
 

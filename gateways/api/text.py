@@ -12,6 +12,7 @@ from oms.wire import fix_values
 NS: Final = 1_000_000_000
 AMOUNTS_KEPT: Final = 4_096  # in each cache: prices, quantities and times come again and again
 TIME: Final = r"^[0-9]{4}-[0-9][0-9]-[0-9][0-9]T[0-9][0-9]:[0-9][0-9]:[0-9][0-9](\.[0-9]{1,9})?Z$"
+_NS_DIGITS: Final = 9
 _TIME: Final = re.compile(TIME)
 
 
@@ -29,10 +30,17 @@ def write_decimal(units: int, scale: int) -> str:
 @lru_cache(maxsize=AMOUNTS_KEPT)
 def read_time(text: str) -> int | None:
     """RFC 3339 in UTC, as in 2026-12-21T02:03:04.5Z; None if the text is something else."""
-    if _TIME.match(text) is None:
+    if _TIME.fullmatch(text) is None:
         return None
-    plain = text[:-1].replace("-", "").replace("T", "-")
-    return fix_values.read_time(plain.encode())
+    second, _, fraction = text.removesuffix("Z").partition(".")
+    second_ns = _read_second(second)
+    return None if second_ns is None else second_ns + int(fraction.ljust(_NS_DIGITS, "0"))
+
+
+@lru_cache(maxsize=64)
+def _read_second(text: str) -> int | None:
+    """Cached, because most times are of the last seconds."""
+    return fix_values.read_time(text.replace("-", "").replace("T", "-").encode())
 
 
 @lru_cache(maxsize=AMOUNTS_KEPT)

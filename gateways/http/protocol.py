@@ -6,6 +6,7 @@ answered here, in one piece: through ASGI and its router an order takes a third 
 """
 
 import asyncio
+import re
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sized
 from dataclasses import dataclass, field
@@ -23,11 +24,20 @@ CONNECTIONS_MAX: Final = 2_000  # beyond, new ones are closed
 _END: Final = b"\r\n\r\n"  # of a head
 HEADS_KEPT: Final = 1_024  # beyond, the oldest goes
 HEAD_KEPT_BYTES_MAX: Final = 1 << 10
+# A request line up to the end of its query, if the parser would pass that query on unchanged.
+_QUERY: Final = re.compile(rb'[A-Z]+ [^\s?]+\?([!"$-~]+) ')
 
 
 def capacity(connections: Sized) -> int:
     """How many more connections a server that has these may accept."""
     return CONNECTIONS_MAX - len(connections)
+
+
+def _split_head(head: bytes) -> tuple[bytes, bytes]:
+    """A request's head without its query, and the query, which often differs each time."""
+    if b"?" in head and len(head) <= HEAD_KEPT_BYTES_MAX and (found := _QUERY.match(head)):
+        return head[: found.start(1)] + head[found.end(1) :], found[1]
+    return head, b""
 
 
 class _Joined:
@@ -60,7 +70,7 @@ Answer = Callable[[HttpRequest], Awaitable[Reply]]
 Find = Callable[[bytes, bytes, dict[bytes, bytes]], Answer | None]  # by method, path and headers
 LatestRequest = Callable[[], HttpRequest]  # It returns a connection's latest request, without body.
 Outlet = Callable[[asyncio.Transport, LatestRequest], asyncio.Transport]
-Heads = dict[tuple[bytes, int], tuple[Answer, HttpRequest]]  # by head, and the body's length
+Heads = dict[tuple[bytes, int], tuple[Answer, HttpRequest]]  # by head without query, body length
 
 
 @dataclass(slots=True, eq=False)
@@ -81,7 +91,7 @@ class _Whole:
 class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     """See the module's header. `find` returns the function that answers a request, `answers`
     counts by status, `outlet` is where the answers leave. A program sends the same head again and
-    again: `heads`, of all connections, has what the parser made of it.
+    again, apart from its query: `heads`, of all connections, has what the parser made of it.
     """
 
     _is_between = True  # requests: the parser has seen the end of one, and nothing of the next
@@ -135,28 +145,33 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     def data_received(self, data: bytes) -> None:
         is_first = self._is_between and (self.cycle is None or self.cycle.response_complete)
         body_at = data.find(_END) + len(_END)
-        head = data[:body_at], len(data) - body_at
+        lines, query = _split_head(data[:body_at])
+        head = lines, len(data) - body_at
         if is_first and head in self._heads:
             self._unset_keepalive_if_required()
             self._stop_clock()
-            self.cycle = _Whole(*self._heads[head], keep_alive=True)
-            self._unparsed_request = self.cycle.asked
+            answer, asked = self._heads[head]
+            if query:
+                asked = asked._replace(target=f"{asked.target}?{query.decode()}", query=query)
+            self.cycle = _Whole(answer, asked, keep_alive=True)
+            self._unparsed_request = asked
             self._start_answer(self.cycle, data[body_at:])
             return
         if self.cycle is None or not self.cycle.more_body:
             self._head_bytes += len(data)
         super().data_received(data)
         if is_first and self._is_between and isinstance(self.cycle, _Whole):
-            self._remember(head, self.cycle)
+            self._remember(head, query, self.cycle)
         if self._head_bytes:
             self._start_clock()
             if self._head_bytes > HEADER_BYTES_MAX and not self.transport.is_closing():
                 self.send_400_response("")
 
-    def _remember(self, head: tuple[bytes, int], whole: _Whole) -> None:
+    def _remember(self, head: tuple[bytes, int], query: bytes, whole: _Whole) -> None:
         """Keep a parsed head that has come alone, and can come again."""
         data, body_bytes = head
-        is_new_each_time = whole.asked.query or b"quorate-signature" in whole.asked.headers
+        asked = whole.asked
+        is_new_each_time = asked.query != query or b"quorate-signature" in asked.headers
         if (
             whole.keep_alive
             and not is_new_each_time
@@ -165,7 +180,8 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         ):
             if len(self._heads) >= HEADS_KEPT:
                 del self._heads[next(iter(self._heads))]
-            self._heads[head] = whole.answer, whole.asked
+            path = asked.target.partition("?")[0]
+            self._heads[head] = whole.answer, asked._replace(target=path, query=b"")
 
     def send_400_response(self, msg: str) -> None:
         """The request cannot be read; `msg` is the library's."""

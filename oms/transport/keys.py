@@ -36,6 +36,8 @@ import struct
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Mapping, Sequence
 from enum import StrEnum, unique
+from functools import lru_cache
+from io import FileIO
 from pathlib import Path
 from typing import Final
 
@@ -61,6 +63,7 @@ CLUSTER_KEY_BYTES: Final = 32
 FORMER_CLUSTER_KEY: Final = "cluster.key.former"
 API_KEYS: Final = "api-keys."  # and a number, which each API key's credential has
 _RAW_KEY_BYTES: Final = 32
+_API_SECRETS_KEPT: Final = 1_024
 _READ: Final = "docs/protocols/nodes.md, Sockets of a node"
 _CONNECTION: Final = "X-Connection"  # RFC 27: names of one's own begin so
 KEY_PROPERTY: Final = "X-Key"
@@ -141,8 +144,21 @@ def newest_api_keys(folder: Path) -> bytes:
 
 
 def api_secret(folder: Path, number: bytes, user_id: int, key_id: str) -> str:
-    """The secret of a login's API key, made from `api-keys.NUMBER`. Raises: SettingsError."""
-    key = _read_exactly(folder / f"{API_KEYS}{number.decode()}", CLUSTER_KEY_BYTES)
+    """The secret of a login's API key, made from `api-keys.NUMBER`. Raises: SettingsError.
+
+    The file is read for every request, because removing or replacing it revokes keys at once.
+    """
+    key = _read_exactly(_api_keys_file(folder, number), CLUSTER_KEY_BYTES)
+    return _derive_api_secret(key, user_id, key_id)
+
+
+@lru_cache
+def _api_keys_file(folder: Path, number: bytes) -> Path:
+    return folder / f"{API_KEYS}{number.decode()}"
+
+
+@lru_cache(maxsize=_API_SECRETS_KEPT)
+def _derive_api_secret(key: bytes, user_id: int, key_id: str) -> str:
     made = hmac.digest(key, f"{user_id} {key_id}".encode(), "sha256")
     return urlsafe_b64encode(made).decode().rstrip("=")
 
@@ -306,8 +322,9 @@ def load(folder: Path, name: str) -> KeyPair:
 def _key_or_credential(path: Path) -> Path:
     """The key's file, or the copy of it that systemd passes to this process (LoadCredential=)."""
     folder = os.environ.get("CREDENTIALS_DIRECTORY")
-    given = Path(folder, path.name) if folder else path
-    return given if given.exists() else path
+    if folder and (given := Path(folder, path.name)).exists():
+        return given
+    return path
 
 
 def _read_z85_key(path: Path) -> bytes:
@@ -316,7 +333,8 @@ def _read_z85_key(path: Path) -> bytes:
 
 def _read_exactly(path: Path, size: int) -> bytes:
     try:
-        key = _key_or_credential(path).read_bytes()
+        with FileIO(_key_or_credential(path)) as file:
+            key = file.readall()
     except OSError as error:
         why = error.strerror or str(error)
     else:

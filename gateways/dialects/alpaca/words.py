@@ -31,7 +31,8 @@ class IdKind(IntEnum):
 
 def uuid_of(kind: int, number: int) -> str:
     """The UUID for one of the venue's numbers."""
-    return str(UUID(int=kind << _NUMBER_BITS | number))
+    digits = f"{kind << _NUMBER_BITS | number:032x}"
+    return f"{digits[:8]}-{digits[8:12]}-{digits[12:16]}-{digits[16:20]}-{digits[20:]}"
 
 
 def order_uuid(order_id: str, revision: int) -> str:

@@ -7,6 +7,7 @@ import hmac
 import re
 from collections.abc import Mapping
 from decimal import Decimal
+from functools import lru_cache
 from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
@@ -26,6 +27,8 @@ WINDOW_MS: Final = 5_000  # The default of `recvWindow`.
 WINDOW_MS_MAX: Final = 60_000
 _WINDOW: Final = re.compile(r"[0-9]{1,18}(\.[0-9]{1,3})?")
 _SIGNATURE: Final = b"signature="
+_KEYED_HASHES_KEPT: Final = 1_024
+_US_PER_MS: Final = 1_000
 
 
 def read_parameters(http_request: HttpRequest) -> dict[str, str]:
@@ -41,33 +44,48 @@ def check(
     """Verify a request's signature and time, and return the signed text. Raises: Refusal."""
     if not parameters.get("signature"):
         raise wrong_field("signature", "is required", code="MISSING")
-    signed = b"".join(
-        b"&".join(one for one in part.split(b"&") if not one.startswith(_SIGNATURE))
-        for part in (http_request.query, http_request.body)
-    )
-    expected = hmac.new(secret.encode(), signed, "sha256").hexdigest()
-    if not hmac.compare_digest(expected.encode(), parameters["signature"].lower().encode()):
+    signed = _without_signature(http_request.query) + _without_signature(http_request.body)
+    expected = _keyed_hash(secret).copy()
+    expected.update(signed)
+    given = parameters["signature"].lower()
+    if not hmac.compare_digest(expected.hexdigest().encode(), given.encode()):
         text = "signature must be the hex HMAC-SHA256 of the query and body"
         raise Refusal("BAD_SIGNATURE", text)
     _check_time(parameters, now_ms)
     return signed
 
 
+def _without_signature(fields: bytes) -> bytes:
+    return b"&".join([one for one in fields.split(b"&") if not one.startswith(_SIGNATURE)])
+
+
+@lru_cache(maxsize=_KEYED_HASHES_KEPT)
+def _keyed_hash(secret: str) -> hmac.HMAC:
+    """An HMAC of nothing so far. Copying it is faster than setting up a new one."""
+    return hmac.new(secret.encode(), digestmod="sha256")
+
+
 def _check_time(parameters: Mapping[str, str], now_ms: int) -> None:
     if "timestamp" not in parameters:
         raise wrong_field("timestamp", "is required", code="MISSING")
-    window = parameters.get("recvWindow", str(WINDOW_MS))
-    if not _WINDOW.fullmatch(window):
-        raise wrong_field("recvWindow", "must be a number with at most three decimals")
-    if Decimal(window) > WINDOW_MS_MAX:
-        raise errors.wrong_parameter("recvWindow", f"must be at most {WINDOW_MS_MAX}", "TOO_WIDE")
-    age_ms = now_ms - Decimal(paging.microseconds(parameters, "timestamp")) / 1_000
-    if age_ms <= -AHEAD_MS:
+    window_us = _window_us(parameters.get("recvWindow", str(WINDOW_MS)))
+    age_us = now_ms * _US_PER_MS - paging.microseconds(parameters, "timestamp")
+    if age_us <= -AHEAD_MS * _US_PER_MS:
         text = f"timestamp is in the future; the venue's time is {now_ms}"
         raise Refusal("CLOCK_SKEW", text, reason="CLOCK_AHEAD")
-    if age_ms > Decimal(window):
+    if age_us > window_us:
         text = f"timestamp is outside recvWindow; the venue's time is {now_ms}"
         raise Refusal("CLOCK_SKEW", text)
+
+
+@lru_cache
+def _window_us(text: str) -> int:
+    """The value of `recvWindow` in microseconds. Raises: Refusal."""
+    if not _WINDOW.fullmatch(text):
+        raise wrong_field("recvWindow", "must be a number with at most three decimals")
+    if Decimal(text) > WINDOW_MS_MAX:
+        raise errors.wrong_parameter("recvWindow", f"must be at most {WINDOW_MS_MAX}", "TOO_WIDE")
+    return int(Decimal(text) * _US_PER_MS)
 
 
 BINANCE: Final = Dialect(

@@ -108,6 +108,26 @@ def test_a_changed_request_is_read_anew() -> None:
     play(scenario)
 
 
+def test_the_query_of_a_known_head_is_read_anew() -> None:
+    """Every byte in a query has the effect that it has in the parser."""
+    queries = [b"account=A%c" % byte for byte in range(256)]
+    queries += [b"", b"?", b"account=A1 x", b"account=A1&limit=0", b"account=A1 HTTP/1.1\r\nx: y"]
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        known = request(api, line="GET /v1/orders?account=Q9")
+        for query in queries:
+            changed = known.replace(b"account=Q9", query)
+            parts = known, changed, changed, known
+            answers = await told(api, parts, is_new=False)
+            assert answers == await told(api, parts, is_new=True), query
+            assert b"Q9" in answers[0][1]
+        await told(api, [known], is_new=False)
+        assert (known.replace(b"account=Q9", b""), 0) in api.server._heads
+
+    play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})
+
+
 def test_pieces_are_put_together() -> None:
     """Wherever a request is cut, alone or with the next one."""
 
@@ -156,7 +176,7 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         assert [head for head, _ in heads] == [one[: one.index(b"{")] for one in sent[2:]]
         kept = dict(heads)
         for changes in (
-            {"line": "GET /v1/orders?account=A1"},
+            {"line": f"GET /v1/orders?account={'x' * protocol.HEAD_KEPT_BYTES_MAX}"},
             {"lines": LINES + "quorate-signature: x\r\n"},
             {"lines": LINES + f"x: {'x' * protocol.HEAD_KEPT_BYTES_MAX}\r\n"},
         ):
