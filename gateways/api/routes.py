@@ -9,6 +9,7 @@ from msgspec import Meta
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
+from oms.gateways.api import markets
 from oms.gateways.api.bars import BarsWanted, bars, statistics
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route
 from oms.gateways.api.hours import CalendarWanted, calendar, clock
@@ -53,25 +54,25 @@ async def _instruments(call: Call) -> Answer:
     """List all instruments."""
     venue = call.venue
     views = list(venue.names.instruments.values())
-    return Answer(c.Instruments(await venue.describe_instruments(views)))
+    return Answer(c.Instruments(await markets.describe_instruments(venue, views)))
 
 
 async def _instrument(call: Call) -> Answer:
     """Get an instrument."""
     venue = call.venue
-    (found,) = await venue.describe_instruments([venue.instrument(call.path["symbol"])])
+    (found,) = await markets.describe_instruments(venue, [venue.instrument(call.path["symbol"])])
     return Answer(found)
 
 
 async def _book(call: Call) -> Answer:
     """Get an instrument's order book."""
     wanted = call.expect(DepthWanted)
-    return Answer(await call.venue.book(call.path["symbol"], wanted.depth, wanted.min_seq))
+    return Answer(await markets.book(call.venue, call.path["symbol"], wanted.depth, wanted.min_seq))
 
 
 async def _trades(call: Call) -> Answer:
     """List an instrument's latest trades of today."""
-    trades = await call.venue.trades(call.path["symbol"])
+    trades = await markets.trades(call.venue, call.path["symbol"])
     return Answer(c.Trades(trades[-call.expect(TradesWanted).limit :]))
 
 

@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe
+from oms.gateways.api import describe, markets
 from oms.gateways.api import stream_messages as m
 from oms.gateways.api.channels import MarketContent
 from oms.gateways.api.names import Asker
@@ -66,7 +66,7 @@ def cluster(venue: Venue) -> c.Cluster:
 
 
 async def _see_depth(venue: Venue, symbol: str) -> tuple[object, msgspec.Struct]:
-    book = await venue.shown_book(symbol, LEVELS)
+    book = await markets.shown_book(venue, symbol, LEVELS)
     sides = ([(level.price, level.qty) for level in side] for side in (book.bids, book.asks))
     bids, asks = sides
     indicative = await _indicative(venue, symbol)

@@ -1,4 +1,4 @@
-"""The venue for the routes: enters, changes and cancels orders, reads orders, accounts and markets.
+"""The venue for the routes: enters, changes and cancels orders, and reads orders and accounts.
 
 Called by each gateway of the API. Requests go through the log (`requests.py`); what is read comes
 from the events that the gateway reads anyway, or from a node. Promises: a user learns nothing of an
@@ -10,14 +10,12 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Final
 
-from msgspec.structs import replace
-
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe, ticks, translate
-from oms.gateways.api.books import INSTRUMENT_ID_MAX, Books
+from oms.gateways.api.books import Books
 from oms.gateways.api.channel_table import ChannelTable
-from oms.gateways.api.channels import Channel, MarketContent
+from oms.gateways.api.channels import Channel
 from oms.gateways.api.gateway_logins import GatewayLogins
 from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.api.names import Asker, Names
@@ -36,29 +34,23 @@ from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.leader_view import LeaderView
 from oms.messages.commands import NewOrder, OrderStatusQuery, ReplaceOrder
-from oms.messages.enums import Entitlement, EventKind, OrdStatus, OrdType, Phase
+from oms.messages.enums import Entitlement, EventKind, OrdStatus, OrdType
 from oms.messages.event_records import pick
-from oms.messages.link import GetAccount, GetBook
+from oms.messages.link import GetAccount
 from oms.messages.order import OrderState, StoredOrder
 from oms.messages.reasons import earlier
 from oms.messages.refusals import Refusal as Measured
 from oms.messages.refusals import Subject, refusal_at, refusal_of
-from oms.messages.views import AccountView, BookView, InstrumentView
+from oms.messages.views import AccountView, InstrumentView
 from oms.messages.words import NS_PER_MS
 from oms.process_log import Log
 from oms.timetable.timetable import Timetable
 from oms.transport import topics
 
-TOPS_AT_ONCE: Final = 64  # instruments whose best prices are asked for at the same time
 SEQ_WITHIN_S: Final = 1.0  # for this gateway to reach an event that its client has seen elsewhere
 SEARCHED_ACCOUNTS_MAX: Final = 64  # If a role covers more, not all are loaded to find an order.
 _POLL_S: Final = 0.005
-_NO_TOP: Final = (0, 0)
 _INSTRUMENT: Final = pick("instrument_id")
-# In these phases orders are only collected, and there is no best price.
-_CALLS: Final = frozenset({
-    Phase.PRE_OPEN, Phase.OPENING_AUCTION, Phase.VOLATILITY_AUCTION, Phase.CLOSING_AUCTION,
-})  # fmt: skip
 
 
 class Venue:
@@ -438,7 +430,7 @@ class Venue:
             raise Refusal("NOT_ENTITLED", text)
         return account_id
 
-    # ---- instruments
+    # ---- instruments (`markets.py` has their books and trades)
 
     def instrument(self, symbol: str) -> InstrumentView:
         view = self.names.symbols.get(symbol)
@@ -455,70 +447,8 @@ class Venue:
         view = self.instrument(symbol)
         return self.reader.last_prices.get(view.instrument_id, view.last_price)
 
-    async def describe_instruments(self, views: list[InstrumentView]) -> list[c.Instrument]:
-        reader = self.reader
-        now = [
-            replace(
-                view,
-                phase=reader.phases.get(view.instrument_id, view.phase),
-                last_price=reader.last_prices.get(view.instrument_id, view.last_price),
-            )
-            for view in views
-        ]
-        tops = reader.tops
-        traded = [one.instrument_id for one in now if one.phase not in _CALLS]
-        unheard = [number for number in traded if number not in tops]  # no event since the start
-        for first in range(0, len(unheard), TOPS_AT_ONCE):
-            await asyncio.gather(*map(self._learn_top, unheard[first : first + TOPS_AT_ONCE]))
-        best = {number: tops.get(number, _NO_TOP) for number in traded}
-        return [
-            describe.instrument(one, self.names, best.get(one.instrument_id, _NO_TOP))
-            for one in now
-        ]
-
-    async def _learn_top(self, instrument_id: int) -> None:
-        found, _ = await self.questions.ask(GetBook(instrument_id, 1), BookView)
-        bid, ask = (side[0].price if side else 0 for side in (found.bids, found.asks))
-        self.reader.tops.setdefault(instrument_id, (bid, ask))
-
-    async def book(self, symbol: str, depth: int, min_seq: int) -> c.Book:
-        """The best displayed levels of a book.
-
-        Outside continuous trading, a node's book can include orders that wait for an auction, with
-        a market order at its collar. Market data leaves them out, and is used instead.
-        """
-        was_continuous = self._is_continuous(symbol)
-        found = await self._book_of_node(symbol, depth, min_seq)
-        if (was_continuous and self._is_continuous(symbol)) or not (found.bids or found.asks):
-            return found
-        await self.wait_for_seq(min_seq)
-        return await self.shown_book(symbol, depth)
-
-    def _is_continuous(self, symbol: str) -> bool:
-        view = self.instrument(symbol)
-        return self.reader.phases.get(view.instrument_id, view.phase) == Phase.CONTINUOUS
-
-    async def _book_of_node(self, symbol: str, depth: int, min_seq: int) -> c.Book:
-        request = GetBook(self.instrument(symbol).instrument_id, depth)
-        found, seq = await self.questions.ask(request, BookView, min_seq)
-        return describe.book(found, self.names, seq)
-
-    async def shown_book(self, symbol: str, levels: int) -> c.Book:
-        """The best levels of a book as market data has it."""
-        instrument_id = self.instrument(symbol).instrument_id
-        if instrument_id > INSTRUMENT_ID_MAX:
-            return await self._book_of_node(symbol, levels, 0)
-        found, seq = await self.books.best_levels(instrument_id, levels)
-        return describe.book(found, self.names, seq)
-
     async def market(self, symbol: str) -> Channel:
         return await self._channels.market(symbol, self.instrument(symbol).instrument_id)
-
-    async def trades(self, symbol: str) -> list[c.Trade]:
-        channel = await self.market(symbol)
-        assert isinstance(channel.content, MarketContent)
-        trades = channel.content.trades_since(self.reader.day_seq)
-        return [describe.public_trade(data, 0, self.names) for data in trades]
 
 
 def _more_exactly(outcome: Outcome) -> Measured | None:

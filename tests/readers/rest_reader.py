@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import msgspec
 
-from oms.gateways.api import contract, link_members, links
+from oms.gateways.api import contract, link_members, links, markets
 from oms.gateways.api.bars import statistics
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
@@ -193,7 +193,7 @@ class RestReader:
         truth.check_live_orders(self.name, live)
         truth.check_positions(self.name, self._filled, ACCOUNTS)
         views = [self._venue.instrument(symbol) for symbol in world.SYMBOLS]
-        for instrument in await self._venue.describe_instruments(views):
+        for instrument in await markets.describe_instruments(self._venue, views):
             await self._check_instrument(self.carry_answer(instrument))
             await self._check_bars(instrument.symbol)
             await self._check_statistics(instrument)
@@ -269,7 +269,7 @@ class RestReader:
             agree(self.name, name, value, truth.price(units, of), shown.symbol)
         if view.phase != Phase.CONTINUOUS or not truth.is_day_open:
             return
-        public = self.carry_answer(await self._venue.shown_book(shown.symbol, DEPTH))
+        public = self.carry_answer(await markets.shown_book(self._venue, shown.symbol, DEPTH))
         for levels, expected in ((public.bids, book.bids), (public.asks, book.asks)):
             agree(
                 self.name, "the levels of a book",

@@ -8,6 +8,7 @@ again, so that it continues a snapshot from any moment that it covers.
 
 from typing import Final
 
+from oms.gateways.api import markets
 from oms.gateways.api.books import INSTRUMENT_ID_MAX, NO_BOOK, PublicBook, levels_of, short_number
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
@@ -26,14 +27,16 @@ async def order_book(request: DialectRequest) -> object:
     (symbol,) = await market.symbols_asked_for(request)
     levels = market.row_limit(request, LEVELS, LEVELS_MAX)
     if venue.leader.leader_id is None:
-        await venue.book(symbol, 1, 0)  # This fails if the gateway is cut off from every node.
+        await markets.book(
+            venue, symbol, 1, 0
+        )  # This fails if the gateway is cut off from every node.
     return await snapshot(venue, symbol, levels)
 
 
 async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
     """The best levels of a book. Raises: Refusal."""
     if venue.instrument(symbol).instrument_id > INSTRUMENT_ID_MAX:
-        found = await venue.book(symbol, levels, 0)
+        found = await markets.book(venue, symbol, levels, 0)
         bids, asks = (
             [(write_amount(one.price), write_amount(one.qty)) for one in side]
             for side in (found.bids, found.asks)

@@ -8,7 +8,7 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import translate
+from oms.gateways.api import markets, translate
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
@@ -122,7 +122,7 @@ async def _market_quantity(request: DialectRequest) -> JsonObject:
     if amount != round(amount, _AMOUNT_DECIMALS) or amount >= _AMOUNT_MAX:
         detail = f"must have at most {_AMOUNT_DECIMALS} decimals and be below {_AMOUNT_MAX}"
         raise wrong_parameter("quoteOrderQty", detail, "TOO_PRECISE")
-    book = await venue.book(parameters["symbol"], _BOOK_LEVELS, venue.seq)
+    book = await markets.book(venue, parameters["symbol"], _BOOK_LEVELS, venue.seq)
     levels = book.asks if parameters["side"] == "BUY" else book.bids
     if not levels:
         raise Refusal("NO_REFERENCE_PRICE", "the book has no order to trade with", reason="NO_BOOK")
