@@ -70,7 +70,6 @@ class Requests:
         self._log = log
         self._loop = asyncio.get_running_loop()
         self._asking: AskingSession | None = None
-        self._heard = 0, 0  # the log's last known time, and the monotonic clock's at that moment
         self._cause = _NO_CAUSE  # It belongs to the answer that is being read.
         self._status = (0, 0, 0)  # event_seq, flags and account_id of the last one
         self._mass_cancel = (0, (0, 0))  # event_seq; session_id and user_ref_num of the last one
@@ -99,11 +98,8 @@ class Requests:
             self._asking.close()
 
     def log_ns(self) -> int:
-        """The log's time now: its last event's, and the time since then; the same everywhere."""
-        log_ns, now_ns = self._link.events.log_time_ns, self._clock.monotonic_ns()
-        if log_ns != self._heard[0]:
-            self._heard = log_ns, now_ns
-        return log_ns + now_ns - self._heard[1]
+        """The log's current time, which is the same at every gateway."""
+        return self._link.events.log_ns()
 
     async def submit(
         self,

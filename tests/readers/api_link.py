@@ -23,9 +23,11 @@ class MemoryLink(Member):
         self._read = self._asking = self._session_id = None
 
     event_seq = whole_seq = property(lambda self: self._stage.events.event_seq)
-    log_time_ns = property(lambda self: self._stage.now_ns)
     directory = property(lambda self: self._stage.directory)
     trading_date = property(lambda self: self._stage.directory.trading_date)
+
+    def log_ns(self):
+        return self._stage.now_ns
 
     def monotonic_ns(self):
         return self._stage.monotonic_ns

@@ -1,0 +1,32 @@
+"""A gateway's time follows the leader's, and goes on while there is no leader."""
+
+from oms.link.log_clock import LogClock
+from tests.support.link_venue import LinkVenue
+
+S_NS = 1_000_000_000
+
+
+def test_the_time_goes_on_from_the_arrival_of_the_last_status():
+    clock = LogClock()
+    clock.hear(1_000 * S_NS, 7, is_leader=True)
+    assert clock.now_ns(7 + 3 * S_NS) == 1_003 * S_NS
+    clock.hear(1_002 * S_NS, 7 + 3 * S_NS, is_leader=True)
+    assert clock.now_ns(7 + 3 * S_NS) == 1_002 * S_NS
+    clock.hear(1_001 * S_NS, 7 + 4 * S_NS, is_leader=True)
+    assert clock.now_ns(7 + 4 * S_NS) == 1_003 * S_NS
+
+
+def test_a_follower_sets_the_time_only_until_a_leader_is_heard():
+    clock = LogClock()
+    clock.hear(1_005 * S_NS, 0, is_leader=False)
+    assert clock.now_ns(S_NS) == 1_006 * S_NS
+    clock.hear(1_001 * S_NS, S_NS, is_leader=True)
+    clock.hear(1_007 * S_NS, 2 * S_NS, is_leader=False)
+    assert clock.now_ns(2 * S_NS) == 1_002 * S_NS
+
+
+def test_the_time_is_right_when_it_is_first_read_long_after_the_last_status():
+    venue = LinkVenue()
+    venue.start()
+    venue.clock.now_ns += 8 * S_NS
+    assert venue.link.events.log_ns() == venue.clock.wall_ns()
