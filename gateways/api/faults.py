@@ -6,6 +6,7 @@ Called by the API's gateways with msgspec's errors. Knows the field names of oth
 import json
 import re
 import tomllib
+from collections import Counter
 from importlib import resources
 from typing import Final, Literal, TypeVar, get_args, get_origin, get_type_hints
 from urllib.parse import parse_qsl
@@ -23,6 +24,7 @@ from oms.gateways.api.fields import (
 )
 from oms.gateways.api.problems import Refusal, wrong_field
 
+_SHOWN_NAME_MAX: Final = 64
 _WHERE: Final = re.compile(r" - at `(?:key in )?\$(.*)`$")
 _UNKNOWN: Final = re.compile(r"unknown field `(.+)`")
 _MISSING: Final = re.compile(r"missing required field `(.+)`")
@@ -108,7 +110,8 @@ def read_query(text: bytes) -> dict[str, str]:
         pairs = [field.partition("=")[::2] for field in query.split("&") if field]
     given = dict(pairs)
     if len(given) != len(pairs):
-        raise Refusal("MALFORMED", "a query parameter appears twice")
+        [(name, _)] = Counter(name for name, _ in pairs).most_common(1)
+        raise Refusal("MALFORMED", f"the query parameter {name[:_SHOWN_NAME_MAX]!r} appears twice")
     return given
 
 

@@ -39,7 +39,10 @@ class ApiProcess(process.GatewayProcess):
             return keys.api_secret(self._keys, number, user_id, key_id)
         except SettingsError as error:
             name = f"keys/{keys.API_KEYS}{number.decode()}"
-            text = f"the gateway's host lacks {name}; copy it from the operator's directory"
+            text = (
+                f"the gateway's host lacks {name}; copy it from the operator's directory, or use a"
+                " new API key if that file has been retired"
+            )
             raise Refusal("UNAVAILABLE", text) from error
 
     def make_service(self, directory: DirectoryIndex) -> ApiService:

@@ -1,6 +1,7 @@
 """Alpaca's market data: the latest quote, the trades and bars, and their stream."""
 
 from collections import defaultdict
+from fractions import Fraction
 from urllib.parse import urlencode
 
 from oms.gateways.dialects.alpaca.dialect import ALPACA
@@ -65,15 +66,20 @@ class AlpacaMarket(MarketReader):
             busts = [(one.match_id, one.price, one.qty) for one in self.public.busts[of]]
             agree(self.name, "the streamed busts", self._streamed_busts[symbol], busts, symbol)
         elif trades:  # The splits are in the reporting database, which exists only at the end.
-            await self._check_adjusted_bars(symbol, self.public.adjusted(of))
+            await self._check_adjusted_bars(symbol, self.public.adjusted(of), self._unit(of))
 
-    async def _check_adjusted_bars(self, symbol, trades):
-        """The API rounds the price and the quantity of each trade to four decimals."""
+    def _unit(self, of):
+        return Fraction(1, 10 ** self.truth.instruments[of].quantity_scale)
+
+    async def _check_adjusted_bars(self, symbol, trades, unit):
+        """The API rounds each trade's figures to four decimals, and a bar's volume to the unit."""
         found = await self._get(symbol, "bars", timeframe="1Day", adjustment="split")
         *prices, volume = _joined(found["bars"])
         *expected_prices, expected_volume = figures_of(trades)
         errors = [abs(one - other) for one, other in zip(prices, expected_prices, strict=True)]
-        if max(*errors, abs(volume - expected_volume) / len(trades)) > ROUNDING / 2:
+        volume_error_max = (len(trades) * ROUNDING + len(found["bars"]) * unit) / 2
+        is_volume_wrong = volume % unit or abs(volume - expected_volume) > volume_error_max
+        if is_volume_wrong or max(errors) > ROUNDING / 2:
             expected = figures_of(trades)
             agree(self.name, "the adjusted bars", (*prices, volume), expected, symbol)
 

@@ -20,7 +20,7 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import history, queries
 from oms.gateways.dialects.alpaca.assets import ASSETS_AND_HOURS
-from oms.gateways.dialects.alpaca.market_rows import NO_LEVEL, bar_row, quote_row, trade_row
+from oms.gateways.dialects.alpaca.market_rows import NO_LEVEL, bar_row, quote_row, size, trade_row
 from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns, read_timeframe
 from oms.gateways.dialects.history import Interval
 from oms.gateways.dialects.table import DialectRequest, Operation, number
@@ -156,7 +156,12 @@ async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows
         newest_first=page.newest_first,
         is_adjusted=_is_adjusted_for_splits(request),
     )
-    return [(candle.start_ns, bar_row(candle)) for candle in candles]
+    # An adjustment leaves fractions of the instrument's unit, and typed SDKs need whole shares.
+    digits = request.call.venue.instrument(symbol).quantity_scale
+    return [
+        (candle.start_ns, bar_row(candle) | {"v": size(round(candle.qty, digits))})
+        for candle in candles
+    ]
 
 
 def _from_position(page: _Page, lowest: int, highest: int) -> tuple[int, int]:

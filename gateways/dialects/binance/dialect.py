@@ -32,10 +32,14 @@ _US_PER_MS: Final = 1_000
 
 
 def read_parameters(http_request: HttpRequest) -> dict[str, str]:
-    """The parameters in a request's query and body. Raises: Refusal."""
+    """The parameters in a request's query and body. The query's take precedence, as at Binance.
+
+    Raises: Refusal.
+    """
     if http_request.headers.get(b"x-mbx-time-unit", b"MILLISECOND").upper() != b"MILLISECOND":
         raise Refusal("NOT_OFFERED", "X-MBX-TIME-UNIT must be MILLISECOND at this venue")
-    return read_query(b"&".join(filter(None, (http_request.query, http_request.body))))
+    in_query = read_query(http_request.query)
+    return read_query(http_request.body) | in_query if http_request.body else in_query
 
 
 def check(

@@ -47,13 +47,17 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
     return answer
 
 
-def _last_price(request: DialectRequest, symbol: str) -> str:
+async def _last_price(request: DialectRequest, symbol: str) -> str:
+    """A reset clears an instrument's last price, but market data keeps the last trade."""
     venue = request.call.venue
-    return write_units(venue.last_price(symbol), venue.instrument(symbol).price_scale)
+    units = venue.last_price(symbol)
+    if not units and venue.reset_ns() and (trade := await history.latest_trade(request, symbol)):
+        return write_amount(trade.price)
+    return write_units(units, venue.instrument(symbol).price_scale)
 
 
 async def last_price(request: DialectRequest, symbol: str) -> JsonMessage:
-    return {"symbol": symbol, "price": _last_price(request, symbol)}
+    return {"symbol": symbol, "price": await _last_price(request, symbol)}
 
 
 async def best_prices(request: DialectRequest, symbol: str) -> JsonMessage:
@@ -119,7 +123,7 @@ async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> histo
     found = await history.summary(request, symbol, since_ns=since_ns)
     if found is not None:
         return found
-    price, zero, no_id = Decimal(_last_price(request, symbol)), Decimal(0), klines.NO_TRADE
+    price, zero, no_id = Decimal(await _last_price(request, symbol)), Decimal(0), klines.NO_TRADE
     return history.Candle(
         since_ns, price, price, price, price, zero, zero, 0, no_id, no_id, zero, zero
     )
@@ -133,7 +137,7 @@ async def _statistics(
     request: DialectRequest, symbol: str, since_ns: int, until_ns: int
 ) -> JsonMessage:
     candle = await _summary(request, symbol, since_ns)
-    last_price = Decimal(_last_price(request, symbol)) or candle.close
+    last_price = Decimal(await _last_price(request, symbol)) or candle.close
     change = last_price - candle.open
     percent = round(100 * change / (candle.open or 1), _PERCENT_DIGITS)
     figures = {

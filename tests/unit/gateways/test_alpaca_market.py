@@ -191,7 +191,8 @@ def test_an_adjustment_converts_the_bars_before_a_split(tmp_path) -> None:
         market.split("OAK", 1, 4)
         market.write_database()
         bars = (await ask(served, "GET", f"{path}split")).body["bars"]
-        assert [(bar["c"], bar["v"]) for bar in bars] == [(100, 3), (104, 1.25)]
+        assert [(bar["c"], bar["vw"], bar["v"]) for bar in bars] == [(100, 100, 3), (104, 104, 1)]
+        assert all(type(bar["v"]) is int for bar in bars)
 
     play(scenario)
 

@@ -150,3 +150,22 @@ def test_candles_have_no_holes_and_begin_with_the_first_trade() -> None:
         assert (day["volume"], day["quoteVolume"], day["lastPrice"]) == ("5", "505", "101")
 
     play(scenario)
+
+
+def test_a_parameter_in_the_query_takes_precedence_over_the_body():
+    async def send(served, query, body):
+        signature = hmac.new(secret_of(USER_ID, KEY_ID).encode(), (query + body).encode(), "sha256")
+        target = f"/binance/api/v3/order?{query}&signature={signature.hexdigest()}"
+        return (await served.call("POST", target, body.encode(), {"x-mbx-apikey": KEY_ID})).body
+
+    async def scenario(served):
+        give_key(served)
+        query = "symbol=OAK&side=BUY&type=LIMIT&timeInForce=GTC&price=98"
+        body = f"quantity=3&price=97&timestamp={served.venue.clock.wall_ns() // 1_000_000}"
+        entered = await send(served, query, body)
+        assert (entered["price"], entered["origQty"]) == ("98.00000000", "3.00000000")
+        refused = await send(served, f"{query}&price=96", body)
+        assert refused["code"] == -1100
+        assert "'price' appears twice" in str(refused)
+
+    play(scenario)

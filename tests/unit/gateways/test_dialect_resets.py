@@ -99,3 +99,16 @@ def test_the_mark_keeps_the_time_of_the_last_complete_reset(tmp_path):
         reset_mark.advance(tmp_path, 0)
         assert reset_mark.completed_ns(tmp_path) == log_ns
         assert reset_mark.current(tmp_path) > before
+
+
+@ON_BOTH_DAYS
+def test_all_binance_tickers_keep_the_last_trade(is_new_day):
+    async def scenario(served):
+        market = AlpacaTrader(served).market
+        market.trade("OAK", "101", 3)
+        reset(market, is_new_day=is_new_day)
+        for path, name in (("ticker/price", "price"), ("ticker/24hr", "lastPrice")):
+            response = await served.call("GET", f"/binance/api/v3/{path}?symbol=OAK")
+            assert response.body[name] == "101.00000000"
+
+    play(scenario)
