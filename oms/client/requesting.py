@@ -192,7 +192,9 @@ class Requesting(ABC, Generic[_Order, _Link]):
             The replacement, which is a new order object. Its state becomes IGNORED if the original
             order is not open when the venue receives the request. It also becomes IGNORED if it is
             invalid. The venue then cancels the original order, unless that is a linked order or a
-            triggered stop order. `why` contains the cause.
+            triggered stop order. `why` contains the cause. If the client already knows that the
+            original order is done, the replacement is IGNORED at once: nothing is sent, and no
+            event follows.
 
         Raises:
             ValueError: An argument is invalid, or asks for another order type. Nothing was sent.

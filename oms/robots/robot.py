@@ -201,9 +201,10 @@ class Robot(ABC):
         return order
 
     def replace(self, order: Order, qty: int, price: int) -> Order:
-        """Send a replace and note the time."""
+        """Send a replace and note the time. Nothing is sent if `order` has already ended."""
         replacement = self.client.replace(order, qty, price)
-        self._note_sent(replacement)
+        if replacement.state is not o.OrderState.IGNORED:
+            self._note_sent(replacement)
         return replacement
 
     def _note_sent(self, order: Order) -> None:

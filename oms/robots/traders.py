@@ -41,6 +41,8 @@ class Maker(Robot):
             return
         standing = self._standing(instrument, side)
         price = self._price(instrument, side)
+        if standing and not standing[0].is_open:  # Its last event has not been recorded yet.
+            standing.popleft()
         if len(standing) < DEPTH:
             quantity = self.draw.choice(MAKER_LOTS)
             standing.append(self.enter(instrument.symbol, side, quantity, price, "DAY"))

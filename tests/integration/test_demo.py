@@ -44,7 +44,7 @@ def test_leaders_killed_under_load_lose_and_duplicate_nothing(tmp_path):
         folder, "--seconds", "15", "--kill-leader-every", "6", "--rate", "500", "--json"
     )
     output, words = run.communicate(timeout=100)
-    assert run.returncode == 0, words
+    assert run.returncode == 0, words + output
     report = json.loads(output)
     assert report["leader_kills"] == len(report["in_flight_at_kill"]) == 2
     assert min(report["in_flight_at_kill"]) > 0

@@ -15,6 +15,7 @@ from oms.client import orders as o
 from oms.client.aio import AsyncOrder
 from oms.client.terms import Terms
 from oms.config import InstrumentConfig
+from oms.lab import Market as LabMarket
 from oms.lab.venue import open_venue
 from oms.messages.enums import EventKind, Side
 from oms.robots.audit import Fact
@@ -173,6 +174,42 @@ def test_maker_forgets_a_quote_that_is_filled() -> None:
     count = len(client.replaced) + len(client.canceled)
     robot.act()
     assert len(client.replaced) + len(client.canceled) == count
+
+
+def record_events(robot):
+    robot.client.settle()
+    for event in robot.client.events(timeout=0):
+        robot.record(event)
+
+
+def maker_with_unrecorded_cancels():
+    """A maker whose client knows that all quotes have ended, before the maker reads the events."""
+    robot = Maker("MAKE1", surroundings())
+    robot.join(LabMarket().client("MAKE1"))
+    instrument = robot.market.instruments[0]
+    for _ in range(DEPTH):
+        robot.quote(instrument, Side.BUY)
+    record_events(robot)
+    quotes = robot.client.cancel_all()
+    robot.client.settle()
+    return robot, instrument, quotes
+
+
+def test_a_replace_of_an_order_that_has_just_ended_is_not_in_flight():
+    """The client sends nothing, so an audit would wait for its outcome in vain."""
+    robot, _, quotes = maker_with_unrecorded_cancels()
+    assert robot.replace(quotes[0], 100, quotes[0].price).state is o.OrderState.IGNORED
+    record_events(robot)
+    assert robot.in_flight == 0
+
+
+def test_a_maker_enters_new_quotes_for_those_that_have_just_ended():
+    robot, instrument, _ = maker_with_unrecorded_cancels()
+    for _ in range(DEPTH):
+        robot.quote(instrument, Side.BUY)
+    record_events(robot)
+    assert len(robot.believed_live()) == DEPTH
+    assert robot.in_flight == 0
 
 
 def test_taker_withdraws_its_oldest_offer() -> None:
