@@ -27,9 +27,8 @@ async def order_book(request: DialectRequest) -> object:
     (symbol,) = await market.symbols_asked_for(request)
     levels = market.row_limit(request, LEVELS, LEVELS_MAX)
     if venue.leader.leader_id is None:
-        await markets.book(
-            venue, symbol, 1, 0
-        )  # This fails if the gateway is cut off from every node.
+        # This fails if the gateway is cut off from every node.
+        await markets.book(venue, symbol, 1, 0)
     return await snapshot(venue, symbol, levels)
 
 
