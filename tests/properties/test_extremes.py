@@ -15,6 +15,7 @@ from tests.properties.compare import engine_factory
 from tests.properties.comparison import Comparison
 from tests.properties.steps import Planned, Step
 from tests.scenarios import world
+from tests.scenarios.play import Player
 
 GOLDEN = Path(__file__).resolve().parents[1] / "golden" / "digests.json"
 MODULES = ["oms.reference.engine", "oms._core.engine"]
@@ -23,6 +24,19 @@ I64_MIN = -(1 << 63)
 NEVER = I64_MAX
 ADMIN = (1, 0, 0, NEVER)
 ALICE = (2, 0, 0, NEVER)
+# A bracket, a percentage trail and an if-touched order, which are all triggered by the last order.
+ORDERS_OF_VERSION_9 = """
+venue rule_version=9
+carol buy 500 AAPL @ 9.40 #1
+alice links buy 50 AAPL @ 10 #1 then sell 50 AAPL @ 11 #2 or sell 50 AAPL @ market #3 stop=9.50
+bob sell 50 AAPL @ 10.00 #1
+alice sell 10 AAPL @ market #4 trail=5%
+alice buy 10 AAPL @ market #5 stop=9.60 trigger=touched
+bob sell 20 AAPL @ 10.40 #2
+carol buy 5 AAPL @ 10.40 #2
+bob sell 5 AAPL @ 9.40 #3
+admin ends day
+"""
 
 
 def _opened(setup: world.Setup) -> Comparison:
@@ -97,7 +111,7 @@ def test_names_are_bytes() -> None:
 @pytest.mark.property
 @pytest.mark.parametrize("module", MODULES)
 @pytest.mark.parametrize(
-    ("rule_version", "pinned"), [(number, f"chain_{number}") for number in range(4, 9)]
+    ("rule_version", "pinned"), [(number, f"chain_{number}") for number in range(4, 10)]
 )
 def test_digests_of_a_fixed_log_are_pinned(module: str, rule_version: int, pinned: str) -> None:
     """Replicas of two versions compare digests, so both engines may not change together."""
@@ -127,3 +141,12 @@ def test_digests_of_a_fixed_log_are_pinned(module: str, rule_version: int, pinne
         digests.append(f"{engine.digest():016x}{engine.state_digest():016x}")
     expected = json.loads(GOLDEN.read_text())[pinned]
     assert [digest[: len(expected[0])] for digest in digests] == expected
+
+
+@pytest.mark.property
+@pytest.mark.parametrize("module", MODULES)
+def test_digests_of_the_order_types_of_rule_version_9_are_pinned(module):
+    player = Player(engine_factory(module)())
+    player.play(ORDERS_OF_VERSION_9)
+    assert player.engine.digest() == 0x95DA3454CD06F374
+    assert player.engine.state_digest() == 0xE34111B46A47A5E7
