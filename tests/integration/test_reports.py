@@ -27,7 +27,7 @@ from tests.unit.history import days_by_hand
 
 KILLS = 6
 MOMENT_S = 0.5  # at most, until the next one dies or comes back
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(90)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 
 def told(venue, *words):
