@@ -144,7 +144,7 @@ def test_a_silent_gateway_loses_its_sessions(venue, member):
     """The lease is what cancels for a gateway that died; another keeps its own."""
     with Rig(venue) as rig:
         leader = rig.wait_ready()
-        rig.log_in(leader, member.session_id)
+        rig.log_in(leader, member.session_id, keeps_lease=False)
 
         def is_out():
             rig.push(leader, gateway_id=1)  # another gateway lives

@@ -6,6 +6,7 @@ replay. Runs the fast engine when it is built, else the reference engine.
 
 import contextlib
 import importlib.util
+import threading
 import time
 from collections.abc import Callable
 from typing import Self
@@ -13,7 +14,7 @@ from typing import Self
 import msgspec
 import zmq
 
-from oms.bounds import EVENT_BYTES
+from oms.bounds import EVENT_BYTES, GATEWAY_HEARTBEAT_NS
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.commands import Command, NewOrder
@@ -82,6 +83,8 @@ class Rig:
         self.feed: dict[bytes, dict[int, bytes]] = {}  # topic -> topic_seq -> frame
         self.heartbeats: list[tuple[bytes, Header]] = []
         self.roles: dict[str, link.Status] = {}
+        self._is_closing = threading.Event()
+        self._heartbeat_threads: list[threading.Thread] = []
 
     def push(self, node_id: str, *commands: Command, gateway_id: int = GATEWAY) -> None:
         """One PUSH frame to one node, waiting until it can be sent."""
@@ -138,12 +141,31 @@ class Rig:
         self.wait(lambda: running <= self.roles.keys() and bool(leaders()), "an accepting leader")
         return leaders()[0]
 
-    def log_in(self, leader: str, session_id: int = SESSION) -> int:
-        """Log a trading session in; returns its epoch."""
+    def log_in(self, leader: str, session_id: int = SESSION, *, keeps_lease: bool = True) -> int:
+        """Log a trading session in, and return its epoch.
+
+        With `keeps_lease`, heartbeats keep the session logged in, however long a step takes.
+        """
+        if keeps_lease:
+            thread = threading.Thread(target=self._send_heartbeats, args=(leader,), daemon=True)
+            thread.start()
+            self._heartbeat_threads.append(thread)
         before = len(self.events)
         self.push(leader, login(session_id, nonce=time.monotonic_ns()))
         self.wait(lambda: bool(self.seen(EventKind.SESSION_LOGGED_IN, before)), "the login")
         return self.seen(EventKind.SESSION_LOGGED_IN, before)[-1].conn_epoch
+
+    def _send_heartbeats(self, node_id: str) -> None:
+        [node] = [one for one in self.venue.nodes if one.node_id == node_id]
+        pair = keys.load(self.venue.keys, "gateway")
+        public = keys.KeyFolder(self.venue.keys).public(keys.node_name(node_id))
+        socket = sockets.push(self._context, node.pull, pair=pair, server_public=public)
+        try:
+            while not self._is_closing.wait(GATEWAY_HEARTBEAT_NS / 1e9):
+                with contextlib.suppress(zmq.Again):
+                    socket.send(msgspec.msgpack.encode(link.Push(GATEWAY, [])), zmq.NOBLOCK)
+        finally:
+            socket.close(0)
 
     def seen(self, kind: EventKind, start: int = 0) -> list[Event]:
         """Published events of one kind."""
@@ -151,6 +173,9 @@ class Rig:
 
     def close(self) -> None:
         """Close every socket."""
+        self._is_closing.set()
+        for thread in self._heartbeat_threads:
+            thread.join()
         for socket in [*self._push.values(), *self._listening]:
             socket.close(0)
         self._context.term()
