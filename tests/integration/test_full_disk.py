@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.tim
 DISK_MIB = 112
 OUTCOMES = frozenset({EventKind.ORDER_ACCEPTED, EventKind.ORDER_REJECTED})
 PUSHES_MAX = 400
-SILENT_S = 2.0  # without an outcome: the venue takes nothing; shorter than a gateway's lease
+SILENT_S = 2.0  # After this time without an outcome, the venue counts as accepting nothing.
 
 
 class Disks:
