@@ -21,6 +21,7 @@ from oms.gateways.tcp.acceptor import Acceptor
 from oms.local.folder import DataFolder, GatewayAddress, VenueFile
 from oms.process_log import Log
 from tests.support.certificates import certificate_in, make_certificate
+from tests.support.tls_streams import disconnect
 
 NOT_LOADED = {"g1": "it cannot load its TLS certificate files, and would not start again"}
 
@@ -152,7 +153,7 @@ def test_an_invalid_file_does_not_disturb_clients_that_offer_alpn(file: Path) ->
         assert await gateway.complaints() == NOT_LOADED
         _, writer = await asyncio.open_connection("127.0.0.1", gateway.port, ssl=client)
         assert writer.get_extra_info("ssl_object").selected_alpn_protocol() is None
-        writer.close()
+        await disconnect(writer)
 
     play(scenario, file)
 

@@ -23,6 +23,7 @@ from oms.gateways.http import protocol, stream
 from oms.messages import enums
 from oms.process_log import Log
 from tests.support.certificates import make_certificate
+from tests.support.tls_streams import disconnect
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 
@@ -98,7 +99,7 @@ def test_beyond_loopback_there_is_tls(tmp_path: Path) -> None:
         )
         writer.write(b"GET /readyz HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n")
         assert (await reader.read()).startswith(b"HTTP/1.1 200")
-        writer.close()
+        await disconnect(writer)
 
     play(scenario, tls=tls)
 

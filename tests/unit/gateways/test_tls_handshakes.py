@@ -15,6 +15,7 @@ from oms.gateways.http import protocol
 from oms.gateways.tcp import acceptor
 from oms.messages.enums import CredentialKind
 from tests.support.certificates import certificate_in, make_certificate
+from tests.support.tls_streams import disconnect
 from tests.unit.gateways import served_api, served_venue
 from tests.unit.gateways.credentials import U1, set_password
 from tests.unit.gateways.lines import OUCH, OuchLine
@@ -66,7 +67,7 @@ async def wait_for_room(port: int, file: Path) -> None:
     async with asyncio.timeout(30):
         while True:
             with contextlib.suppress(OSError):
-                (await connect(port, file))[1].close()
+                await disconnect((await connect(port, file))[1])
                 return
             await asyncio.sleep(0.01)
 
@@ -81,9 +82,9 @@ def test_handshakes_count_against_the_limit(gateway: str, file: Path) -> None:
         assert not any(reader.at_eof() for reader, _ in silent)
         silent.pop()[1].close()
         await wait_for_room(port, file)
-        established.close()
+        await disconnect(established)
         for _, writer in silent:
-            writer.close()
+            await disconnect(writer)
 
     play(gateway, scenario, file)
 
@@ -117,5 +118,7 @@ def test_a_password_that_changes_during_the_handshake_applies(file: Path) -> Non
         (connection,) = served.listener.connections
         accepted = connection._transport.get_extra_info("socket")
         assert accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY), "orders would wait"
+        await disconnect(writer)
+        await served.until(lambda: not served.listener.connections)
 
     served_venue.play(scenario, OUCH, certificate_in(file))
