@@ -11,7 +11,7 @@ and wakes the coroutines that wait. One event loop, no thread.
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Sequence
-from typing import Self, cast
+from typing import Final, Self, cast
 
 from oms.client import orders as o
 from oms.client.addresses import Address
@@ -25,6 +25,9 @@ from oms.client.session import CLOSED, SessionState
 from oms.wire.errors import ProtocolError
 
 __all__ = ["CLIENT_SILENT_S", "AsyncClient", "AsyncOrder"]
+
+# A TLS socket stays open until the gateway has answered the `close_notify` alert.
+_CLOSE_WITHIN_S: Final = 5.0
 
 
 class _Wire(asyncio.Protocol):
@@ -199,13 +202,14 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         """Log out and close the connection.
 
         Orders that have no response yet become UNKNOWN. Open orders stay in the book, unless the
-        session uses cancel-on-disconnect.
+        session uses cancel-on-disconnect. The method waits for up to five seconds until the
+        connection is closed.
         """
         self.session.close()
         self._flush()
         if self._wire is not None:
             self._wire.end("closed")
-            await asyncio.wait({self._wire.gone}, timeout=TICK_S)  # TLS sends its close_notify
+            await asyncio.wait({self._wire.gone}, timeout=_CLOSE_WITHIN_S)
         if self._task is not None:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)
