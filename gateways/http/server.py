@@ -193,7 +193,9 @@ class HttpServer:
             await asyncio.sleep(0)  # A connection that was just accepted appears a turn later.
         self._service.streams.close()
         for connection in list(self._state.connections):
-            connection.shutdown()
+            # uvicorn raises an exception for a WebSocket that its client has begun to close.
+            if not connection.transport.is_closing():
+                connection.shutdown()
         if self._state.tasks:
             await asyncio.wait(self._state.tasks, timeout=STOP_WITHIN_S)
         for connection in list(self._state.connections):

@@ -4,8 +4,10 @@ import asyncio
 import json
 import re
 import socket
+import struct
 
 import pytest
+from websockets.frames import CloseCode, Frame, Opcode
 
 from oms.gateways.http import server
 from oms.gateways.http.endpoint import Endpoint
@@ -136,6 +138,33 @@ def test_no_connection_outlives_the_gateway(sent, turns):
             await api.server.close()
             await asyncio.sleep(0)
             await assert_is_disconnected(client)
+        api.server = await serve(api.venue, api.log)
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("turns", range(5))
+@pytest.mark.parametrize("ending", ["close frame", "end of file", "reset"])
+def test_a_stream_that_its_client_ends_does_not_interrupt_the_stop(ending, turns):
+    """The other streams are closed properly, however shortly before the stop the client left."""
+
+    async def scenario(api):
+        await api.log_in()
+        async with api.stream() as leaving, api.stream() as staying:
+            if ending == "close frame":
+                leaving.transport.write(Frame(Opcode.CLOSE, b"").serialize(mask=True))
+            elif ending == "end of file":
+                leaving.transport.write_eof()
+            else:
+                sock = leaving.transport.get_extra_info("socket")
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                leaving.transport.abort()
+            for _ in range(turns):
+                await asyncio.sleep(0)
+            await api.server.close()
+            await leaving.wait_closed()
+            await staying.wait_closed()
+            assert staying.close_code in {CloseCode.GOING_AWAY, CloseCode.SERVICE_RESTART}
         api.server = await serve(api.venue, api.log)
 
     play(scenario)
