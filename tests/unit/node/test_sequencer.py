@@ -5,7 +5,9 @@ import pytest
 
 from oms import bounds
 from oms.bounds import BATCH_COMMANDS_MAX, COMMAND_BYTES, PIPELINE_ENTRIES_MAX, PUSH_COMMANDS_MAX
+from oms.messages.admin_commands import EndDay, StartDay
 from oms.messages.commands import (
+    Act,
     CancelOrder,
     Command,
     Logout,
@@ -22,6 +24,7 @@ from oms.messages.records import BATCH_HEADER
 from oms.node.sequencer import Sequencer
 from oms.reference.engine import Engine
 from tests.support.node_parts import (
+    ADMIN_SESSION,
     NOW_NS,
     SESSION,
     MemoryLog,
@@ -30,6 +33,8 @@ from tests.support.node_parts import (
     order,
     started_engine,
 )
+
+FAR_NS = 1 << 62
 
 
 def ignore(log_index: int, term: int, entry: bytes) -> None:
@@ -266,3 +271,32 @@ def test_what_was_not_even_taken_is_judged_again() -> None:
     log.refuses = sequencer.is_squeezed = False
     sequencer.run(log, NOW_NS + 10)
     assert log.entries == [pack_batch(NOW_NS + 10, [order(1)])]
+
+
+@pytest.mark.parametrize("is_act", [False, True])
+@pytest.mark.parametrize("sweep_entries", [1, 2, 5])
+def test_a_day_starts_in_an_entry_after_the_end_of_the_previous_day(sweep_entries, is_act):
+    """The command is not rejected, and the old day's last events are not in the new day's entry."""
+    engine = started_engine()
+    engine._venue.numbers.highest_slot = sweep_entries * bounds.WORK_STEPS_MAX
+    tomorrow = engine.directory().trading_date + 1
+    kinds = []
+
+    def apply(_log_index, _term, entry):
+        engine.apply(engine.applied_index + 1, entry)
+        kinds.append({event.kind for event in unpack_events(engine.events())})
+
+    log, sequencer = MemoryLog(apply, lambda _index: None), Sequencer(engine, [])
+    sequencer.offer([login(ADMIN_SESSION), EndDay(ADMIN_SESSION, 1, 1, FAR_NS)])
+    sequencer.run(log, NOW_NS)
+    log.tick()
+    start = StartDay(ADMIN_SESSION, 1, 2, FAR_NS, tomorrow, NOW_NS)
+    act = Act(ADMIN_SESSION, 1, 2, FAR_NS, (start,), SESSION, 0, 0, FAR_NS)
+    sequencer.offer_submit(act if is_act else start, token=7)
+    while sequencer.run(log, NOW_NS):
+        log.tick()
+    assert [bool(count_of(entry)) for entry in log.entries[1:]] == [False] * sweep_entries + [True]
+    assert EventKind.DAY_ENDED in kinds[-2]
+    assert sequencer.on_applied(log.entries[-1]) == [7]
+    if not is_act:  # This session may not send acts.
+        assert EventKind.DAY_STARTED in kinds[-1]
