@@ -39,7 +39,7 @@ def check_archive(
         return
     for path in new:
         if path.name.removesuffix(PACKED) == EVENTS:
-            _check_events(path)
+            _check_events(path, copy)
     try:
         paths = segments_of(copy.path)
         start = next(at for at, path in enumerate(paths) if path in new or _in_journal(path))
@@ -77,8 +77,8 @@ def _content_hash(path: Path) -> bytes:
         return content.digest()
 
 
-def _check_events(path: Path) -> None:
-    """The events must be numbered without gaps, and must include the end of the day."""
+def _check_events(path: Path, copy: NodeFolder) -> None:
+    """The events must be numbered without gaps, and must reach the end of the day."""
     try:
         file = EventFile.open(path)
     except OSError as error:
@@ -91,7 +91,7 @@ def _check_events(path: Path) -> None:
             if numbers != list(range(first, min(first + CRC_RECORDS, file.event_seq + 1))):
                 raise ArchiveDamaged(f"{path} is damaged after event {first - 1:,}")
             has_day_end = has_day_end or EventKind.DAY_ENDED in data[::EVENT_BYTES]
-        if file.odd_bytes or not has_day_end:
+        if file.odd_bytes or not (has_day_end or file.is_continued(copy.path)):
             raise ArchiveDamaged(f"{path} is incomplete")
 
 

@@ -118,8 +118,8 @@ class EventFile:
         intact = next(at for at, number in enumerate(numbers) if number != from_event_seq + at)
         return data[: intact * EVENT_BYTES]
 
-    def is_whole_day(self) -> bool:
-        """Whether every record is in its place, and the last day in the file has ended.
+    def is_whole_day(self, node: Path) -> bool:
+        """Whether every record is in its place, and none is missing at the end.
 
         A file is archived before it is synced. If a power cut tears it, and the node then catches
         up from a snapshot, no replay writes the file again.
@@ -130,7 +130,22 @@ class EventFile:
             started, ended = kinds.rfind(EventKind.DAY_STARTED), kinds.rfind(EventKind.DAY_ENDED)
             has_ended = has_ended if started == ended else ended > started
             at += len(kinds)
-        return has_ended and at > self.event_seq and not self.odd_bytes
+        is_intact = at > self.event_seq and not self.odd_bytes
+        return is_intact and (has_ended or self.is_continued(node))
+
+    def is_continued(self, node: Path) -> bool:
+        """Whether another file in a node's directory begins right after this one.
+
+        That proves the end of a day without DAY_ENDED. Before release 0.34.1, that event could
+        share an entry with the start of the next day, and was then stored in that day's file.
+        """
+        if self.event_seq == self.base:
+            return False
+        for path in (node / EVENTS, *archived(node)):
+            with _first_usable([path]) as file:
+                if file is not None and file.base == self.event_seq:
+                    return True
+        return False
 
     def kinds(self, from_event_seq: int) -> bytes:
         """The kinds of the records from that number on, as many as are read at once."""

@@ -137,7 +137,7 @@ def _best_archived(folders: list[NodeFolder], day: int) -> tuple[NodeFolder, Pat
     files.sort(key=lambda one: _last_event(one[1]), reverse=True)
     for folder, path in files:
         with contextlib.suppress(OSError), contextlib.closing(EventFile.open(path)) as file:
-            if file.is_whole_day():
+            if file.is_whole_day(folder.path):
                 return folder, path, False
     return (*files[0], True) if files else None
 

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
+from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.bounds import EVENT_BYTES
 from oms.cli.log import events as log_events
 from oms.cli.log import node_choice
@@ -26,6 +27,7 @@ from oms.node.event_log import EventLog
 from oms.node.snapshot_shelf import NodeFolder
 from oms.reference.engine import Engine
 from oms.replication.journal import DiskJournal
+from oms.replication.journal_reader import no_progress
 from oms.replication.packed_file import pack_in_steps
 from tests.support.node_on_disk import cluster_genesis
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, login, order
@@ -196,6 +198,26 @@ def test_a_torn_day_is_not_printed_as_if_it_were_complete(
     file.write_bytes(torn[damage])
     assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 1
     assert "n1: the archived events of 2026-09-21 are incomplete" in capsys.readouterr().err
+
+
+def test_a_day_whose_end_is_stored_with_the_next_day_is_complete(tmp_path, monkeypatch, capsys):
+    """Earlier releases could end one day and start the next in the same entry."""
+    day = Day(tmp_path / "n1")
+    trade(day, 1)
+    day.administer(ac.EndDay)
+    day.roll(TODAY)
+    day.administer(ac.StartDay, TOMORROW, NOW_NS)
+    day.end()
+    use_stopped_nodes(monkeypatch, day.folder)
+    file = day.folder.path / "archive" / str(TODAY) / "events.log"
+    assert EventKind.DAY_ENDED not in file.read_bytes()[::EVENT_BYTES]
+    assert len(fills(day.folder, capsys, EventFilter(str(TODAY), fills=True))) == 2
+    check_archive(day.folder, [file], None, no_progress)
+
+    file.write_bytes(file.read_bytes()[:-EVENT_BYTES])
+    assert log_events.events(day.folder.path, None, EventFilter(str(TODAY)), Form.TEXT) == 1
+    with pytest.raises(ArchiveDamaged, match="is incomplete"):
+        check_archive(day.folder, [file], None, no_progress)
 
 
 def test_what_happened_before_the_command_is_waited_for(
