@@ -252,9 +252,11 @@ def speaks_fix(protocol: str) -> bool:
 def to_toml(settings: msgspec.Struct) -> str:
     plain: list[str] = []
     tables: list[str] = []
-    for name in settings.__struct_fields__:
-        value = getattr(settings, name)
-        if isinstance(value, list) and (not value or isinstance(value[0], msgspec.Struct)):
+    for field in msgspec.structs.fields(settings):
+        name, value = field.name, getattr(settings, field.name)
+        if value == [] and field.required:
+            plain.append(f"{name} = []\n")
+        elif isinstance(value, list) and (not value or isinstance(value[0], msgspec.Struct)):
             tables += [f"\n[[{name}]]\n{to_toml(item)}" for item in value]
         elif value is not None:
             plain.append(f"{name} = {msgspec.json.encode(value).decode()}\n")
