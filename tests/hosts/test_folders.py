@@ -179,4 +179,4 @@ def test_a_replaced_node_that_comes_back_says_who_has_its_place(tmp_path: Path) 
             back = subprocess.run(words, capture_output=True, text=True, timeout=END_S, check=False)
             assert back.returncode == os.EX_CONFIG
             assert "n4 replaced this node while it was down" in back.stderr
-            assert oms("cluster", "health", *venue) == "healthy\n"
+            assert oms("cluster", "health", *venue, *wait) == "healthy\n"

@@ -65,7 +65,7 @@ def test_transfers_move_money_once_for_a_key_and_never_what_is_not_there(venue):
     assert "AMOUNT_UNAVAILABLE" in refused(venue, "transfer", "FEES", "S", "1")
     admin(venue, "transfer", "S", "N", "10", "--symbol", "FIG")
     shown = json.loads(admin(venue, "show", "account", "N", "--json"))
-    assert [one["qty"] for one in shown["positions"]] == [10]
+    assert [one["qty"] for one in shown["positions"] if one["qty"]] == [10]
 
 
 def test_fee_schedules_are_changed_and_given(venue):

@@ -18,6 +18,7 @@ from oms.lab import Market
 from oms.local.venue import LocalVenue
 from oms.replication.journal_reader import no_progress
 from tests.support.days import roll
+from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD
 
@@ -118,7 +119,8 @@ def test_the_directory_above_the_venue_is_refused(venue):
 
 def test_a_node_without_a_leader_is_not_copied(venue, tmp_path, monkeypatch):
     monkeypatch.setattr(source, "PATIENCE_S", 0.5)
-    follower = next(node.node_id for node in venue.nodes if node.node_id != venue.leader())
+    leader = leader_of(venue)
+    follower = next(node.node_id for node in venue.nodes if node.node_id != leader)
     for node in venue.nodes:
         if node.node_id != follower:
             venue.kill(node.node_id)
@@ -151,7 +153,7 @@ def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(t
         data = str(own.folder.path)
 
         def fail_over():
-            leader = own.leader()
+            leader = leader_of(own)
             own.kill(leader)
             own.restart(leader)
 
@@ -170,3 +172,14 @@ def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(t
     with opened(copy, tmp_path / "restored") as restored:
         assert Market.open(copy).book("ALDER").bids[0].qty == 22
         assert restored.wait_equal()[0].applied_index >= read_backup(copy).log_index
+
+
+@pytest.mark.before_merge
+def test_a_venue_without_gateways_is_backed_up_and_restored(tmp_path):
+    copy = tmp_path / "copy"
+    with LocalVenue.temporary(demo_config(1), gateway_count=0) as own:
+        own.administrator.deposit("GST", "7")
+        cash = own.administrator.account("GST").cash
+        run("backup", str(copy), "--data", str(own.folder.path))
+    with opened(copy, tmp_path / "restored") as restored:
+        assert restored.administrator.account("GST").cash == cash

@@ -74,6 +74,8 @@ def assert_the_manual_shows_the_verdict(histories, data):
     done = CliRunner().invoke(app, [paths.get(word, word) for word in arguments])
     totals = r"[\d,.]+(?= (histories|sessions|messages|orders|entries|commands|s\n))"
     printed = re.sub(r"(?m)^[\d,]+ orders? ha(s|ve) no response;.*\n", "", done.stdout)
+    # Earlier tests may have entered links at the shared venue.
+    printed = re.sub(r"(?m)^[\d,]+ links in the log were checked\n", "", printed)
     assert_same_output(shown, printed, totals)
 
 

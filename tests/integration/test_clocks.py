@@ -1,6 +1,7 @@
 """Clocks that are apart, an operator's or all nodes': the market still obeys its operator."""
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -30,17 +31,17 @@ def typed(venue, *words, clock):
 @pytest.mark.skipif(not shutil.which("faketime"), reason="needs Debian's package faketime")
 def test_an_operators_clock_may_be_anything(venue):
     """Each command is a login and an entry of its own, whatever the clock shows."""
-    before = max(status.commit_index for status in venue.statuses().values())
+    before = max(status.commit_index for status in venue.wait_equal(TIMEOUT_S))
     for clock in ("-3s", "-400d", "+400d"):
         halted = typed(venue, "admin", "phase", "all", "HALTED", clock=clock)
         assert (halted.returncode, halted.stderr) == (0, "")
-    assert max(status.commit_index for status in venue.statuses().values()) < before + 40
-    said = typed(venue, "cluster", "health", clock="-3s")
+    assert max(status.commit_index for status in venue.wait_equal(TIMEOUT_S)) < before + 40
+    # The reported difference is reduced by the response time, so it is not exact.
+    said = typed(venue, "cluster", "health", "--exit-when-healthy", clock="-36h")
     assert (said.returncode, said.stdout) == (0, "healthy\n")
-    assert "this host's clock is 3." in said.stderr
-    assert "s behind the venue's" in said.stderr
+    assert re.search(r"this host's clock is 1 day, 1[12]:\d\d:\d\d behind the venue's", said.stderr)
     # The next day has the date that it has for the venue, not for the operator's machine.
-    [today] = {status.trading_date for status in venue.statuses().values()}
+    [today] = {status.trading_date for status in venue.wait_equal(TIMEOUT_S)}
     assert typed(venue, "admin", "day", "end", clock="+400d").returncode == 0
     said = typed(venue, "admin", "day", "start", clock="+400d")
     tomorrow = date_of(today) + timedelta(days=1)

@@ -21,6 +21,7 @@ from pytest_quorate.venue import pytest_runtest_teardown as tear_down
 from tests.integration.test_http_schema import CHECKS
 from tests.integration.test_http_schema import TOOL as SCHEMATHESIS
 from tests.support.controlled import Caller, add_user, until
+from tests.support.leaders import leader_of
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 
@@ -168,7 +169,7 @@ def test_an_idempotency_key_ends_with_any_reset(venue, root, guest):
 def test_the_leader_is_killed_and_restarted(venue, root, guest):
     listed = root.get("/v1/test/processes").body
     assert {one["name"]: one["pid"] for one in listed["processes"]} == venue.pids()
-    assert (listed["leader"], listed["gateway"]) == (venue.leader(), "h1")
+    assert (listed["leader"], listed["gateway"]) == (leader_of(venue), "h1")
 
     killed = root.post("/v1/test/kill", {"process": "leader"}).body
     name = killed["name"]
@@ -177,7 +178,7 @@ def test_the_leader_is_killed_and_restarted(venue, root, guest):
     again = root.post("/v1/test/kill", {"process": name})
     assert again.problem == (409, "WRONG_STATE", "/process")
     assert_order_is_accepted_after_election(guest)
-    applied = venue.statuses()[venue.leader()].applied_index
+    applied = venue.statuses(5)[leader_of(venue)].applied_index
 
     restarted = root.post("/v1/test/restart", {"process": name})
     assert (restarted.status, restarted.body["pid"]) == (200, venue.pids()[name])

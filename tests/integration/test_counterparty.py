@@ -26,6 +26,7 @@ from tests.support.counterparty_market import CONFIG
 from tests.support.fault_clients import CLIENTS, Fix, Person
 from tests.support.fix_client import FixClient
 from tests.support.fix_trader import TIME
+from tests.support.leaders import leader_of
 from tests.support.page_examples import code_blocks
 from tests.support.shared_venue import PASSWORD
 
@@ -242,7 +243,7 @@ def test_the_commands_print_what_the_page_shows(venue, venue_client):
 def test_a_fill_happens_once_across_a_failover(venue, venue_client, venue_counterparty):
     sent = venue_client().enter("FIG", "BUY", 100, "10.00")
     order = venue_counterparty.next_order(GUEST)
-    killing = threading.Timer(0.02, venue.kill, (venue.leader(), signal.SIGKILL))
+    killing = threading.Timer(0.02, venue.kill, (leader_of(venue), signal.SIGKILL))
     killing.start()
     for _ in range(20):
         order.fill(5)
@@ -311,7 +312,7 @@ def test_the_standing_rules_of_the_page_survive_a_restart_and_a_failover():
         own.start_node(COUNTERPARTY)
         assert outcome(order) == ("FILLED", [20, 30, 50])
         order = enter(b"C", 200, b"50.00")
-        own.kill(own.leader())
+        own.kill(leader_of(own))
         assert outcome(order) == ("FILLED", [40, 60, 100])
         own.reset()
         fix.close()

@@ -14,14 +14,13 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.cli.log import entries
 from oms.messages import link
-from oms.messages.enums import EventKind
 from oms.node.event_file import EventFile
 from oms.node.main import START_S, STOP_S
 from oms.replication import journal_folder, snapshot_file
-from tests.integration.test_leadership import said
 from tests.support.crash_load import new_seed
 from tests.support.init_system import WATCHDOG_US, watching
-from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
+from tests.support.node_rig import ORDERS_PER_PUSH, TIMEOUT_S, Rig, node_venue, orders
+from tests.support.process_logs import logged
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 SEGMENT_BYTES = 1 << 20  # the journal's first one
@@ -46,24 +45,16 @@ def wait(is_so, what):
         time.sleep(0.02)
 
 
-def wait_said(venue, node_id, event, count=1):
+def wait_logged(venue, node_id, event, count=1):
     """Wait until a node has logged an event so often."""
-    wait(lambda: len(said(venue, node_id, event)) >= count, event)
+    wait(lambda: len(logged(venue, node_id, event)) >= count, event)
 
 
-def trade(rig, leader, epoch, first, pushes):
-    """Push orders and wait for the last one's outcome; the next order's number."""
-    answers = {EventKind.ORDER_ACCEPTED, EventKind.ORDER_REJECTED}
+def trade(rig, epoch, first, pushes):
+    """Enter orders, one push at a time, and return the next order's number."""
     for _ in range(pushes):
-        rig.push(leader, *orders(epoch, first, 400))
-        first += 400
-        rig.wait(
-            lambda: any(
-                event.kind in answers and event.user_ref_num == first - 1  # noqa: B023
-                for event in rig.events[-2_000:]
-            ),
-            "the last outcome",
-        )
+        rig.enter(orders(epoch, first, ORDERS_PER_PUSH))
+        first += ORDERS_PER_PUSH
     return first
 
 
@@ -100,16 +91,17 @@ class Rolled:
     def __init__(self, venue):
         self.venue = venue
         with Rig(venue) as rig:
-            leader = rig.wait_ready()
-            epoch = rig.log_in(leader)
-            number = trade(rig, leader, epoch, 1, 2)
+            rig.wait_ready()
+            epoch = rig.log_in()
+            number = trade(rig, epoch, 1, 2)
             venue.wait_equal(TIMEOUT_S)
+            leader = rig.wait_ready()
             self.away = next(n.node_id for n in venue.nodes if n.node_id != leader)
             venue.kill(self.away)
             assert venue.wait_gone(self.away, TIMEOUT_S)
-            number = trade(rig, leader, epoch, number, FILLING_PUSHES)
+            number = trade(rig, epoch, number, FILLING_PUSHES)
             roll(venue, NEXT_DATE)
-            number = trade(rig, leader, epoch, number, 3)
+            number = trade(rig, epoch, number, 3)
         self.others = [n.node_id for n in venue.nodes if n.node_id != self.away]
         wait(self._is_archived, "the first segment goes to the archive")
         for node_id in self.others:
@@ -159,8 +151,8 @@ def test_a_follower_that_was_away_over_the_day_comes_back_by_snapshot(venue, tmp
     patience = [int(line[14:]) for line in heard if line.startswith("WATCHDOG_USEC=")]
     assert patience == start + usual + [STOP_S * 1_000_000] + start + usual
     assert venue.pids()[rolled.away] == pid
-    assert said(venue, rolled.away, "snapshot_installed")
-    assert said(venue, rolled.away, "outputs_fetched")
+    assert logged(venue, rolled.away, "snapshot_installed")
+    assert logged(venue, rolled.away, "outputs_fetched")
     rolled.check_equal()
 
 
@@ -174,15 +166,10 @@ def test_a_node_killed_at_any_moment_of_the_installation_gets_there(venue):
         time.sleep(0.2 + draw.random() * 0.8)
         venue.kill(rolled.away, signal.SIGKILL)
         assert venue.wait_gone(rolled.away, TIMEOUT_S)
-    assert not said(venue, rolled.away, "cannot_start")
+    assert not logged(venue, rolled.away, "cannot_start")
     venue.start_node(rolled.away)
     wait(rolled.is_whole, "the installation")
     rolled.check_equal()
-
-
-def wait_outcome(rig, user_ref_num):
-    """Wait for an event of one order."""
-    rig.wait(lambda: any(e.user_ref_num == user_ref_num for e in rig.events), "the outcome")
 
 
 def of_day(day, items):
@@ -199,11 +186,9 @@ def test_all_nodes_killed_at_the_change_of_day(venue):
     draw = random.Random(new_seed())
     for day in range(3):
         with Rig(venue) as rig:
-            leader = rig.wait_ready()
-            epoch = rig.log_in(leader)
-            rig.push(leader, *of_day(day, orders(epoch, 1, 400)))
-            last = 10_000 * day + 400
-            wait_outcome(rig, last)
+            rig.wait_ready()
+            epoch = rig.log_in()
+            rig.enter(of_day(day, orders(epoch, 1, 400)))
             roll(venue, NEXT_DATE - 3 + day)
             time.sleep(draw.random() * 0.2)
             for node in venue.nodes:
@@ -228,10 +213,10 @@ def test_a_node_killed_while_it_fetches_begins_anew(venue):
     rolled = Rolled(venue)
     for count in range(1, 4):
         venue.start_node(rolled.away)
-        wait_said(venue, rolled.away, "outputs_missing", count)
+        wait_logged(venue, rolled.away, "outputs_missing", count)
         venue.kill(rolled.away, signal.SIGKILL)
         assert venue.wait_gone(rolled.away, TIMEOUT_S)
-        if said(venue, rolled.away, "outputs_fetched"):
+        if logged(venue, rolled.away, "outputs_fetched"):
             break  # it was faster than the kill, and has no snapshot of its own yet
     venue.start_node(rolled.away)
     wait(rolled.is_whole, "the rest")
@@ -255,9 +240,9 @@ def test_lost_outputs_come_from_the_log_or_from_the_others(venue):
     venue.start(TIMEOUT_S)
     wait(lambda: not any(s is None or s.outputs_missing for s in venue.statuses().values()), "all")
     venue.wait_equal(TIMEOUT_S)
-    assert not said(venue, own, "outputs_missing")
-    assert said(venue, fetched, "outputs_missing")
-    assert said(venue, fetched, "outputs_fetched")
+    assert not logged(venue, own, "outputs_missing")
+    assert logged(venue, fetched, "outputs_missing")
+    assert logged(venue, fetched, "outputs_fetched")
     venue.stop()
     for data in day_outputs(venue):
         assert data[: len(kept)] == kept
@@ -270,7 +255,7 @@ def test_a_peer_that_answers_wrong_bytes_is_not_believed(venue):
     wrong = venue.folder.path / rolled.others[0] / "events.log"  # it is asked first
     kept = flip(wrong, 70)
     venue.start_node(rolled.away)
-    wait_said(venue, rolled.away, "outputs_not_fetched")
+    wait_logged(venue, rolled.away, "outputs_not_fetched")
     wait(rolled.is_whole, "from the other one")
     assert flip(wrong, 70) != kept
     rolled.check_equal()
@@ -290,7 +275,7 @@ def test_the_archive_has_the_whole_day_and_replays_it(venue):
     """A reader that slept over the change of day gets what it missed."""
     rolled = Rolled(venue)
     node_id = rolled.others[0]
-    now = status(venue, node_id)
+    now = venue.statuses(TIMEOUT_S)[node_id]
     assert now is not None
     [path] = (venue.folder.path / node_id / "archive").glob("*/events.log")
     file = EventFile.open(path)

@@ -210,7 +210,7 @@ def test_a_refusal_for_one_order_spares_the_others(venue, person, login):
 
 
 def test_a_fault_for_a_session_spares_the_other_sessions_of_its_user(venue, person, engine):
-    venue.provoke(person.fix_session, "refuse", reason="HALTED")
+    venue.provoke(person.fix_session, "refuse", reason="HALTED", at="f1")
     assert engine.enter() == "ok"
     effect = "the next order will be rejected with reason HALTED"
     assert venue.waiting_faults() == [f"{person.fix_session} at f1: {effect}"]

@@ -14,6 +14,7 @@ from oms.wire import ouch_messages as m
 from tests.support import fault_clients
 from tests.support.days import roll
 from tests.support.fault_clients import CLIENTS
+from tests.support.leaders import leader_of
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -200,7 +201,7 @@ def auction(venue):
 
 
 def failover(venue):
-    leader = venue.leader()
+    leader = leader_of(venue)
     venue.kill(leader)
     venue.restart(leader)
 

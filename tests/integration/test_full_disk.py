@@ -19,11 +19,10 @@ from oms.messages.reasons import RejectReason
 from oms.replication import journal_folder
 from tests.support import troubles
 from tests.support.node_parts import CONFIG, SESSION
-from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
+from tests.support.node_rig import OUTCOMES, TIMEOUT_S, Rig, node_venue, orders
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
 DISK_MIB = 112
-OUTCOMES = frozenset({EventKind.ORDER_ACCEPTED, EventKind.ORDER_REJECTED})
 PUSHES_MAX = 400
 SILENT_S = 2.0  # After this time without an outcome, the venue counts as accepting nothing.
 
@@ -98,7 +97,7 @@ class Trading:
     def __init__(self, rig):
         self.rig = rig
         self.leader = rig.wait_ready()
-        self.epoch = rig.log_in(self.leader)
+        self.epoch = rig.log_in()
         self.next = 1
         self.accepted: set[int] = set()
         self.rejected: dict[int, int] = {}

@@ -110,12 +110,18 @@ class Running:
 def running(venue, tmp_path_factory):
     """With another gateway, which any venue may get."""
     with_two_gateways(venue, "http")
-    for name in ("h1", "h2"):  # A low rate limit is quickly reached by the last test.
-        path = venue.folder.gateway_settings(name)
-        text = "binance_weight_per_minute = 249\n" + path.read_text("utf-8")
-        path.write_text(re.sub("orders_per_second = .*", "orders_per_second = 10", text), "utf-8")
+    usual = {name: venue.folder.gateway_settings(name).read_text("utf-8") for name in ("h1", "h2")}
+
+    def configure(name, text):
+        venue.folder.gateway_settings(name).write_text(text, "utf-8")
         venue.restart(name)
-    return Running(venue, PASSWORD, tmp_path_factory.mktemp("http"))
+
+    for name, text in usual.items():  # A low rate limit is quickly reached by the last test.
+        limited = re.sub("orders_per_second = .*", "orders_per_second = 10", text)
+        configure(name, "binance_weight_per_minute = 249\n" + limited)
+    yield Running(venue, PASSWORD, tmp_path_factory.mktemp("http"))
+    for name, text in usual.items():  # Other files share the venue.
+        configure(name, text)
 
 
 def test_a_gateways_settings_limit_binances_request_weight(running):

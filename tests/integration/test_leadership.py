@@ -4,7 +4,6 @@ Real processes, real clocks but for an offset that the test sets; the evidence i
 test_crashes.py.
 """
 
-import json
 import time
 from functools import partial
 
@@ -13,6 +12,7 @@ import pytest
 
 from oms.messages.enums import EventKind
 from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
+from tests.support.process_logs import logged
 from tests.support.troubles import MODULE, clock_file, set_skew
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -31,16 +31,9 @@ def skew(venue, node_id, skew_ns):
     set_skew(clock_file(venue.folder.node_settings(node_id)), skew_ns)
 
 
-def said(venue, node_id, event):
-    """What a node logged of one kind."""
-    lines = venue.log_file(node_id).read_text().splitlines()
-    found = [json.loads(line) for line in lines if line.startswith("{")]
-    return [line for line in found if line["event"] == event]
-
-
 def ever_led(venue, node_id):
     """Whether a node accepted commands at any time."""
-    return any(line["accepting"] for line in said(venue, node_id, "role"))
+    return any(line["accepting"] for line in logged(venue, node_id, "role"))
 
 
 def has_caught_up(rig, node_id):
@@ -80,11 +73,12 @@ def test_a_leader_whose_clock_goes_wrong_hands_over(venue):
     """And what it stamped before is not hurried: an order lives for the time that it was given."""
     venue.start(TIMEOUT_S)
     with Rig(venue) as rig:
-        leader = rig.wait_ready()
-        epoch = rig.log_in(leader)
+        rig.wait_ready()
+        epoch = rig.log_in()
         rig.wait(lambda: all(status.may_lead for status in rig.roles.values()), "clocks are known")
-        rig.push(leader, *orders(epoch, 1, 10))
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 10, "acceptances")
+        rig.enter(orders(epoch, 1, 10))
+        assert len(rig.seen(EventKind.ORDER_ACCEPTED)) == 10
+        leader = rig.wait_ready()
         skew(venue, leader, 100 * SKEW_NS)
         # Good for ten seconds of log time: by the wrong clock they came too late already.
         hurried = [
@@ -96,17 +90,16 @@ def test_a_leader_whose_clock_goes_wrong_hands_over(venue):
             lambda: any(s.accepting and s.node_id != leader for s in rig.roles.values()),
             "another leads",
         )
-        second = next(s.node_id for s in rig.roles.values() if s.accepting and s.node_id != leader)
         rig.wait(lambda: not rig.roles[leader].accepting, "the one before does not")
         again = [
             msgspec.structs.replace(item, not_after_ns=time.time_ns() + 20_000_000_000)
             for item in hurried
         ]
-        rig.push(second, *again)
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 20, "acceptances")
+        rig.enter(again)
+        assert len(rig.seen(EventKind.ORDER_ACCEPTED)) == 20
         assert not rig.seen(EventKind.COMMAND_EXPIRED)
         assert all(event.timestamp_ns < time.time_ns() + SKEW_NS // 2 for event in rig.events)
-        [*_, last] = said(venue, leader, "clock")
+        [*_, last] = logged(venue, leader, "clock")
         assert last["may_lead"] is False
         skew(venue, leader, 0)
         rig.wait(lambda: rig.roles[leader].may_lead, "it is trusted again")

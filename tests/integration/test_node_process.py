@@ -38,6 +38,7 @@ pytestmark = pytest.mark.integration
 FAR_NS = 1 << 62
 SYMBOL = "FIG"
 PRICE = 100_000
+RUNS_MAX = 5
 
 
 class Member(NamedTuple):
@@ -47,11 +48,12 @@ class Member(NamedTuple):
     account_id: int
     instrument_id: int
 
-    def orders(self, epoch, count):
-        """Buys and sells in turn, numbered from 1."""
+    def orders(self, epoch, count, after=0):
+        """Buys and sells in turn, whose UserRefNums follow `after`."""
         own = {"session_id": self.session_id, "account_id": self.account_id, "price": PRICE}
+        own["instrument_id"] = self.instrument_id
         return [
-            msgspec.structs.replace(one, **own, instrument_id=self.instrument_id)
+            msgspec.structs.replace(one, **own, user_ref_num=after + one.user_ref_num)
             for one in orders(epoch, 1, count)
         ]
 
@@ -80,21 +82,36 @@ def replays_are_equal(venue):
 
 def test_an_order_goes_from_push_to_every_reader(venue, member):
     """Pushed to the leader, published once committed, alike in every replay."""
+    # A leader that is voted out drops the frames that it has not published, and readers fetch them.
+    # Only a run without an election can show that everything is published.
+    assert any(publishes_all_it_replays(venue, member, run) for run in range(RUNS_MAX))
+
+
+def publishes_all_it_replays(venue, member, run):
+    """Enter orders, and compare what is published with what every node replays.
+
+    Return False if frames are missing after an election.
+    """
     market, own = topics.market_data(SYMBOL), topics.executions(member.account_id)
     with Rig(venue, (market, own)) as rig:
-        leader = rig.wait_ready()
+        rig.wait_ready()
+        term = rig.term
         rig.wait(lambda: {topic for topic, _ in rig.heartbeats} == {market, own}, "a subscription")
-        entered = member.orders(rig.log_in(leader, member.session_id), 1_000)
-        for start in range(0, 1_000, 100):
-            rig.push(leader, *entered[start : start + 100])
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 1_000, "every acceptance")
-        rig.wait(lambda: rig.feed.keys() >= {market, own}, "the first frame of each feed")
+        first = {topic: header.number + 1 for topic, header in rig.heartbeats}
+        entered = member.orders(rig.log_in(member.session_id), 1_000, after=run * 1_000)
+        rig.enter(entered, per_push=100)
+        assert len(rig.seen(EventKind.ORDER_ACCEPTED)) == 1_000
         replayed = replays_are_equal(venue)
         assert b"".join(rig.engine[number] for number in sorted(rig.engine)) in replayed
-        for node in venue.nodes:
-            for topic in (market, own):
-                kept = replay_topic(venue, node.node_id, topic, min(rig.feed[topic]))
-                rig.wait(lambda: rig.feed[topic] == kept, "all that is replayed")  # noqa: B023
+        [kept, *others] = [
+            {topic: replay_topic(venue, node.node_id, topic, first[topic]) for topic in first}
+            for node in venue.nodes
+        ]
+        assert all(other == kept for other in others)
+        assert all(kept.values())
+        rig.wait(lambda: rig.feed == kept or rig.term != term, "the publication of every frame")
+        assert all(rig.feed[topic].items() <= kept[topic].items() for topic in rig.feed)
+        return rig.feed == kept
 
 
 def replay_topic(venue, node_id, topic, first):
@@ -133,9 +150,10 @@ def test_a_push_to_a_follower_is_answered_by_its_status(venue, member):
     """A gateway that missed the change of leader must learn of it without a time-out."""
     with Rig(venue) as rig:
         leader = rig.wait_ready()
+        term = rig.roles[leader].term
         follower = next(node.node_id for node in venue.nodes if node.node_id != leader)
         rig.push(follower, *member.orders(1, 1))
-        rig.wait(lambda: rig.roles[follower].leader_id == leader, "the hint")
+        rig.wait(lambda: rig.roles[follower].leader_id == leader or rig.term != term, "the hint")
         venue.wait_equal(TIMEOUT_S)
         assert rig.seen(EventKind.ORDER_ACCEPTED) == []
 
@@ -143,11 +161,12 @@ def test_a_push_to_a_follower_is_answered_by_its_status(venue, member):
 def test_a_silent_gateway_loses_its_sessions(venue, member):
     """The lease is what cancels for a gateway that died; another keeps its own."""
     with Rig(venue) as rig:
-        leader = rig.wait_ready()
-        rig.log_in(leader, member.session_id, keeps_lease=False)
+        rig.wait_ready()
+        rig.log_in(member.session_id, keeps_lease=False)
 
         def is_out():
-            rig.push(leader, gateway_id=1)  # another gateway lives
+            for node in venue.nodes:
+                rig.push(node.node_id, gateway_id=1)  # another gateway lives
             return member.session_id in logged_out()
 
         def logged_out():
@@ -230,9 +249,8 @@ def forge_state(venue, node_id):
 def test_numbers_of_a_quiet_topic_are_heard_at_once(venue, member):
     """A subscriber that comes late learns what it missed without waiting for the next event."""
     with Rig(venue) as rig:
-        leader = rig.wait_ready()
-        rig.push(leader, *member.orders(rig.log_in(leader, member.session_id), 10))
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 10, "acceptances")
+        rig.wait_ready()
+        rig.enter(member.orders(rig.log_in(member.session_id), 10))
     own = topics.executions(member.account_id)
     with Rig(venue, (own,)) as late:
         late.wait(lambda: bool(late.heartbeats), "a heartbeat")
@@ -254,6 +272,6 @@ def test_nodes_find_each_other_by_name_and_by_ipv6(tmp_path, host):
         assert {node.raft.rpartition(":")[0] for node in venue.nodes} == {host}
         venue.start(TIMEOUT_S)
         with Rig(venue) as rig:
-            leader = rig.wait_ready()
-            rig.log_in(leader)
+            rig.wait_ready()
+            rig.log_in()
         venue.wait_equal(TIMEOUT_S)

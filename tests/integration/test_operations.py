@@ -16,6 +16,7 @@ from oms.replication.segment_maker import segment_path
 from tests.support.leaders import leader_of
 from tests.support.node_on_disk import flip
 from tests.support.oms_command import oms_here
+from tests.support.process_logs import logged
 
 pytestmark = [
     pytest.mark.before_merge,
@@ -64,8 +65,14 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     time.sleep(GATEWAY_LEASE_NS / 1e9 + 0.5)  # gateways that the test before had are given up
     oms("admin", "deposit", "GST", "1.5")
     oms("cluster", "health", "--exit-when-healthy", "--timeout", "20")
-    found = json.loads(oms("cluster", "status", "--json").stdout)
-    assert (found["verdict"], found["reasons"]) == ("healthy", [])
+    found = {}
+
+    def is_healthy():  # On a busy host, a node can respond too late for one query.
+        done = oms_here("cluster", "status", "--json", environment={"OMS_DATA": str(oms.data)})
+        found.update(json.loads(done.stdout))
+        return (done.returncode, found["verdict"], found["reasons"]) == (0, "healthy", [])
+
+    wait_for(is_healthy)
     assert [node["digest"] for node in found["nodes"]] == ["equal"] * 3
     assert found["leader_id"] in oms("cluster", "status").stdout
 
@@ -84,7 +91,8 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     assert [line["node_id"] for line in verified] == list(NODES)
     assert all(line["is_as_written"] for line in verified)
     assert {line["digest"] for line in verified} == {made["digest"]}
-    last = oms.lines("log", "inspect", "--count", "1")[0]
+    # An election on a busy host appends an entry without commands.
+    [*_, last] = (line for line in oms.lines("log", "inspect", "--count", "20") if "kinds" in line)
     assert last["kinds"] == {"DEPOSIT_CASH": 1}
     assert last["commands"][0]["fields"]["amount"] == 15_000
     shown = oms("log", "inspect", "--index", str(last["log_index"])).stdout
@@ -127,7 +135,7 @@ def test_health_says_what_is_missing(venue):
     assert venue.kill(second, signal.SIGKILL)
     assert venue.wait_gone(second, 20)
     # It takes an election time-out until the one that is left knows that it leads nobody.
-    wait_for(lambda: venue.leader() is None)
+    wait_for(lambda: not venue.statuses(20)[leader].accepting)
     done = oms("cluster", "health", "--majority", expect=3)
     assert done.stdout.strip() == "not accepting"
     assert f"{second}: does not respond" in done.stderr
@@ -184,8 +192,7 @@ def test_damage_is_found_and_a_snapshot_of_another_node_is_restored(oms, tmp_pat
     for name in ("n1", "n2"):
         venue.start_node(name)
     oms("cluster", "health", "--majority", "--exit-when-healthy", "--timeout", "30")
-    started = [json.loads(line) for line in venue.log_file("n1").read_text().splitlines()]
-    restored = [line["log_index"] for line in started if line["event"] == "snapshot_restored"]
+    restored = [record["log_index"] for record in logged(venue, "n1", "snapshot_restored")]
     assert restored == [log_index]
     oms("cluster", "health", expect=4)
     venue.stop()

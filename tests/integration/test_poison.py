@@ -3,7 +3,6 @@
 Every day tests/unit/node/test_poison.py has the same in one process.
 """
 
-import json
 import re
 import signal
 import time
@@ -16,6 +15,7 @@ from oms.config import SettingsError
 from oms.messages.enums import EventKind
 from oms.node import poison, skip_orders
 from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
+from tests.support.process_logs import logged
 from tests.support.troubles import MODULE, POISON
 
 pytestmark = [pytest.mark.before_merge, pytest.mark.integration]
@@ -30,13 +30,6 @@ def venue(tmp_path):
         yield made
 
 
-def said(venue, node_id, event):
-    """What a node logged of one kind."""
-    lines = venue.log_file(node_id).read_text().splitlines()
-    found = [json.loads(line) for line in lines if line.startswith("{")]
-    return [line for line in found if line["event"] == event]
-
-
 def wait_until_two_refuse(venue):
     """Start what died until no majority can be had; returns the entry that is named.
 
@@ -45,9 +38,9 @@ def wait_until_two_refuse(venue):
     names = [node.node_id for node in venue.nodes]
     deadline = time.monotonic() + 3 * TIMEOUT_S
     while time.monotonic() < deadline:
-        refused = [name for name in names if said(venue, name, "cannot_start")]
+        refused = [name for name in names if logged(venue, name, "cannot_start")]
         if len(refused) >= 2:
-            reports = {str(said(venue, name, "cannot_start")[-1]["reason"]) for name in refused}
+            reports = {str(logged(venue, name, "cannot_start")[-1]["reason"]) for name in refused}
             named = {match.groups() for match in map(_NAMED.search, reports) if match}
             assert len(named) == 1, reports
             [(log_index, entry_hash)] = named
@@ -62,11 +55,12 @@ def wait_until_two_refuse(venue):
 def test_an_entry_that_kills_all_nodes_is_reported_and_left_out_by_order(venue):
     """Two deaths each, a refusal with the way out, an order, and a venue that goes on alike."""
     with Rig(venue) as rig:
-        leader = rig.wait_ready()
-        epoch = rig.log_in(leader)
-        rig.push(leader, *orders(epoch, 1, 20))
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) == 20, "acceptances")
+        rig.wait_ready()
+        epoch = rig.log_in()
+        rig.enter(orders(epoch, 1, 20))
+        assert len(rig.seen(EventKind.ORDER_ACCEPTED)) == 20
         bad = msgspec.structs.replace(orders(epoch, 21, 1)[0], cl_ord_id=POISON)
+        leader = rig.wait_ready()
         rig.push(leader, bad)
         assert venue.wait_gone(leader, TIMEOUT_S)
         log_index, entry_hash = wait_until_two_refuse(venue)
@@ -82,17 +76,17 @@ def test_an_entry_that_kills_all_nodes_is_reported_and_left_out_by_order(venue):
 
         for node in venue.nodes[:2]:
             venue.start_node(node.node_id)
-        leader = rig.wait_ready()
-        epoch = rig.log_in(leader)
+        rig.wait_ready()
+        epoch = rig.log_in()
         later = [
             msgspec.structs.replace(item, user_ref_num=100 + item.user_ref_num)
             for item in orders(epoch, 1, 10)
         ]
-        rig.push(leader, *later)
-        rig.wait(lambda: len(rig.seen(EventKind.ORDER_ACCEPTED)) >= 30, "the venue goes on")
+        rig.enter(later)
+        assert len(rig.seen(EventKind.ORDER_ACCEPTED)) >= 30
         for name in [node.node_id for node in venue.nodes[:2]]:
-            rig.wait(lambda: said(venue, name, "entry_skipped"), "it is left out")  # noqa: B023
-            [line] = said(venue, name, "entry_skipped")
+            rig.wait(lambda: logged(venue, name, "entry_skipped"), "it is left out")  # noqa: B023
+            [line] = logged(venue, name, "entry_skipped")
             assert (line["log_index"], line["hash"]) == (log_index, entry_hash)
             assert line["reason"] == "it kills the engine"
 

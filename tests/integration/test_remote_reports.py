@@ -48,7 +48,7 @@ def test_acts_are_reported_after_a_failover_a_rebuild_and_a_restore(tmp_path):
         expected = [("deposit cash: account GST, amount 12.5", "APPLIED")]
         assert acts_of(audited(venue, "admin")) == expected
 
-        venue.kill(venue.leader())
+        venue.kill(leader_of(venue))
         administer("cancel-order", order_id=int(order_id))
         expected.append((f"cancel an order: order {order_id}", "APPLIED"))
         run("report", "rebuild", *data)

@@ -4,7 +4,6 @@ A real venue, bare sockets beside the product's client, and robots whose trading
 """
 
 import asyncio
-import json
 import socket
 import time
 
@@ -18,6 +17,7 @@ from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from tests.support.crash_evidence import ASK_S, directory_of, messages_of, run, session_stream
 from tests.support.crash_load import TapedClient
+from tests.support.process_logs import logged
 
 pytestmark = [
     pytest.mark.integration,
@@ -66,7 +66,7 @@ def test_the_newest_login_holds_and_the_stream_has_no_seam(venue, config, seed):
 
     run(venue, config, seed, script)
     for name in ("g1", "g2"):
-        assert "taken over by another login" in reasons(venue.log_file(name))
+        assert "taken over by another login" in reasons(venue, name)
 
 
 def assert_one_stream(venue, clients):
@@ -90,10 +90,9 @@ def assert_one_stream(venue, clients):
     assert len(urns) >= ORDERS
 
 
-def reasons(path):
+def reasons(venue, name):
     """Why a gateway closed connections."""
-    lines = [json.loads(line) for line in path.read_text().splitlines()]
-    return [line["reason"] for line in lines if line["event"] == "connection_closed"]
+    return [record["reason"] for record in logged(venue, name, "connection_closed")]
 
 
 # ---- scraps and garbage
@@ -191,17 +190,17 @@ def test_garbage_closes_its_own_connection_with_a_logged_reason(venue, config, s
     """Whatever one client sends, the robots at the same gateway trade on over one connection."""
 
     def be_rude(load):
-        address, log = venue.gateway_addresses[0], venue.log_file("g1")
+        address = venue.gateway_addresses[0]
         bare = Bare(address)
         bare.socket.close()
         for data, word in garbage(load.draw, bare.log_in(load, GUEST)):
-            known = len(reasons(log))
+            known = len(reasons(venue, "g1"))
             rude = Bare(address)
             rude.socket.sendall(data)
             rude.read_until_closed()
             deadline = time.monotonic() + ASK_S
-            while not any(word in reason for reason in reasons(log)[known:]):
-                assert time.monotonic() < deadline, (data, reasons(log)[known:])
+            while not any(word in reason for reason in reasons(venue, "g1")[known:]):
+                assert time.monotonic() < deadline, (data, reasons(venue, "g1")[known:])
                 time.sleep(0.01)
 
     async def script(load):

@@ -17,10 +17,10 @@ from oms.messages.enums import CommandKind, EventKind, Phase
 from oms.messages.event_records import unpack_events
 from oms.timetable.timetable import Change
 from tests.integration.test_day_roll import replay_from, wait
-from tests.integration.test_leadership import said as said_by
 from tests.support.crash_load import new_seed
 from tests.support.leaders import leader_of
 from tests.support.node_rig import TIMEOUT_S, node_venue
+from tests.support.process_logs import logged
 from tests.support.timetables import NIGHT, at, timetable, written
 from tests.support.troubles import MODULE, TIMETABLE_LOOK_S, clock_file, set_skew
 
@@ -159,4 +159,4 @@ def phases(venue):
 
 def followed(venue):
     """Whether the process followed a timetable, from change to change."""
-    return [line["is_followed"] for line in said_by(venue, TIMETABLE, "timetable")]
+    return [line["is_followed"] for line in logged(venue, TIMETABLE, "timetable")]

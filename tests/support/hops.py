@@ -6,13 +6,12 @@ once, that nothing else was, and that every client received what every node repl
 """
 
 import asyncio
-import json
 import signal
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Final, cast
+from typing import Final
 from unittest import mock
 
 import msgspec
@@ -30,6 +29,7 @@ from tests.support.days import roll
 from tests.support.hop_trader import CANCELER, GATEWAYS, PATIENCE_S, USERS, Trader, assert_each_once
 from tests.support.leaders import leader_of
 from tests.support.node_rig import replay_events
+from tests.support.process_logs import logged
 from tests.support.relay import Relay, Relays
 
 POLL_S: Final = 0.005
@@ -251,11 +251,7 @@ class HopVenue:
 
     def said(self, name: str, event: str) -> list[dict[str, object]]:
         """What a process logged of one kind."""
-        lines = self.venue.log_file(name).read_text().splitlines()
-        found = [
-            cast("dict[str, object]", json.loads(line)) for line in lines if line.startswith("{")
-        ]
-        return [line for line in found if line["event"] == event]
+        return logged(self.venue, name, event)
 
     def events(self) -> list[Event]:
         """Every event of the story so far, as the leader has it: all that clients received."""

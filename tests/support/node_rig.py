@@ -8,7 +8,7 @@ import contextlib
 import importlib.util
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Self
 
 import msgspec
@@ -27,6 +27,8 @@ from oms.wire.frames import Header
 from tests.support.node_parts import CONFIG, GATEWAY, SESSION, login, order
 
 TIMEOUT_S = 20.0
+ORDERS_PER_PUSH = 400
+OUTCOMES = frozenset({EventKind.ORDER_ACCEPTED, EventKind.ORDER_REJECTED})
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -55,13 +57,10 @@ class Rig:
         self.venue = venue
         self._context: Context = sockets.context()
         gateway, reader = keys.load(venue.keys, "gateway"), keys.load(venue.keys, "feed")
-        self._push: dict[str, Socket] = {}
+        self._push = self._connect_pushes()
         self._listening: list[Socket] = []
         for node in venue.nodes:
             public = keys.KeyFolder(venue.keys).public(keys.node_name(node.node_id))
-            self._push[node.node_id] = sockets.push(
-                self._context, node.pull, pair=gateway, server_public=public
-            )
             self._listening += [
                 sockets.subscriber(
                     self._context,
@@ -83,8 +82,21 @@ class Rig:
         self.feed: dict[bytes, dict[int, bytes]] = {}  # topic -> topic_seq -> frame
         self.heartbeats: list[tuple[bytes, Header]] = []
         self.roles: dict[str, link.Status] = {}
+        self._decided: set[tuple[int, int, int]] = set()
         self._is_closing = threading.Event()
-        self._heartbeat_threads: list[threading.Thread] = []
+        self._heartbeats = threading.Thread(target=self._send_heartbeats, daemon=True)
+
+    def _connect_pushes(self) -> dict[str, Socket]:
+        pair, folder = keys.load(self.venue.keys, "gateway"), keys.KeyFolder(self.venue.keys)
+        return {
+            node.node_id: sockets.push(
+                self._context,
+                node.pull,
+                pair=pair,
+                server_public=folder.public(keys.node_name(node.node_id)),
+            )
+            for node in self.venue.nodes
+        }
 
     def push(self, node_id: str, *commands: Command, gateway_id: int = GATEWAY) -> None:
         """One PUSH frame to one node, waiting until it can be sent."""
@@ -116,6 +128,8 @@ class Rig:
                 assert known == record, f"two truths about event {event.event_seq}"
                 if known is record:
                     self.events.append(event)
+                if event.kind in OUTCOMES:
+                    self._decided.add(_identity(event))
         elif header.kind == frames.FrameKind.HEARTBEAT:
             self.heartbeats.append((topic, header))
         else:
@@ -141,31 +155,69 @@ class Rig:
         self.wait(lambda: running <= self.roles.keys() and bool(leaders()), "an accepting leader")
         return leaders()[0]
 
-    def log_in(self, leader: str, session_id: int = SESSION, *, keeps_lease: bool = True) -> int:
+    @property
+    def term(self) -> int:
+        """The highest term in any node's latest status."""
+        return max((status.term for status in self.roles.values()), default=0)
+
+    def log_in(self, session_id: int = SESSION, *, keeps_lease: bool = True) -> int:
         """Log a trading session in, and return its epoch.
 
         With `keeps_lease`, heartbeats keep the session logged in, however long a step takes.
         """
-        if keeps_lease:
-            thread = threading.Thread(target=self._send_heartbeats, args=(leader,), daemon=True)
-            thread.start()
-            self._heartbeat_threads.append(thread)
+        if keeps_lease and not self._heartbeats.is_alive():
+            self._heartbeats.start()
         before = len(self.events)
-        self.push(leader, login(session_id, nonce=time.monotonic_ns()))
-        self.wait(lambda: bool(self.seen(EventKind.SESSION_LOGGED_IN, before)), "the login")
-        return self.seen(EventKind.SESSION_LOGGED_IN, before)[-1].conn_epoch
+        request = login(session_id, nonce=time.monotonic_ns())
 
-    def _send_heartbeats(self, node_id: str) -> None:
-        [node] = [one for one in self.venue.nodes if one.node_id == node_id]
-        pair = keys.load(self.venue.keys, "gateway")
-        public = keys.KeyFolder(self.venue.keys).public(keys.node_name(node_id))
-        socket = sockets.push(self._context, node.pull, pair=pair, server_public=public)
+        def logins() -> list[Event]:
+            seen = self.seen(EventKind.SESSION_LOGGED_IN, before)
+            return [event for event in seen if event.client_seq == request.nonce]
+
+        self._deliver(lambda: [] if logins() else [request], "the login")
+        return logins()[0].conn_epoch
+
+    def enter(self, entered: list[NewOrder], per_push: int = ORDERS_PER_PUSH) -> None:
+        """Push orders to the leader, and wait until each one is accepted or rejected."""
+
+        def undecided() -> list[NewOrder]:
+            return [order for order in entered if _identity(order) not in self._decided]
+
+        self._deliver(undecided, "an outcome for every order", per_push)
+
+    def _deliver(
+        self, undecided: Callable[[], Sequence[Command]], what: str, per_push: int = 1
+    ) -> None:
+        """Push the undecided commands once to each new leader, until none is left.
+
+        A busy host can have an election at any time, which loses uncommitted commands.
+        """
+        pushed_in_term = 0
+
+        def is_done() -> bool:
+            nonlocal pushed_in_term
+            commands = undecided()
+            for status in self.roles.values():
+                if status.accepting and status.term == self.term > pushed_in_term:
+                    pushed_in_term = status.term
+                    for start in range(0, len(commands), per_push):
+                        self.push(status.node_id, *commands[start : start + per_push])
+            return not commands
+
+        self.wait(is_done, what)
+
+    def _send_heartbeats(self) -> None:
+        """Send heartbeats to every node, because any of them can become the leader."""
+        pushes = list(self._connect_pushes().values())
+        heartbeat = msgspec.msgpack.encode(link.Push(GATEWAY, []))
         try:
             while not self._is_closing.wait(GATEWAY_HEARTBEAT_NS / 1e9):
-                with contextlib.suppress(zmq.Again):
-                    socket.send(msgspec.msgpack.encode(link.Push(GATEWAY, [])), zmq.NOBLOCK)
+                for socket in pushes:
+                    with contextlib.suppress(zmq.Again):
+                        socket.send(heartbeat, zmq.NOBLOCK)
         finally:
-            socket.close(0)
+            for socket in pushes:
+                socket.close(0)
 
     def seen(self, kind: EventKind, start: int = 0) -> list[Event]:
         """Published events of one kind."""
@@ -174,8 +226,8 @@ class Rig:
     def close(self) -> None:
         """Close every socket."""
         self._is_closing.set()
-        for thread in self._heartbeat_threads:
-            thread.join()
+        if self._heartbeats.is_alive():
+            self._heartbeats.join()
         for socket in [*self._push.values(), *self._listening]:
             socket.close(0)
         self._context.term()
@@ -185,6 +237,10 @@ class Rig:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+
+def _identity(item: NewOrder | Event) -> tuple[int, int, int]:
+    return item.session_id, item.conn_epoch, item.client_seq
 
 
 def orders(epoch: int, first: int, count: int) -> list[NewOrder]:

@@ -18,7 +18,7 @@ from oms.client.blocking import Client
 from oms.local.processes import Processes
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
-from tests.support.leaders import leader_of
+from tests.support.leaders import ask_leader, leader_of
 from tests.support.procedures import Terminal
 
 ANSWER_S: Final = 20.0
@@ -82,8 +82,7 @@ class OperatedVenue:
         venue = self.open()
         requests = venue.requests()
         try:
-            leader = leader_of(venue)
-            totals = requests.ask(leader, link.GetTotals(linearizable=True), views.Totals, ANSWER_S)
+            leader, totals = ask_leader(venue, link.GetTotals(linearizable=True), views.Totals)
             directory = requests.ask(leader, link.GetDirectory(), views.Directory, ANSWER_S)
             accounts = [
                 requests.ask(leader, link.GetAccount(item.account_id), views.AccountView, ANSWER_S)
