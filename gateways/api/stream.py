@@ -218,6 +218,7 @@ class Streams:
         self._shared = shared
         self._states = StateChannels(shared.venue)
         self._streams: dict[Stream, None] = {}
+        self._is_closed = False
 
     def __iter__(self) -> Iterator[Stream]:
         return iter(self._streams)
@@ -227,6 +228,8 @@ class Streams:
         stream = Stream(self._shared, self._states, who)
         stream.depend_on(who)
         self._streams[stream] = None
+        if self._is_closed:
+            stream.end(End.GONE)
         try:
             yield stream
         finally:
@@ -238,6 +241,7 @@ class Streams:
             stream.recheck_rights()
 
     def close(self) -> None:
-        """The gateway stops: end all streams, so that clients resume at another gateway."""
+        """End all streams, and any that opens later, so that clients resume at another gateway."""
+        self._is_closed = True
         for stream in list(self._streams):
             stream.end(End.GONE)

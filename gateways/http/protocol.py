@@ -59,7 +59,8 @@ class _Joined:
     def _flush(self) -> None:
         if self._out:
             out, self._out = self._out, []
-            self._transport.write(b"".join(out))
+            if not self._transport.is_closing():  # uvloop raises an exception after a reset.
+                self._transport.write(b"".join(out))
 
     def close(self) -> None:
         self._flush()
@@ -250,7 +251,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         reply = await whole.answer(asked)
         if self.flow.write_paused:
             await self.flow.drain()
-        if whole.disconnected:
+        if self._wire.is_closing():  # uvicorn sets `disconnected` only for the latest request.
             return
         self._write(reply, keep_alive=whole.keep_alive)
         whole.response_complete = True

@@ -193,8 +193,9 @@ class HttpServer:
             await asyncio.sleep(0)  # A connection that was just accepted appears a turn later.
         self._service.streams.close()
         for connection in list(self._state.connections):
-            # uvicorn raises an exception for a WebSocket that its client has begun to close.
-            if not connection.transport.is_closing():
+            # A WebSocket is closed by its stream. uvicorn would send the code 1012 instead, or
+            # answer a handshake with status 500.
+            if isinstance(connection, BoundedHttp):
                 connection.shutdown()
         if self._state.tasks:
             await asyncio.wait(self._state.tasks, timeout=STOP_WITHIN_S)

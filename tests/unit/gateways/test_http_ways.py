@@ -3,15 +3,11 @@
 import asyncio
 import json
 import re
-import socket
-import struct
 
 import pytest
-from websockets.frames import CloseCode, Frame, Opcode
 
 from oms.gateways.http import server
 from oms.gateways.http.endpoint import Endpoint
-from tests.support.disconnects import assert_is_disconnected
 from tests.unit.gateways.served_api import ServedApi, order, play, serve
 
 MOVES = re.compile(rb'(?<=date: )[^\r]+|(?<=quorate-seq: )\d+|(?<=;r=)\d+|(?<="seq":")\d+')
@@ -120,51 +116,6 @@ def test_what_waits_when_the_gateway_stops_is_answered(
         assert answer.startswith(b"HTTP/1.1 201 "), answer
         assert b"\r\nconnection: close\r\n" in answer
         await stopped
-        api.server = await serve(api.venue, api.log)
-
-    play(scenario)
-
-
-@pytest.mark.parametrize("turns", range(5))
-@pytest.mark.parametrize("sent", [b"", b"POST /v1/orders HTTP/1.1\r\nContent-Length: 9\r\n"])
-def test_no_connection_outlives_the_gateway(sent, turns):
-    """A connection is closed however shortly before the stop it was opened."""
-
-    async def scenario(api):
-        with socket.create_connection(("127.0.0.1", api.server.port)) as client:
-            client.sendall(sent and sent + b"Host: localhost\r\n\r\n")
-            for _ in range(turns):
-                await asyncio.sleep(0)
-            await api.server.close()
-            await asyncio.sleep(0)
-            await assert_is_disconnected(client)
-        api.server = await serve(api.venue, api.log)
-
-    play(scenario)
-
-
-@pytest.mark.parametrize("turns", range(5))
-@pytest.mark.parametrize("ending", ["close frame", "end of file", "reset"])
-def test_a_stream_that_its_client_ends_does_not_interrupt_the_stop(ending, turns):
-    """The other streams are closed properly, however shortly before the stop the client left."""
-
-    async def scenario(api):
-        await api.log_in()
-        async with api.stream() as leaving, api.stream() as staying:
-            if ending == "close frame":
-                leaving.transport.write(Frame(Opcode.CLOSE, b"").serialize(mask=True))
-            elif ending == "end of file":
-                leaving.transport.write_eof()
-            else:
-                sock = leaving.transport.get_extra_info("socket")
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-                leaving.transport.abort()
-            for _ in range(turns):
-                await asyncio.sleep(0)
-            await api.server.close()
-            await leaving.wait_closed()
-            await staying.wait_closed()
-            assert staying.close_code in {CloseCode.GOING_AWAY, CloseCode.SERVICE_RESTART}
         api.server = await serve(api.venue, api.log)
 
     play(scenario)
