@@ -4,6 +4,7 @@
 and waits for much of its time, so two such run beside one that only computes.
 """
 
+import gc
 import os
 import re
 from enum import IntEnum
@@ -86,6 +87,16 @@ def keep_ports(number, count):
     share = len(allowed) // count
     own = allowed[number * share :][:share]
     os.environ[ports.RANGE_VARIABLE] = f"{own[0]}-{own[-1]}"  # Child processes inherit it.
+
+
+def pytest_collection_finish():
+    """Exempt the collected tests from garbage collection.
+
+    They are half a million objects. On a busy machine, scanning them pauses the worker's clients
+    and relays for longer than an election timeout.
+    """
+    gc.collect()
+    gc.freeze()
 
 
 def pytest_runtest_setup(item):

@@ -238,10 +238,10 @@ def test_late_frames_are_refused_by_their_limit(hops):
 
 def test_killed_pull_loses_hundreds_and_the_resend_heals_it(hops):
     """The kernel and PULL have taken them, the leader dies before it reads them."""
-    stopped_ns = 0
+    stopped_ns, were_taken = 0, False
 
     async def story(trader):
-        nonlocal stopped_ns
+        nonlocal stopped_ns, were_taken
         await trader.settled(trader.enter(5))
         leader = await hops.leader()
         await hops.heard("g1", leader)
@@ -250,13 +250,18 @@ def test_killed_pull_loses_hundreds_and_the_resend_heals_it(hops):
         hops.stop(leader)
         stopped_ns = time.time_ns()
         trader.enter(HUNDREDS)
-        taken = HUNDREDS * ORDER_BYTES
-        await hops.until(lambda: push.passed(Way.UP) - before > taken, "the socket's yes")
+
+        def are_taken():
+            return push.passed(Way.UP) - before > HUNDREDS * ORDER_BYTES
+
+        # Orders that reach the gateway after the election go to the next leader directly.
+        await hops.until(lambda: are_taken() or not trader.undecided, "the sending of the orders")
+        were_taken = are_taken()
         await hops.kill(leader)
         await trader.settled()
         await hops.started(leader)
 
-    trader = hops.play(story)
+    trader = hops.play_until(story, lambda _: were_taken)
     session_id = hops.session_id(trader)
     late = [
         event
