@@ -14,11 +14,13 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, load
+from oms.errors import CommandRejected
 from oms.local.gateway_kinds import KINDS
 from oms.local.processes import COMPANIONS, Processes, Program
 from oms.service.exit_codes import exit_code
 
 _NODE_MODULE: Final = "oms.node.main"
+PREDECESSOR_WAIT_S: Final = 5.0  # The process of an earlier start may be about to exit.
 
 
 class _Gateway(msgspec.Struct):
@@ -44,6 +46,21 @@ def program(data: Path, name: str) -> Program:
     return Program(name, _NODE_MODULE, data / name / "node.toml")
 
 
+def _exit_if_running(processes: Processes, name: str) -> None:
+    """Keep the pid file of a running process, because `oms down` could not stop it otherwise."""
+    pid = processes.pid(name)
+    if pid is None or processes.wait_gone(name, PREDECESSOR_WAIT_S):
+        return
+    error = CommandRejected(
+        what=f"{name} is already running",
+        why=f"its process ID is {pid}",
+        do="stop that process before you start it again",
+        read="docs/trouble.md, Startup errors",
+    )
+    sys.stderr.write(f"{error}\n")
+    sys.exit(os.EX_TEMPFAIL)
+
+
 def main() -> None:
     """Become the process, or end with an exit code that tells systemd whether to try again."""
     parser = argparse.ArgumentParser(prog="oms.service.main", description=__doc__)
@@ -54,7 +71,9 @@ def main() -> None:
     try:
         command = program(data, arguments.name).command()
         (data / "run").mkdir(mode=0o700, exist_ok=True)
-        Processes(data / "run", data / "logs").note(arguments.name, os.getpid())
+        processes = Processes(data / "run", data / "logs")
+        _exit_if_running(processes, arguments.name)
+        processes.note(arguments.name, os.getpid())
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")
         sys.exit(exit_code(error))

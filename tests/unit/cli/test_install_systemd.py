@@ -22,6 +22,7 @@ from oms.local.folder import DataFolder
 from oms.local.gateway_kinds import KINDS
 from oms.local.new_venue import format_folder
 from oms.local.ports import free_ports
+from oms.local.processes import Processes
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.service import main as service
@@ -202,6 +203,46 @@ def test_a_disk_that_is_not_mounted_is_tried_again(tmp_path: Path) -> None:
     )
     assert done.returncode == os.EX_TEMPFAIL
     assert len(done.stderr.splitlines()) == 4
+
+
+@pytest.fixture
+def sleeper():
+    with subprocess.Popen(["sleep", "600"]) as process:
+        yield process
+        process.kill()
+
+
+def start_service(folder, name, monkeypatch):
+    """Run the service's entry point, and return the commands that it would have executed."""
+    commands = []
+    monkeypatch.setattr(service, "PREDECESSOR_WAIT_S", 0.0)
+    monkeypatch.setattr(os, "execv", lambda _, command: commands.append(command))
+    monkeypatch.setattr(sys, "argv", ["service", "--data", str(folder.path), name])
+    service.main()
+    return commands
+
+
+@pytest.mark.parametrize("kind", ["node", "gateway", "companion"])
+def test_a_second_start_keeps_the_running_process_stoppable(
+    folder, sleeper, kind, monkeypatch, capsys
+):
+    name = {"node": "n1", "gateway": folder.venue.gateways[0].name, "companion": "history"}[kind]
+    (folder.path / "run").mkdir(exist_ok=True)
+    processes = Processes(folder.path / "run", folder.path / "logs")
+    processes.note(name, sleeper.pid)
+
+    with pytest.raises(SystemExit) as ended:
+        start_service(folder, name, monkeypatch)
+    assert ended.value.code == os.EX_TEMPFAIL
+    assert f"{name} is already running" in capsys.readouterr().err
+    assert processes.pid(name) == sleeper.pid
+
+    sleeper.kill()
+    sleeper.wait()
+    assert start_service(folder, name, monkeypatch) == [
+        service.program(folder.path, name).command()
+    ]
+    assert processes.pid(name) == os.getpid()
 
 
 @pytest.mark.parametrize("place", ["/home/anna/venue", "/root/venue", "/tmp/venue", '/srv/"a"'])
