@@ -6,6 +6,7 @@ same command as `oms up`. Exit codes: `exit_codes.py`.
 """
 
 import argparse
+import contextlib
 import os
 import sys
 from pathlib import Path
@@ -46,10 +47,19 @@ def program(data: Path, name: str) -> Program:
     return Program(name, _NODE_MODULE, data / name / "node.toml")
 
 
-def _exit_if_running(processes: Processes, name: str) -> None:
-    """Keep the pid file of a running process, because `oms down` could not stop it otherwise."""
+def _replace_or_exit(processes: Processes, name: str) -> None:
+    """Ensure that no running process loses its pid file, without which `oms down` cannot stop it.
+
+    A companion is replaced, because `oms admin timetable set` starts one before its unit is
+    installed. A node or gateway has clients, so this process exits instead.
+    """
     pid = processes.pid(name)
-    if pid is None or processes.wait_gone(name, PREDECESSOR_WAIT_S):
+    if pid is None:
+        return
+    if name in COMPANIONS:
+        with contextlib.suppress(PermissionError):  # It belongs to another user.
+            processes.stop([name], PREDECESSOR_WAIT_S)
+    if processes.wait_gone(name, PREDECESSOR_WAIT_S):
         return
     error = CommandRejected(
         what=f"{name} is already running",
@@ -72,7 +82,7 @@ def main() -> None:
         command = program(data, arguments.name).command()
         (data / "run").mkdir(mode=0o700, exist_ok=True)
         processes = Processes(data / "run", data / "logs")
-        _exit_if_running(processes, arguments.name)
+        _replace_or_exit(processes, arguments.name)
         processes.note(arguments.name, os.getpid())
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")

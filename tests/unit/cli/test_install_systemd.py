@@ -212,6 +212,13 @@ def sleeper():
         process.kill()
 
 
+def record_as_running(folder, name, process):
+    (folder.path / "run").mkdir(exist_ok=True)
+    processes = Processes(folder.path / "run", folder.path / "logs")
+    processes.note(name, process.pid)
+    return processes
+
+
 def start_service(folder, name, monkeypatch):
     """Run the service's entry point, and return the commands that it would have executed."""
     commands = []
@@ -222,14 +229,12 @@ def start_service(folder, name, monkeypatch):
     return commands
 
 
-@pytest.mark.parametrize("kind", ["node", "gateway", "companion"])
+@pytest.mark.parametrize("kind", ["node", "gateway"])
 def test_a_second_start_keeps_the_running_process_stoppable(
     folder, sleeper, kind, monkeypatch, capsys
 ):
-    name = {"node": "n1", "gateway": folder.venue.gateways[0].name, "companion": "history"}[kind]
-    (folder.path / "run").mkdir(exist_ok=True)
-    processes = Processes(folder.path / "run", folder.path / "logs")
-    processes.note(name, sleeper.pid)
+    name = "n1" if kind == "node" else folder.venue.gateways[0].name
+    processes = record_as_running(folder, name, sleeper)
 
     with pytest.raises(SystemExit) as ended:
         start_service(folder, name, monkeypatch)
@@ -242,6 +247,15 @@ def test_a_second_start_keeps_the_running_process_stoppable(
     assert start_service(folder, name, monkeypatch) == [
         service.program(folder.path, name).command()
     ]
+    assert processes.pid(name) == os.getpid()
+
+
+@pytest.mark.parametrize("name", ["timetable", "history"])
+def test_a_service_replaces_a_companion_that_a_command_started(folder, sleeper, name, monkeypatch):
+    processes = record_as_running(folder, name, sleeper)
+    commands = start_service(folder, name, monkeypatch)
+    assert commands == [service.program(folder.path, name).command()]
+    assert sleeper.poll() is not None
     assert processes.pid(name) == os.getpid()
 
 
