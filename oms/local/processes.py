@@ -88,16 +88,36 @@ class Processes:
 
     def start(self, program: Program) -> int:
         """Start it detached unless it runs already. Returns its pid."""
-        running = self.pid(program.name)
-        if running is not None:
-            return running
+        with self._pid_files_locked():
+            running = self.pid(program.name)
+            if running is not None:
+                return running
+            self._log_dir.mkdir(mode=0o700, exist_ok=True)
+            environment, log = marked(self._run_dir.parent), self.log_file(program.name)
+            with _uninterrupted():  # without a pid file the process could not be found again
+                pid = system.spawn_detached(program.command(), environment, log)
+                self.note(program.name, pid)
+            return pid
+
+    def claim(self, name: str, pid: int) -> int:
+        """Write the pid file unless it names a running process. Returns the pid in the file."""
+        with self._pid_files_locked():
+            running = self.pid(name)
+            if running is not None:
+                return running
+            self.note(name, pid)
+            return pid
+
+    @contextlib.contextmanager
+    def _pid_files_locked(self) -> Iterator[None]:
+        """Ensure that the second of two simultaneous starts sees the first one's pid file."""
         self._run_dir.mkdir(mode=0o700, exist_ok=True)
-        self._log_dir.mkdir(mode=0o700, exist_ok=True)
-        environment = marked(self._run_dir.parent)
-        with _uninterrupted():  # without a pid file the process could not be found again
-            pid = system.spawn_detached(program.command(), environment, self.log_file(program.name))
-            self.note(program.name, pid)
-        return pid
+        descriptor = os.open(self._run_dir, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            yield
+        finally:
+            os.close(descriptor)
 
     def pid(self, name: str) -> int | None:
         """The process' pid if it is alive; a dead child is reaped."""

@@ -47,19 +47,18 @@ def program(data: Path, name: str) -> Program:
     return Program(name, _NODE_MODULE, data / name / "node.toml")
 
 
-def _replace_or_exit(processes: Processes, name: str) -> None:
+def _claim_or_exit(processes: Processes, name: str) -> None:
     """Ensure that no running process loses its pid file, without which `oms down` cannot stop it.
 
     A companion is replaced, because `oms admin timetable set` starts one before its unit is
     installed. A node or gateway has clients, so this process exits instead.
     """
-    pid = processes.pid(name)
-    if pid is None:
-        return
-    if name in COMPANIONS:
+    if name in COMPANIONS and processes.pid(name) is not None:
         with contextlib.suppress(PermissionError):  # It belongs to another user.
             processes.stop([name], PREDECESSOR_WAIT_S)
-    if processes.wait_gone(name, PREDECESSOR_WAIT_S):
+    processes.wait_gone(name, PREDECESSOR_WAIT_S)
+    pid = processes.claim(name, os.getpid())
+    if pid == os.getpid():
         return
     error = CommandRejected(
         what=f"{name} is already running",
@@ -80,10 +79,7 @@ def main() -> None:
     data: Path = arguments.data
     try:
         command = program(data, arguments.name).command()
-        (data / "run").mkdir(mode=0o700, exist_ok=True)
-        processes = Processes(data / "run", data / "logs")
-        _replace_or_exit(processes, arguments.name)
-        processes.note(arguments.name, os.getpid())
+        _claim_or_exit(Processes(data / "run", data / "logs"), arguments.name)
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")
         sys.exit(exit_code(error))

@@ -7,6 +7,8 @@ import os
 import shutil
 import subprocess
 import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -257,6 +259,24 @@ def test_a_service_replaces_a_companion_that_a_command_started(folder, sleeper, 
     assert commands == [service.program(folder.path, name).command()]
     assert sleeper.poll() is not None
     assert processes.pid(name) == os.getpid()
+
+
+def test_only_one_of_two_simultaneous_starts_gets_the_pid_file(tmp_path, sleeper, monkeypatch):
+    processes = Processes(tmp_path / "run", tmp_path / "logs")
+    note, is_writing, second_has_ended = processes.note, threading.Event(), threading.Event()
+
+    def note_slowly(name, pid):
+        is_writing.set()
+        second_has_ended.wait(0.3)
+        note(name, pid)
+
+    monkeypatch.setattr(processes, "note", note_slowly)
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(processes.claim, "n1", sleeper.pid)
+        is_writing.wait()
+        second = Processes(tmp_path / "run", tmp_path / "logs").claim("n1", os.getpid())
+        second_has_ended.set()
+    assert first.result() == second == processes.pid("n1") == sleeper.pid
 
 
 @pytest.mark.parametrize("place", ["/home/anna/venue", "/root/venue", "/tmp/venue", '/srv/"a"'])
