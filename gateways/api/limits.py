@@ -5,6 +5,7 @@ Cancels have their own bucket, so that a user who has sent too many orders can s
 """
 
 import math
+from collections.abc import Callable
 from typing import Final, NamedTuple
 
 import msgspec
@@ -40,13 +41,22 @@ class Limits:
     """The buckets of all users. `rates` has the requests per second of each kind.
 
     `weight_per_minute` is the limit for Binance's request weights. By default, it is so high
-    that a user's buckets are empty first.
+    that a user's buckets are empty first. `reset_ns` reads a file, so it is used only if there is
+    a limit.
     """
 
-    def __init__(self, rates: dict[str, int], weight_per_minute: int | None = None) -> None:
+    def __init__(
+        self,
+        rates: dict[str, int],
+        weight_per_minute: int | None = None,
+        reset_ns: Callable[[], int] = lambda: 0,
+    ) -> None:
         self._rates = rates
-        unreachable = HEAVIEST * sum(rates.values()) * (60 + WINDOW_S)
-        self.weights = RequestWeights(weight_per_minute or min(unreachable, _WEIGHT_MAX))
+        if weight_per_minute:
+            self.weights = RequestWeights(weight_per_minute, reset_ns)
+        else:
+            unreachable = HEAVIEST * sum(rates.values()) * (60 + WINDOW_S)
+            self.weights = RequestWeights(min(unreachable, _WEIGHT_MAX))
         self._buckets: dict[tuple[int, str], _Bucket] = {}
 
     def size(self, kind: str) -> int:

@@ -1,9 +1,11 @@
 """Adds up the weights of each client address's requests, as Binance does. Pure.
 
-The sums start again with every minute of the clock. The Binance dialect supplies the weights.
+The sums start again with every minute of the clock, and with a reset of a test venue. The Binance
+dialect supplies the weights.
 """
 
 import math
+from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import Refusal
@@ -20,17 +22,23 @@ class Weighed(NamedTuple):
 
 
 class RequestWeights:
-    """The sums of the current minute. `most` is the limit for one address."""
+    """The sums of the current minute.
 
-    def __init__(self, most: int) -> None:
+    `most` is the limit for one address, and `reset_ns` returns the time of the last reset.
+    """
+
+    def __init__(self, most: int, reset_ns: Callable[[], int] = lambda: 0) -> None:
         self.most = most
-        self._minute = 0
+        self._reset_ns = reset_ns
+        self._minute = self._last_reset_ns = 0
         self._used: dict[str, int] = {}
 
     def take(self, address: str, weight: int, now_ms: int) -> Weighed:
         minute, elapsed_ms = divmod(now_ms, _MINUTE_MS)
         if minute > self._minute:
             self._minute, self._used = minute, {}
+        if (reset_ns := self._reset_ns()) != self._last_reset_ns:
+            self._last_reset_ns, self._used = reset_ns, {}
         used = self._used.get(address, 0)
         if used + weight <= self.most:
             self._used[address] = used + weight

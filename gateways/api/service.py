@@ -41,7 +41,9 @@ class ApiService:
         self._link = link
         self._passwords = PasswordPool(clock, cores)
         logins = Logins(self.venue, directory, Identity(secret), self._passwords, clock)
-        self.shared = Shared(self.venue, logins, Limits(rates, weight_per_minute), clock, log)
+        # The HTTP gateway replaces the function `reset_ns` later.
+        limits = Limits(rates, weight_per_minute, lambda: self.venue.reset_ns())  # noqa: PLW0108
+        self.shared = Shared(self.venue, logins, limits, clock, log)
         self.streams = Streams(self.shared)
 
     def tick(self) -> None:

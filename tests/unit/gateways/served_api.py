@@ -40,6 +40,7 @@ class ApiVenue(LinkVenue):
     """Its nodes answer what gateways of the API ask besides."""
 
     tables = NO_TABLES  # The reporting database of the gateways that start from now on.
+    weight_per_minute = None  # The gateway reads it when it starts.
     reset_ns = 0  # The log's time of the last reset.
     seal_keys = ()  # The gateway may administer while it has one.
 
@@ -186,6 +187,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
         gateway=GATEWAY,
         secret=b"s" * 40,
         rates=rates,
+        weight_per_minute=getattr(venue, "weight_per_minute", None),
         tables=getattr(venue, "tables", NO_TABLES),
     )
 

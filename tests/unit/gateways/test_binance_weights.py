@@ -23,8 +23,9 @@ def start_a_minute(served):
     served.pass_time(MINUTE_NS - served.venue.clock.wall_ns() % MINUTE_NS + 10**9)
 
 
-def limit_the_weight(served, most):
-    served.server._service.shared.limits.weights.most = most
+async def limit_the_weight(served, most):
+    served.venue.weight_per_minute = most
+    await served.restart()
 
 
 async def public(served, path):
@@ -89,7 +90,7 @@ def test_public_signed_and_websocket_requests_share_one_sum_for_each_minute():
 
 def test_a_request_above_the_weight_limit_has_no_effect_until_the_next_minute():
     async def scenario(served):
-        limit_the_weight(served, 25)
+        await limit_the_weight(served, 25)
         start_a_minute(served)
         assert (await public(served, "exchangeInfo")).body["rateLimits"][0]["limit"] == 25
         assert (await public(served, "depth?symbol=OAK")).status == 200
@@ -103,6 +104,18 @@ def test_a_request_above_the_weight_limit_has_no_effect_until_the_next_minute():
         assert (handshake.status_code, "retry-after" in handshake.headers) == (429, True)
         served.pass_time(int(answer.headers["retry-after"]) * 10**9)
         assert await binance.call(served, "GET", "openOrders", symbol="OAK") == []
+
+    play(scenario)
+
+
+def test_a_reset_gives_the_next_test_the_whole_weight():
+    async def scenario(served):
+        await limit_the_weight(served, 25)
+        start_a_minute(served)
+        for _ in range(2):
+            assert (await public(served, "exchangeInfo")).headers[USED] == "20"
+            assert (await public(served, "exchangeInfo")).status == 429
+            served.venue.reset_ns += 1
 
     play(scenario)
 
