@@ -23,6 +23,17 @@ def tick_at(view: InstrumentView, names: Names, price: int) -> int:
     return view.tick_size if table is None else table.tick_at(price)
 
 
+def round_down(view: InstrumentView, names: Names, price: int) -> int:
+    """The highest valid price that is not above this one, or 0 if there is none."""
+    return max(price - price % tick_at(view, names, max(price, 0)), 0)
+
+
+def round_up(view: InstrumentView, names: Names, price: int) -> int:
+    """The lowest valid price that is not below this one."""
+    price = max(price, 1)
+    return price + -price % tick_at(view, names, price)
+
+
 def present_price(order: OrderState, names: Names) -> int:
     """The order's price. That of a trailing stop-limit order has moved as far as its stop price,
     and is rounded away from the market, as the engine does when the order is triggered.

@@ -13,6 +13,7 @@ from oms.gateways.api.calls import JsonObject, convert
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages import trails
 from oms.messages.commands import NewOrder
 from oms.messages.enums import OrdType, Side, Trigger
 from oms.messages.event_records import Figures
@@ -77,26 +78,46 @@ def _invalid_price(venue: Venue, order: NewOrder, instrument: InstrumentView) ->
 def _exceeded_limit(
     venue: Venue, order: NewOrder, instrument: InstrumentView, account: AccountView
 ) -> _Breach | None:
-    """The first limit that the order exceeds. An order without a limit price has no value yet."""
-    most_qty = -(-account.max_order_qty * instrument.new_shares // instrument.old_shares)
+    """The first limit of the account or the instrument that the order exceeds."""
+    most_qty = instrument.in_shares(account.max_order_qty)
     if order.order_qty > most_qty:
         return RejectReason.QUANTITY_ABOVE_MAX, Figures(order.order_qty, 0, most_qty)
-    if not order.price:
-        return None
-    reference = (
-        order.stop_price or venue.last_price(instrument.symbol) or instrument.reference_price
-    )
-    if reference and (instrument.price_collar_bps or instrument.price_collar_ticks):
+    reference = _reference_price(venue, order, instrument)
+    has_collar = instrument.price_collar_bps or instrument.price_collar_ticks
+    if order.price and reference and has_collar:
         distance = (
             instrument.price_collar_ticks * ticks.tick_at(instrument, venue.names, reference)
             or reference * instrument.price_collar_bps // _BASIS_POINTS
         )
         direction = 1 if order.side == Side.BUY else -1
         if direction * (order.price - reference) > distance:
-            limit = reference + direction * distance
+            to_tick = ticks.round_down if order.side == Side.BUY else ticks.round_up
+            limit = to_tick(instrument, venue.names, reference + direction * distance)
             measured_from = -reference if order.stop_price else reference  # As the engine marks it.
             return RejectReason.PRICE_COLLAR, Figures(order.price, measured_from, limit)
-    value = order.price * order.order_qty
+    value = (order.price or _worst_price(venue, order, instrument, reference)) * order.order_qty
     if value > account.max_order_value:
         return RejectReason.VALUE_ABOVE_MAX, Figures(value, 0, account.max_order_value)
     return None
+
+
+def _reference_price(venue: Venue, order: NewOrder, instrument: InstrumentView) -> int:
+    """The price from which the order's collars are measured, or 0 if there is none."""
+    market = venue.last_price(instrument.symbol) or instrument.reference_price
+    if not order.trail or not market:
+        return order.stop_price or market
+    distance = trails.distance_at(order.trail, market)
+    if order.side == Side.BUY:
+        return ticks.round_up(instrument, venue.names, market + distance)
+    return ticks.round_down(instrument, venue.names, market - distance)
+
+
+def _worst_price(venue: Venue, order: NewOrder, instrument: InstrumentView, reference: int) -> int:
+    """The market collar or protection price of an order without a limit."""
+    distance = (
+        instrument.market_collar_ticks * ticks.tick_at(instrument, venue.names, reference)
+        or reference * instrument.market_collar_bps // _BASIS_POINTS
+    )
+    if order.side == Side.BUY:
+        return ticks.round_down(instrument, venue.names, min(reference + distance, PRICE_MAX))
+    return ticks.round_up(instrument, venue.names, reference - distance)

@@ -16,6 +16,7 @@ from tests.unit.gateways.test_order_changes import OAK, administer
 
 STOP = SALE | {"type": "STOP_LOSS", "stopPrice": 98}
 STOP_LIMIT = STOP | {"type": "STOP_LOSS_LIMIT", "price": 97, "timeInForce": "GTC"}
+TRAILING = SALE | {"type": "STOP_LOSS", "quantity": 50, "trailingDelta": 1_534}
 INSUFFICIENT = "Account has insufficient balance for requested action."
 
 
@@ -53,7 +54,13 @@ def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
             (LIMIT | {"price": "115.51"}, "PERCENT_PRICE", {"price": "115.5"}),
             (LIMIT | {"side": "SELL", "price": "94.49"}, "PERCENT_PRICE", {"price": "94.5"}),
             (STOP_LIMIT | {"price": "88.19"}, "PERCENT_PRICE", {"price": "88.2"}),
+            (STOP_LIMIT | {"stopPrice": "98.05", "price": 88}, "PERCENT_PRICE", {"price": "88.25"}),
             (LIMIT | {"quantity": 40, "price": "100.01"}, "NOTIONAL", {"price": 100}),
+            (MARKET | {"quantity": 35}, "NOTIONAL", {"quantity": 34}),
+            (MARKET | {"side": "SELL", "quantity": 43}, "NOTIONAL", {"quantity": 42}),
+            (STOP | {"quantity": 50, "stopPrice": "88.89"}, "NOTIONAL", {"stopPrice": "88.88"}),
+            (TRAILING, "NOTIONAL", {"trailingDelta": 1_535}),
+            (TRAILING | {"side": "BUY", "quantity": 31}, "NOTIONAL", {"quantity": 30}),
             (STOP | {"stopPrice": "96.005"}, "PRICE_FILTER", {"stopPrice": 96}),
             (STOP | {"stopPrice": "0"}, "PRICE_FILTER", {"stopPrice": 96}),
             (STOP_LIMIT | {"stopPrice": "98.005"}, "PRICE_FILTER", {"stopPrice": 98}),
