@@ -1,14 +1,15 @@
 """Binance's spot API: the orders and queries of an account, and its user data stream."""
 
 import hmac
+import re
 from fractions import Fraction
 from urllib.parse import urlencode
 
 from oms.gateways.api.text import write_decimal
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
-from oms.messages.commands import MassCancel, NewOrder
-from oms.messages.enums import EventKind, OrdType, SelfTrade, Side, TimeInForce, Trigger
+from oms.messages.commands import MassCancel, NewLink, NewOrder, ReplaceOrder
+from oms.messages.enums import EventKind, OrdType, Policy, SelfTrade, Side, TimeInForce, Trigger
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.trails import ratio_of
 from oms.messages.words import NS_PER_MS
@@ -30,6 +31,7 @@ TYPES = {  # The keys are the venue's type, and whether it is an if-touched orde
     (OrdType.MARKET, False): "MARKET",
     (OrdType.STOP, False): "STOP_LOSS",
     (OrdType.STOP_LIMIT, False): "STOP_LOSS_LIMIT",
+    (OrdType.TRAILING_STOP, False): "STOP_LOSS",
     (OrdType.STOP, True): "TAKE_PROFIT",
     (OrdType.STOP_LIMIT, True): "TAKE_PROFIT_LIMIT",
 }
@@ -40,6 +42,15 @@ SELF_TRADE_MODES = {
     SelfTrade.CANCEL_BOTH: "EXPIRE_BOTH",
 }
 UNREADABLE = range(-1199, -1099)  # These codes mean that a request is malformed.
+
+
+def _in_list(prefix, parameter):
+    """The name that a parameter of a single order has in a list."""
+    if parameter in {"symbol", "selfTradePreventionMode"}:
+        return parameter
+    if parameter in {"side", "quantity"}:  # The orders of a pair share these.
+        prefix = re.sub("(?i)above|below", "", prefix)
+    return prefix + parameter[0].upper() + parameter[1:] if prefix else parameter
 
 
 class BinanceReader(BotReader):
@@ -63,6 +74,11 @@ class BinanceReader(BotReader):
     async def send(self, request, name, order_id):
         if isinstance(request, NewOrder):
             await self._enter(request, name)
+        elif isinstance(request, NewLink):
+            await self._enter_list(request)
+        elif isinstance(request, ReplaceOrder):
+            change = self._cancel_replace if request.price else self._reduce
+            await change(request, name, order_id)
         elif isinstance(request, MassCancel):
             symbol = world.SYMBOLS[request.instrument_id - 1]
             await self._ask(CAROL, "DELETE", "openOrders", {"symbol": symbol})
@@ -78,12 +94,9 @@ class BinanceReader(BotReader):
         response = await self._ask(
             CAROL, "POST", "order", parameters | {"newOrderRespType": "FULL"}
         )
-        accepted = [one for one in truth.events[start:] if one.kind == EventKind.ORDER_ACCEPTED]
+        accepted = self._accepted_since(start)
         if "code" in response:
-            is_post_only = response["quorate"]["code"] == "WOULD_TRADE"
-            agree(self.name, "an error for an accepted order", bool(accepted), is_post_only, name)
-            is_misread = response["code"] in UNREADABLE
-            agree(self.name, "an order's parameters are rejected", is_misread, False, str(response))
+            self._check_error(response, accepted)
             return
         [first] = accepted
         agree(
@@ -103,6 +116,85 @@ class BinanceReader(BotReader):
             self.name, "executedQty in a response", Fraction(response["executedQty"]), filled, name
         )
 
+    async def _enter_list(self, link):
+        """A list enters all of its orders with the line's terms, or none."""
+        has_entry, start = bool(link.policy & Policy.LINK_HAS_ENTRY), len(self.truth.events)
+        is_pair = len(link.orders) - has_entry == 2
+        pair = ["Above", "Below"] if link.orders[-1].side == Side.BUY else ["Below", "Above"]
+        if has_entry:
+            prefixes = ["working", *(f"pending{one}" for one in (pair if is_pair else [""]))]
+        else:
+            prefixes = [one.lower() for one in pair]
+        names = [one.client_order_id.decode() for one in link.names]
+        parameters = {}
+        for prefix, order, name in zip(prefixes, link.orders, names, strict=True):
+            terms = self._parameters(order) | {"clientOrderId": name}
+            parameters |= {_in_list(prefix, term): value for term, value in terms.items()}
+        path = "oco" if not has_entry else "otoco" if is_pair else "oto"
+        response = await self._ask(CAROL, "POST", f"orderList/{path}", parameters)
+        accepted = self._accepted_since(start)
+        if "code" in response:
+            self._check_error(response, accepted)
+            return
+        listed = [(one["orderId"], one["clientOrderId"]) for one in response["orders"]]
+        expected = [(one.order_id, name) for one, name in zip(accepted, names, strict=True)]
+        agree(self.name, "the IDs in a list", listed, expected)
+        entered = [(one.ord_type, one.side, one.qty) for one in accepted]
+        asked = [(one.ord_type, one.side, one.order_qty) for one in link.orders]
+        agree(self.name, "the terms of a list", entered, asked, str(names))
+
+    async def _reduce(self, request, name, order_id):
+        life = self.truth.lives[order_id]
+        instrument_id, before = life.first.instrument_id, life.last
+        parameters = {
+            "symbol": world.SYMBOLS[instrument_id - 1],
+            "orderId": order_id,
+            "newQty": self.amounts(request, instrument_id)[0],
+            "newClientOrderId": name,
+        }
+        response = await self._ask(CAROL, "PUT", "order/amend/keepPriority", parameters)
+        if "code" in response:
+            agree(self.name, "an error for an amended order", life.last, before, str(response))
+            return
+        shown = Fraction(response["amendedOrder"]["qty"])
+        agree(self.name, "an amended quantity", shown, Fraction(parameters["newQty"]), name)
+
+    async def _cancel_replace(self, request, name, order_id):
+        """The response must say which of the two halves took effect."""
+        first, start = self.truth.lives[order_id].first, len(self.truth.events)
+        qty, price = self.amounts(request, first.instrument_id)
+        parameters = {
+            "symbol": world.SYMBOLS[first.instrument_id - 1],
+            "side": "BUY" if first.side == Side.BUY else "SELL",
+            "type": "LIMIT",
+            "timeInForce": "GTC",
+            "quantity": qty,
+            "price": price,
+            "newClientOrderId": name,
+            "cancelOrderId": order_id,
+            "cancelReplaceMode": "STOP_ON_FAILURE",
+        }
+        response = await self._ask(CAROL, "POST", "order/cancelReplace", parameters)
+        results = response.get("data", response)
+        self.truth.look()
+        shown = [results.get(half) == "SUCCESS" for half in ("cancelResult", "newOrderResult")]
+        happened = [order_id not in self.truth.live, bool(self._accepted_since(start))]
+        agree(self.name, "the halves of a cancelReplace", shown, happened, str(response))
+        error = results.get("newOrderResponse") or {}
+        is_filter = (
+            error.get("msg", "").startswith("Filter failure") and "POSITION" not in error["msg"]
+        )
+        agree(self.name, "a filter failure after the cancel", is_filter, False, str(response))
+
+    def _accepted_since(self, start):
+        return [one for one in self.truth.events[start:] if one.kind == EventKind.ORDER_ACCEPTED]
+
+    def _check_error(self, response, accepted):
+        is_post_only, text = response["quorate"]["code"] == "WOULD_TRADE", str(response)
+        agree(self.name, "an error for an accepted order", bool(accepted), is_post_only, text)
+        is_misread = response["code"] in UNREADABLE
+        agree(self.name, "an order's parameters are rejected", is_misread, False, text)
+
     def _parameters(self, request):
         view = self.truth.instruments[request.instrument_id]
         qty, price = self.amounts(request, request.instrument_id)
@@ -121,6 +213,8 @@ class BinanceReader(BotReader):
             parameters["timeInForce"] = TimeInForce(request.time_in_force).name
         if request.stop_price:
             parameters["stopPrice"] = write_decimal(request.stop_price, view.price_scale)
+        if request.trail:
+            parameters["trailingDelta"] = ratio_of(request.trail) // 100
         if request.display_qty:
             parameters["icebergQty"] = write_decimal(request.display_qty, view.quantity_scale)
         return parameters

@@ -10,7 +10,7 @@ from fractions import Fraction
 from typing import NamedTuple
 
 from oms.gateways.api.text import write_decimal
-from oms.messages.commands import CancelOrder, MassCancel
+from oms.messages.commands import CancelOrder, MassCancel, NewLink
 from oms.messages.enums import EventKind, OrdType, Side
 from oms.messages.reasons import RestatedReason
 from oms.messages.words import MONEY_DIGITS, ORDER_EVENTS
@@ -95,6 +95,9 @@ class BotReader(abc.ABC):
     def say(self, line):
         """Send a line that `generator.py` has chosen for this API, unless its order is unknown."""
         named, order_id = parse(line, Numbering(), 0), 0
+        if isinstance(named, NewLink):
+            self._run(self.send(named, "", 0))
+            return
         if named.meant is not None:
             order_id = self._run(self.api.order_id_of(named.meant.client_order_id.decode()))
             if not order_id:

@@ -7,7 +7,7 @@ import random
 import re
 
 from oms.messages.enums import Phase
-from tests.readers import link_lines, order_lines, venue_lines
+from tests.readers import binance_lines, link_lines, order_lines, venue_lines
 from tests.scenarios import world
 
 KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
@@ -63,7 +63,9 @@ class Generator(random.Random):
                 yield f"{acts.choice(('act', 'act', 'denied'))} admin cancels order {order_id}"
 
     def _rerouted(self, line):
-        request = line.partition(" by=")[0]
+        request, _, chosen = line.partition(" by=")
+        if chosen in BOT_ROUTES:
+            return line
         forms = {"alpaca": request, "binance": _DAY_ORDER.sub(r"\g<0> gtc", request)}
         routes = [
             f"{form} by={route}"
@@ -96,6 +98,8 @@ class Generator(random.Random):
             self._later = [one for one in self._later if one[0] > self._step]
             yield from (line for _, line in due)
             self.instrument = self.truth.instruments[1 + self.chance(self._second_share)]
+            if self._bots.random() < 0.06:
+                yield from self._bots.choice(binance_lines.KINDS)(self, self._bots)
             if self.instrument.phase != Phase.CONTINUOUS and self.chance(0.2):
                 yield f"admin phase {self.symbol} CONTINUOUS"
             elif self.chance(0.4):
