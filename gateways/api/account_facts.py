@@ -8,10 +8,9 @@ import asyncio
 import heapq
 import sqlite3
 from collections import defaultdict
-from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import suppress
 from functools import partial
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.order_states import OrderStates
@@ -20,7 +19,6 @@ from oms.gateways.api.problems import Refusal
 from oms.messages.views import AccountView
 
 EARLIER_DAYS: Final = 4  # Day trades are counted on so many trading days before the current one.
-_T = TypeVar("_T")
 
 _CREATED: Final = """
 SELECT time_ns FROM admin
@@ -83,26 +81,10 @@ class AccountFacts:
             with suppress(Refusal):
                 await database.catch_up(0, is_fresh=True)
         if self._created_ns is None:
-            self._created_ns = await _try_to_read(database, partial(_created_ns, account_id))
+            self._created_ns = await database.try_to_read(partial(_created_ns, account_id))
         if self._earlier_count is None:
             read = partial(_earlier_day_trades, account_id, period)
-            self._earlier_count = await _try_to_read(database, read)
-
-
-async def _try_to_read(
-    database: PastDays, read: Callable[[sqlite3.Connection], _T | None]
-) -> _T | None:
-    """Call `read` in a thread. Returns None if the database is only being created."""
-
-    def connect_and_read() -> _T | None:
-        with closing(database.connect()) as db:
-            db.execute("BEGIN")
-            return read(db)
-
-    try:
-        return await asyncio.to_thread(connect_and_read)
-    except sqlite3.Error:
-        return None
+            self._earlier_count = await database.try_to_read(read)
 
 
 def _created_ns(account_id: int, db: sqlite3.Connection) -> int | None:

@@ -9,7 +9,7 @@ import sqlite3
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeVar
 
 from msgspec import json
 
@@ -30,6 +30,7 @@ _BUSY_S: Final = 1.0
 _CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
 FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuously
 _POLL_S: Final = 0.05
+_T = TypeVar("_T")
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
@@ -157,6 +158,19 @@ class PastDays:
     def _read_some(self, query: str, value: str) -> list[sqlite3.Row]:
         with closing(self.connect()) as db:
             return db.execute(query, (value,)).fetchall()
+
+    async def try_to_read(self, read: Callable[[sqlite3.Connection], _T | None]) -> _T | None:
+        """Call `read` in a thread. Returns None if the database is only being created."""
+
+        def connect_and_read() -> _T | None:
+            with closing(self.connect()) as db:
+                db.execute("BEGIN")
+                return read(db)
+
+        try:
+            return await asyncio.to_thread(connect_and_read)
+        except sqlite3.Error:
+            return None
 
     def connect(self) -> sqlite3.Connection:
         """Open the tables for reading. This blocks, so it is called in a thread."""

@@ -5,7 +5,7 @@ large, so a node's answer is used until the next administrative command, and for
 """
 
 from collections.abc import Callable
-from typing import Final
+from typing import Final, NamedTuple
 
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
@@ -15,6 +15,13 @@ from oms.messages.views import Directory
 from oms.messages.words import NS_PER_MS
 
 FRESH_MS: Final = 1_000
+
+
+class LastCommand(NamedTuple):
+    """The latest administrative command that the gateway has seen. It is zero if there was none."""
+
+    event_seq: int = 0
+    time_ns: int = 0
 
 
 class RecentDirectory:
@@ -27,15 +34,16 @@ class RecentDirectory:
         self._reader = reader
         self._log_ns = log_ns
         self._directory: Directory | None = None
-        self._read_seq = self._changed_seq = self._fresh_until_ns = 0
+        self._read_seq = self._fresh_until_ns = 0
+        self.last_command = LastCommand()
         reader.handlers[int(EventKind.ADMIN_APPLIED)] = self._note_change
 
     def _note_change(self, _data: bytes, _offset: int) -> None:
-        self._changed_seq = self._reader.event_seq
+        self.last_command = LastCommand(self._reader.event_seq, self._reader.time_ns)
 
     async def read(self, min_seq: int = 0) -> Directory:
         """The directory. With `min_seq`, it includes at least that event. Raises: Refusal."""
-        now_ns, min_seq = self._log_ns(), max(min_seq, self._changed_seq)
+        now_ns, min_seq = self._log_ns(), max(min_seq, self.last_command.event_seq)
         if self._directory is None or self._read_seq < min_seq or now_ns >= self._fresh_until_ns:
             found = await self._questions.ask(GetDirectory(), Directory, min_seq)
             self._directory, self._read_seq = found

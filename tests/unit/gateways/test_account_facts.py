@@ -4,11 +4,13 @@ from decimal import Decimal
 
 import pytest
 
+from oms.bounds import EVENT_BYTES
 from oms.gateways.api import past_days
 from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.text import read_time
 from oms.messages import admin_commands as ac
-from oms.messages.enums import KillScope, RiskField, RiskScope, ShortSale
+from oms.messages.enums import EventKind, KillScope, RiskField, RiskScope, ShortSale
+from oms.messages.event_records import unpack_event
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, values
 from tests.unit.gateways.served_api import play
@@ -151,9 +153,55 @@ def test_binances_update_time_moves_only_when_the_account_changes():
         assert await update_time() == await update_time() == entered_ms
         await served.restart()
         assert await update_time() == entered_ms
-        deposited_ms = market.now_ns // 10**6
-        market.administer(ac.DepositCash, ACCOUNT_ID, 10_000)
-        assert deposited_ms <= await update_time() == await update_time()
+        deposited_ms = administer_at(market, ac.DepositCash, ACCOUNT_ID, 10_000)
+        assert await update_time() == await update_time() == deposited_ms
+
+    play(scenario)
+
+
+def administer_at(market, command, *values):
+    """Apply an administrative command, and return its time in milliseconds."""
+    market.administer(command, *values)
+    data = market.venue.events
+    last = data[::EVENT_BYTES].rindex(EventKind.ADMIN_APPLIED)
+    return unpack_event(data, last * EVENT_BYTES).timestamp_ns // 10**6
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        (ac.DepositCash, ACCOUNT_ID, 10_000),
+        (ac.Transfer, ACCOUNT_ID, 1, OAK, 5),
+        (ac.Transfer, 1, ACCOUNT_ID, OAK, 5),
+    ],
+)
+def test_binances_update_time_is_the_same_at_a_gateway_that_starts_later(tmp_path, change):
+    async def scenario(served):
+        async def update_time():
+            market.pass_time(1)
+            return (await binance.call(served, "GET", "account"))["updateTime"]
+
+        market = AlpacaTrader(served).market
+        await market.use_database(tmp_path)
+        await update_time()
+        market.pass_time(1)
+        await binance.call(served, "POST", "order", **LIMIT)
+        market.pass_time(1)
+        changed_ms = administer_at(market, *change)
+        market.pass_time(1)
+        market.administer(ac.DepositCash, 1, 10_000)
+        market.write_database()
+        assert await update_time() == changed_ms
+        await served.restart()
+        assert await update_time() == changed_ms
+
+        canceled = await binance.call(served, "DELETE", "openOrders", symbol="OAK")
+        for _ in range(3):  # The nodes then no longer keep the account's events.
+            market.new_day()
+        market.write_database()
+        assert await update_time() == canceled[0]["transactTime"]
+        await served.restart()
+        assert await update_time() == canceled[0]["transactTime"]
 
     play(scenario)
 
