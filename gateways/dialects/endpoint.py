@@ -123,7 +123,10 @@ class DialectEndpoint:
             if template in self._templates:
                 name = self._templates[template]
                 return name, {name.split("/")[place].strip("{}"): parts[place]}
-        raise Refusal("NOT_OFFERED", f"{target} is not supported by this venue")
+        text = f"{target} is not supported by this venue"
+        if alternative := self.dialect.alternatives.get(target.partition(" ")[2]):
+            text += f"; use {alternative}"
+        raise Refusal("NOT_OFFERED", text)
 
     def request(
         self, who: Login, parameters: Mapping[str, str], peer: str, signed: bytes = b""

@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequenc
 from dataclasses import dataclass
 from http import HTTPStatus
 from importlib import resources
+from types import MappingProxyType
 from typing import Final, NamedTuple, TypeVar
 
 import msgspec
@@ -178,6 +179,9 @@ class Dialect(NamedTuple):
     translate_error: ErrorTranslator | None = None  # By default, the error's code alone decides.
     # It returns a request's weight from its name and parameters, if the service has weights.
     weigh: Callable[[str, Mapping[str, str]], int] | None = None
+    alternatives: Mapping[str, str] = MappingProxyType(
+        {}
+    )  # What to use instead of an unsupported path.
 
     def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
         """The response to a refused request. `name` is empty if the operation is unknown."""

@@ -56,7 +56,8 @@ def smallest_units(limit: int, instruments: Iterable[Counted]) -> str:
 def lowest_limit(config: VenueConfig) -> str:
     """What the smallest order limit of a new venue's configuration allows, likewise."""
     lowest = min((account.max_order_qty for account in config.accounts), default=0)
-    return smallest_units(lowest, config.instruments) if lowest else ""
+    units = smallest_units(lowest, config.instruments) if lowest else ""
+    return units and f"the accounts' lowest max_order_qty is {lowest:,}; {units}"
 
 
 def fee_schedules(

@@ -32,6 +32,8 @@ Exit codes:
   3  The outcome is unknown, or the venue does not accept orders.
   4  The cluster is degraded (only `oms cluster health`).
 
+`oms node run` and `oms gateway run` have the exit codes in docs/operating.md.
+
 For every command and option, see docs/reference/cli.md.
 """
 

@@ -112,11 +112,15 @@ FAULTS: Final = {
         aims=_ANY_TRAFFIC,
     ),
     "cut": Fault(
-        "now", "the {connection} was closed", ends=True, aims=_ANY_TRAFFIC, does_later=_CLOSES
+        "now",
+        "all open {connection}s were closed",
+        ends=True,
+        aims=_ANY_TRAFFIC,
+        does_later=_CLOSES,
     ),
     "stall": Fault(
         "now",
-        "the {connection} will stay open but send nothing for {ms:,} ms",
+        "all open {connection}s will send nothing for {ms:,} ms",
         aims=_ANY_TRAFFIC,
         does_later="the connection will send nothing for {ms:,} ms before the next {response}",
     ),

@@ -70,18 +70,17 @@ class Host:
             path.name.removeprefix(keys.node_name("")).removesuffix(_SUFFIX)
             for path in self.folder.keys.glob(f"{keys.node_name('*')}{_SUFFIX}")
         )
-        if name is None and len(here) != 1:
-            why = (
-                f"it contains the secret keys of {', '.join(here)}"
-                if here
-                else "it contains no node's secret key"
-            )
+        if name is None and not here:
             raise self._refused(
-                f"{self.path} is not a node's directory"
-                if not here
-                else "the node's name is required",
-                why,
+                f"{self.path} is not a node's directory",
+                "it contains no node's secret key",
                 "copy the directory of this host's node here, or specify the node's name",
+            )
+        if name is None and len(here) > 1:
+            raise self._refused(
+                "the node's name is required",
+                f"{self.path} contains the secret keys of {', '.join(here)}",
+                f"add the name to the command, for example {here[0]}",
             )
         wanted = name or here[0]
         if wanted in self.cluster.retired:

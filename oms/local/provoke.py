@@ -214,7 +214,10 @@ def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> tuple[list[str]
 
 
 def _not_injected(reply: Reply) -> NotInjected:
-    return NotInjected(reply.field, reply.why_not, is_temporary=reply.is_temporary)
+    error = NotInjected(reply.field, reply.why_not, is_temporary=reply.is_temporary)
+    if reply.field in {"of", "ms", "rate", "seed", "reason"}:
+        error.do = f"correct the argument {reply.field}"
+    return error
 
 
 def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:

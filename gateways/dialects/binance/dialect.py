@@ -103,4 +103,9 @@ BINANCE: Final = Dialect(
     words=WORDS,
     translate_error=errors.translate_error,
     weigh=weights.of_request,
+    alternatives={
+        "/api/v3/userDataStream": (
+            "userDataStream.subscribe.signature of the WebSocket API instead of a listen key"
+        )
+    },
 )

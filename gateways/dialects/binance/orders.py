@@ -58,7 +58,10 @@ async def enter(request: DialectRequest, new: NewOrder) -> JsonObject:
 def check_rested(order: c.Order) -> None:
     """Binance rejects a post-only order that the venue accepts and cancels. Raises: Refusal."""
     if order.reason == "POST_ONLY":
-        raise Refusal("WOULD_TRADE", f"order {order.order_id} was canceled: {order.reason}")
+        detail = (
+            f"the order would trade at once; reports list it as canceled order {order.order_id}"
+        )
+        raise Refusal("WOULD_TRADE", detail)
 
 
 async def _enter_order(request: DialectRequest) -> object:

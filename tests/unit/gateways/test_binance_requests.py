@@ -83,6 +83,16 @@ def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
     play(scenario)
 
 
+def test_a_request_for_a_listen_key_names_the_alternative():
+    async def scenario(served):
+        for method in ("POST", "PUT", "DELETE"):
+            answer = await served.call(method, "/binance/api/v3/userDataStream")
+            assert (answer.status, answer.body["code"]) == (400, -1104)
+            assert "use userDataStream.subscribe.signature" in answer.body["msg"]
+
+    play(scenario)
+
+
 def test_an_invalid_order_gets_the_error_of_its_cause():
     async def scenario(served):
         await trade_at(served, 100)
