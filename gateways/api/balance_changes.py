@@ -2,20 +2,22 @@
 
 An order's event has the exact time. A deposit, a withdrawal, a transfer or a split has no event on
 the account's topic, so its time comes from the reporting database. If the database does not have
-it yet, it gets the time of the latest administrative command.
+it yet, it gets the time of the first administrative command that can have caused it. That is never
+later than the true time, so the database can correct it without making the result decrease.
 """
 
 import sqlite3
 from collections import deque
+from collections.abc import Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
 from oms.gateways.api.past_days import PastDays
-from oms.gateways.api.recent_directory import LastCommand
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event
 
 _EVENTS_MAX: Final = 1_024  # A node's answer is rarely older than so many events of the account.
+_RETRY_NS: Final = 200_000_000  # A database that is behind is read at most this often.
 _WITHOUT_EFFECT: Final = frozenset((EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED))
 
 _LAST_MOVEMENT: Final = """
@@ -28,10 +30,18 @@ SELECT time_ns FROM entries WHERE event_seq = (
 """
 
 
+Commands = Sequence[tuple[int, int]]  # See `RecentDirectory.commands`.
+
+
 class _Reading(NamedTuple):
     seq: int
     balances: object
     changed_ns: int
+
+
+class _Stored(NamedTuple):
+    seq: int = 0  # The last event in the database.
+    changed_ns: int = 0
 
 
 class BalanceChanges:
@@ -40,8 +50,9 @@ class BalanceChanges:
     def __init__(self) -> None:
         self._events: deque[tuple[int, int]] = deque(maxlen=_EVENTS_MAX)  # Numbers and times.
         self._last: _Reading | None = None
-        self._stored_ns = 0
-        self._stored_after: LastCommand | None = None
+        self._first_seq = 0  # The event of the first reading.
+        self._stored = _Stored()
+        self._retry_ns = 0
 
     def note(self, event: Event) -> None:
         """Record the account's next event."""
@@ -49,26 +60,27 @@ class BalanceChanges:
             self._events.append((event.event_seq, event.timestamp_ns))
 
     async def read_database(
-        self, database: PastDays, account_id: int, command: LastCommand
+        self, database: PastDays, account_id: int, seq: int, commands: Commands, now_ns: int
     ) -> None:
-        """Look up the last stored change, at first and then after each administrative command.
+        """Look up the last stored change, unless the last result is still complete.
 
         This never waits for the database's writer, so that it does not delay a bot.
         """
-        if command == self._stored_after:
+        self._first_seq = self._first_seq or seq
+        needed_seq = max(self._first_seq, commands[-1][0])
+        if self._stored.seq >= needed_seq or now_ns < self._retry_ns or not database.exists:
             return
-        if database.exists:
-            needs_orders = not self._events and not self._stored_ns
-            read = partial(_last_stored_ns, account_id, with_orders=needs_orders)
-            stored_ns = await database.try_to_read(read)
-            self._stored_ns = max(self._stored_ns, stored_ns or 0)
-        self._stored_after = command
+        needs_orders = not self._events
+        read = partial(_read_stored, account_id, with_orders=needs_orders)
+        self._stored = max(self._stored, await database.try_to_read(read) or _Stored())
+        if self._stored.seq < needed_seq:
+            self._retry_ns = now_ns + _RETRY_NS
 
-    def changed_ns(self, balances: object, seq: int, command: LastCommand, now_ns: int) -> int:
+    def changed_ns(self, balances: object, seq: int, commands: Commands, now_ns: int) -> int:
         """The time of the last change in the balances that a node had after the event `seq`."""
         included = (one for one in reversed(self._events) if one[0] <= seq)
         event_seq, event_ns = next(included, (0, 0))
-        known_ns, last = max(event_ns, self._stored_ns), self._last
+        known_ns, last = max(event_ns, self._stored.changed_ns), self._last
         if last is None or seq < last.seq:
             changed_ns = known_ns or now_ns
         elif event_seq > last.seq or known_ns > last.changed_ns:
@@ -76,14 +88,16 @@ class BalanceChanges:
         elif balances == last.balances:
             changed_ns = last.changed_ns
         else:
-            is_by_command = command.event_seq > last.seq and command.time_ns > last.changed_ns
-            changed_ns = command.time_ns if is_by_command else now_ns
+            later = (time_ns for one, time_ns in commands if one > last.seq)
+            changed_ns = max(next(later, now_ns), last.changed_ns)
         if last is None or seq >= last.seq:
             self._last = _Reading(seq, balances, changed_ns)
         return changed_ns
 
 
-def _last_stored_ns(account_id: int, db: sqlite3.Connection, *, with_orders: bool) -> int:
+def _read_stored(account_id: int, db: sqlite3.Connection, *, with_orders: bool) -> _Stored | None:
     """`with_orders` reads all orders of the account, which the nodes' events make unnecessary."""
+    progress = db.execute("SELECT event_seq FROM progress").fetchone()
     queries = (_LAST_MOVEMENT, _LAST_ORDER_EVENT) if with_orders else (_LAST_MOVEMENT,)
-    return max((row[0] for one in queries for row in db.execute(one, (account_id,))), default=0)
+    times = [row[0] for one in queries for row in db.execute(one, (account_id,))]
+    return None if progress is None else _Stored(progress[0], max(times, default=0))

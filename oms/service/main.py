@@ -56,7 +56,10 @@ def _claim_or_exit(processes: Processes, name: str) -> None:
     if name in COMPANIONS and processes.pid(name) is not None:
         with contextlib.suppress(PermissionError):  # It belongs to another user.
             processes.stop([name], PREDECESSOR_WAIT_S)
-    processes.wait_gone(name, PREDECESSOR_WAIT_S)
+    if (running := processes.pid(name)) is not None:
+        waiting = f"waiting up to {PREDECESSOR_WAIT_S:g} s for {name} (process {running}) to exit"
+        sys.stderr.write(f"{waiting}\n")
+        processes.wait_gone(name, PREDECESSOR_WAIT_S)
     pid = processes.claim(name, os.getpid())
     if pid == os.getpid():
         return

@@ -77,10 +77,11 @@ async def update_time(request: DialectRequest, account: c.Account) -> int:
     """The time of the last change in these balances. Raises: Refusal."""
     venue = request.call.venue
     content = await queries.account_content(request, account.account)
-    changes, command = content.history.balance_changes, venue.recent_directory.last_command
-    await changes.read_database(venue.past_days, content.states.account_id, command)
+    changes, commands = content.history.balance_changes, venue.recent_directory.commands
+    account_id, seq, now_ns = content.states.account_id, int(account.seq), venue.requests.log_ns()
+    await changes.read_database(venue.past_days, account_id, seq, commands, now_ns)
     held = {asset: one for asset, one in balances(venue.names, account).items() if any(one)}
-    return changes.changed_ns(held, int(account.seq), command, venue.requests.log_ns()) // NS_PER_MS
+    return changes.changed_ns(held, seq, commands, now_ns) // NS_PER_MS
 
 
 async def _account(request: DialectRequest) -> object:

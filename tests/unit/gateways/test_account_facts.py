@@ -206,6 +206,30 @@ def test_binances_update_time_is_the_same_at_a_gateway_that_starts_later(tmp_pat
     play(scenario)
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+def test_binances_update_time_is_corrected_upward_when_the_database_catches_up(tmp_path, restarts):
+    async def scenario(served):
+        async def update_time():
+            market.pass_time(1)
+            return (await binance.call(served, "GET", "account"))["updateTime"]
+
+        market = AlpacaTrader(served).market
+        await market.use_database(tmp_path)
+        before_ms = await update_time()
+        for account_id in (1, ACCOUNT_ID, 1):
+            market.pass_time(1)
+            time_ms = administer_at(market, ac.DepositCash, account_id, 10_000)
+            if account_id == ACCOUNT_ID:
+                deposited_ms = time_ms
+        if restarts:
+            await served.restart()
+        assert before_ms + (not restarts) <= await update_time() <= deposited_ms
+        market.write_database()
+        assert await update_time() == deposited_ms
+
+    play(scenario)
+
+
 def test_a_bust_changes_the_day_trades_in_the_same_way_on_later_days(tmp_path):
     async def scenario(served):
         bot = await without_shares(served)
