@@ -5,6 +5,7 @@ one thread. Promises: every call ends at its timeout, an answer is matched to it
 and a late answer to an earlier request is dropped.
 """
 
+import os
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -17,6 +18,7 @@ from oms.config import NodeAddress
 from oms.messages import link
 from oms.transport import keys, sockets
 from oms.transport.requests import Reply, Requests, parse, send
+from oms.transport.watchdog import Watchdog
 
 CONNECT_POLL_S: Final = 0.005
 
@@ -56,17 +58,15 @@ class NodeRequests:
     ) -> None:
         """`asks_as`: the owner of the key; nodes answer fewer requests of others than `admin`."""
         known = keys.KeyFolder(key_folder)
-        pair = known.pair(asks_as)
-        publics = [
-            known.public(keys.node_name(node.node_id)) for node in nodes
-        ]  # before the context: when a key is missing there is nothing to close
+        self._pair = known.pair(asks_as)
+        self._routers = {
+            node.node_id: (node.router, known.public(keys.node_name(node.node_id)))
+            for node in nodes
+        }  # before the context: when a key is missing there is nothing to close
         self._context = sockets.context()
-        self._sockets = {
-            node.node_id: sockets.dealer(
-                self._context, node.router, pair=pair, server_public=public, identity=identity
-            )
-            for node, public in zip(nodes, publics, strict=True)
-        }
+        self._identity_bytes = len(identity)
+        self._sockets = {node_id: self._connect(node_id, identity) for node_id in self._routers}
+        self._watchdogs = {node_id: Watchdog() for node_id in self._routers}
         self._requests = Requests()
 
     @property
@@ -121,11 +121,26 @@ class NodeRequests:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def _connect(self, node_id: str, identity: bytes) -> sockets.Socket:
+        address, public = self._routers[node_id]
+        return sockets.dealer(
+            self._context, address, pair=self._pair, server_public=public, identity=identity
+        )
+
+    def _replace_if_silent(self, node_id: str) -> None:
+        socket = self._sockets[node_id]
+        if self._watchdogs[node_id].expire(time.monotonic_ns()) and not socket.poll(0):
+            socket.close(0)
+            # The node ignores the old identity for as long as it has the old connection.
+            self._sockets[node_id] = self._connect(node_id, os.urandom(self._identity_bytes))
+
     def _send(self, node_id: str, request: link.Request, deadline: float) -> bytes | None:
+        self._replace_if_silent(node_id)
         socket = self._sockets[node_id]
         if not socket.poll(_milliseconds_to(deadline), zmq.POLLOUT):
             return None
         frames = self._requests.frames(request)
+        self._watchdogs[node_id].expect(time.monotonic_ns())
         return frames[0] if send(socket, frames) else None
 
     def _receive(self, node_id: str, request_id: bytes, answer: type[_T], deadline: float) -> _T:
@@ -134,6 +149,7 @@ class NodeRequests:
             if not socket.poll(_milliseconds_to(deadline), zmq.POLLIN):
                 raise NoAnswer(f"{node_id} did not respond in time")
             reply = parse(socket.recv_multipart())
+            self._watchdogs[node_id].received()
             if reply is not None and reply.request_id == request_id:
                 return _decode(node_id, reply, answer)
 

@@ -37,6 +37,7 @@ from oms.messages.market_data import BookTop, CallState, CallTrade, PhaseChange,
 from oms.transport import keys, sockets
 from oms.transport.topics import FOLLOWED_TOPICS_MAX, ITCH, parse_book
 from oms.transport.topics import parse as parse_topic
+from oms.transport.watchdog import Watchdog
 from oms.wire import frames
 from oms.wire.errors import ProtocolError
 from oms.wire.frames import FrameKind
@@ -148,15 +149,11 @@ class FeedReader:
         self._context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         self._poller = zmq.Poller()
         follows = is_login or not self._asks_nodes
-        self._subscribers = [
-            sockets.subscriber(
-                self._context, node.feed, pair=pair, server_public=public,
-                subscriptions=tuple(names),
-            )
-            for node, public in ([] if follows else asked)
-        ]  # fmt: skip
-        for socket in self._subscribers:
-            self._poller.register(socket, zmq.POLLIN)
+        self._pair = pair
+        self._subscribed_nodes = [] if follows else asked
+        self._subscribers: list[sockets.Socket] = []
+        self._watchdog = Watchdog()
+        self._subscribe()
         self._requests = TopicRequests(
             self._context, self._poller, asked, pair=pair, topics=names, follows=follows
         )
@@ -211,13 +208,16 @@ class FeedReader:
             left_s = LOOK_S if deadline is None else min(LOOK_S, deadline - loop.time())
             if left_s <= 0:
                 break
-            woken, sockets = asyncio.Event(), [socket for socket, _ in self._poller.sockets]
-            for socket in sockets:
-                loop.add_reader(socket, woken.set)
-            with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(woken.wait(), left_s)
-            for socket in sockets:
-                loop.remove_reader(socket)
+            woken = asyncio.Event()
+            descriptors = [socket.fileno() for socket, _ in self._poller.sockets]
+            for descriptor in descriptors:
+                loop.add_reader(descriptor, woken.set)
+            try:
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(woken.wait(), left_s)
+            finally:  # The next call may replace the sockets, also after a cancellation.
+                for descriptor in descriptors:
+                    loop.remove_reader(descriptor)
         return message
 
     def __iter__(self) -> Iterator[FeedMessage]:
@@ -248,9 +248,7 @@ class FeedReader:
 
     def close(self) -> None:
         """Close all connections immediately."""
-        for socket in self._subscribers:
-            self._poller.unregister(socket)
-            socket.close(0)
+        self._unsubscribe()
         self._requests.close()
         self._context.term()
 
@@ -259,6 +257,32 @@ class FeedReader:
 
     def __exit__(self, *_error: object) -> None:
         self.close()
+
+    def _subscribe(self) -> None:
+        for node, public in self._subscribed_nodes:
+            socket = sockets.subscriber(
+                self._context,
+                node.feed,
+                pair=self._pair,
+                server_public=public,
+                subscriptions=tuple(self._streams),
+            )
+            self._subscribers.append(socket)
+            self._poller.register(socket, zmq.POLLIN)
+
+    def _unsubscribe(self) -> None:
+        while self._subscribers:
+            socket = self._subscribers.pop()
+            self._poller.unregister(socket)
+            socket.close(0)
+
+    def _replace_silent_subscribers(self) -> None:
+        """The leader sends a heartbeat every second, and any of the nodes may be the leader."""
+        now_ns = time.monotonic_ns()
+        self._watchdog.expect(now_ns)
+        if self._watchdog.expire(now_ns) and not any(one.poll(0) for one in self._subscribers):
+            self._unsubscribe()
+            self._subscribe()
 
     def _find_present_numbers(self) -> None:
         if not self._asks_nodes:
@@ -272,6 +296,7 @@ class FeedReader:
 
     def _read_once(self, deadline: float | None) -> bool:
         """Send due requests, wait, and read once. False: nothing came before the deadline."""
+        self._replace_silent_subscribers()
         wait_s = self._requests.run(self._streams.values())
         if deadline is not None:
             left_s = deadline - time.monotonic()
@@ -287,6 +312,7 @@ class FeedReader:
         return True
 
     def _read_publications(self, socket: "zmq.Socket[bytes]") -> None:
+        self._watchdog.received()
         for _ in range(DRAIN_MAX):
             try:
                 parts = socket.recv_multipart(sockets.NOW)

@@ -20,6 +20,7 @@ from oms.config import NodeAddress
 from oms.messages.link import ANSWER, FORBIDDEN, FollowTopic, Frames, Refusal, ReplayTopic
 from oms.transport import requests, sockets
 from oms.transport.sockets import Context, KeyPair, Socket
+from oms.transport.watchdog import Watchdog
 from oms.wire.errors import ProtocolError
 
 ANSWER_S: Final = 2.0  # then the next node is asked
@@ -80,6 +81,7 @@ class TopicRequests:
         self._topic_of_request: dict[bytes, bytes] = {}
         self._dealers = [self._connect(number) for number in range(len(nodes))]
         self._dialed_at = [time.monotonic()] * len(nodes)
+        self._watchdogs = [Watchdog() for _ in nodes]
 
     def _connect(self, number: int) -> Socket:
         node, public = self._nodes[number]
@@ -146,6 +148,7 @@ class TopicRequests:
             if self._follows and now - self._dialed_at[request.node] > LET_IN_S:
                 self._dial_anew(request.node)
             return
+        self._watchdogs[request.node].expect(time.monotonic_ns())
         request.request_id = frames[0]
         self._topic_of_request[frames[0]] = stream.topic
         request.give_up_at = now + (FOLLOWED_ANSWER_S if self._follows else ANSWER_S)
@@ -154,7 +157,7 @@ class TopicRequests:
         """Give up a request. A node may ignore a new connection with a known identity until it
         notices the end of the old one, so with an identity the connection is made again.
         """
-        if self._follows:
+        if self._follows or self._watchdogs[request.node].expire(time.monotonic_ns()):
             self._dial_anew(request.node)
         else:
             self._close_request(request)
@@ -176,6 +179,7 @@ class TopicRequests:
         request.request_id, request.give_up_at = b"", 0.0
 
     def read(self, dealer: Socket) -> Iterator[tuple[bytes, Frames]]:
+        self._watchdogs[self._dealers.index(dealer)].received()
         while True:
             try:
                 reply = requests.parse(dealer.recv_multipart(sockets.NOW))

@@ -1,7 +1,7 @@
 """Announces a gateway's release to every node, for `oms status` and `oms admin rules`.
 
-Called by the gateway's process at each tick. The responses are ignored: a node of an older release
-rejects the request, which has no other effect.
+Called by the gateway's process at each tick. `connection_watch.py` reads the responses. A node of
+an older release rejects the request, which has no other effect.
 """
 
 from collections.abc import Iterable
@@ -13,7 +13,7 @@ from oms.link.asker import Wires
 from oms.messages.link import AnnounceGateway
 
 PERIOD_NS: Final = 1_000_000_000
-_REQUEST_ID: Final = bytes(8)  # Requests that expect a response are numbered from 1.
+REQUEST_ID: Final = bytes(8)  # Requests that expect a response are numbered from 1.
 
 
 class Announcer:
@@ -27,5 +27,5 @@ class Announcer:
     def tick(self, node_ids: Iterable[str], now_ns: int) -> None:
         for node_id in node_ids:
             is_due = now_ns >= self._due_ns.get(node_id, now_ns)
-            if is_due and self._wires.ask(node_id, _REQUEST_ID, self._body):
+            if is_due and self._wires.ask(node_id, REQUEST_ID, self._body):
                 self._due_ns[node_id] = now_ns + PERIOD_NS

@@ -388,6 +388,8 @@ class LeadershipTransferred(msgspec.Struct, frozen=True, array_like=True):
 class Announced(msgspec.Struct, frozen=True, array_like=True):
     """The node has recorded a gateway's announcement."""
 
+    lacks_pushes: bool = False  # The node leads, but has received no recent push from the gateway.
+
 
 class Gateways(msgspec.Struct, frozen=True, array_like=True):
     """The gateways from which a node has received something in the last few seconds."""

@@ -204,6 +204,7 @@ class Node:
             zap=self._sockets.zap,
             peers=self._sockets.statuses(),
             join=self._sockets.join,
+            reconnect=self._sockets.reconnect,
             wakeup=self.wakeup,
             supervisor=self._supervisor,
             clock=clock,

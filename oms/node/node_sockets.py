@@ -4,6 +4,8 @@ Called by the composition root. Promises: what was made is closed again in one g
 cannot be opened stops the start with four lines. Raft's links are not here (raft_transport.py).
 """
 
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,7 +15,7 @@ from oms.bounds import FEED_CONNECTIONS_MAX
 from oms.config import NodeAddress, NodeSettings
 from oms.errors import InvalidConfiguration, VenueUnavailable
 from oms.messages.link import Replaced
-from oms.node.outputs_fetch import Peer
+from oms.node.peer import Peer
 from oms.process_log import Log
 from oms.transport import keys, sockets, topics
 from oms.transport.administering_keys import AdministeringKeys
@@ -45,6 +47,7 @@ class NodeSockets:
         self._pair = self._keys.pair(keys.node_name(settings.node_id))
         self._context = sockets.context()
         self._made: list[Socket] = []
+        self._connectors: dict[Socket, Callable[[], Socket]] = {}
         self.zap = ZapHandler(self._context, Path(settings.keys))
         self.administering = AdministeringKeys(Path(settings.keys))
 
@@ -106,44 +109,51 @@ class NodeSockets:
             if node.node_id != self._settings.node_id
         ]
 
-    def statuses(self) -> list[Socket]:
+    def statuses(self) -> list[Peer]:
         """The other nodes' status: digests and clocks are compared with it."""
-        return [self._status_of(node.pub, public) for node, public in self._others()]
+        return [self._status_of(node, public) for node, public in self._others()]
 
-    def _status_of(self, address: str, public: bytes) -> Socket:
-        made = sockets.subscriber(
+    def _status_of(self, node: NodeAddress | Replaced, public: bytes) -> Peer:
+        connect = partial(
+            sockets.subscriber,
             self._context,
-            address,
+            node.pub,
             pair=self._pair,
             server_public=public,
             subscriptions=(topics.STATUS,),
         )
-        self._made.append(made)
-        return made
+        return Peer(node.node_id, self._open(connect))
 
-    def join(self, by: Replaced) -> Socket | None:
+    def join(self, by: Replaced) -> Peer | None:
         """Know a node that came while this one ran; its status, unless the settings have it."""
         if by.node_id in {node.node_id for node in self._settings.nodes}:
             return None
         name = keys.node_name(by.node_id)
         self.zap.admit(name, by.key)
-        return self._status_of(by.pub, self._keys.public_or(name, by.key))
+        return self._status_of(by, self._keys.public_or(name, by.key))
 
     def routers(self) -> list[Peer]:
         """Ends at the other nodes' ROUTERs, to fetch what this node lacks."""
-        peers = [
-            Peer(
-                node.node_id,
-                sockets.dealer(self._context, node.router, pair=self._pair, server_public=public),
-            )
+        dealer = partial(sockets.dealer, self._context, pair=self._pair)
+        return [
+            Peer(node.node_id, self._open(partial(dealer, node.router, server_public=public)))
             for node, public in self._others()
         ]
-        self._made += [peer.socket for peer in peers]
-        return peers
+
+    def reconnect(self, socket: Socket) -> Socket:
+        """Close a peer's socket, and return a new one for the same address."""
+        connect = self._connectors.pop(socket)
+        socket.close(0)
+        return self._open(connect)
+
+    def _open(self, connect: Callable[[], Socket]) -> Socket:
+        socket = connect()
+        self._connectors[socket] = connect
+        return socket
 
     def close(self) -> None:
         """Close every socket; what is unsent is lost."""
         self.zap.close()
-        for socket in self._made:
+        for socket in [*self._made, *self._connectors]:
             socket.close(0)
         self._context.term()

@@ -8,7 +8,6 @@ anew after a crash begins anew; the node's other work never waits for this.
 
 import zlib
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Final
 
 import msgspec
@@ -19,20 +18,13 @@ from oms.bounds import EVENT_BYTES, REQUEST_WAIT_NS
 from oms.messages import link
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.node.event_log import EventLog
+from oms.node.peer import Peer
 from oms.process_log import Log
 from oms.transport.requests import Requests, parse, send
-from oms.transport.sockets import NOW, Socket
+from oms.transport.sockets import NOW
 
 RETRY_NS: Final = 500_000_000  # after a peer that could not answer
 _decode = msgspec.msgpack.Decoder(link.Records).decode
-
-
-@dataclass(frozen=True, slots=True)
-class Peer:
-    """Another node's ROUTER."""
-
-    node_id: str
-    socket: Socket
 
 
 class OutputsFetch:
@@ -68,7 +60,10 @@ class OutputsFetch:
     def _ask_for_next(self, now_ns: int) -> None:
         frames = self._requests.frames(link.ReplayEvents(self._next_seq))
         self._asked, self._until_ns = frames[0], now_ns + REQUEST_WAIT_NS
-        if not send(self.peers[self._peer].socket, frames):
+        peer = self.peers[self._peer]
+        if send(peer.socket, frames):
+            peer.watchdog.expect(now_ns)
+        else:
             self._change_peer("cannot be reached", now_ns)
 
     def _change_peer(self, why: str, now_ns: int) -> None:
@@ -91,6 +86,7 @@ class OutputsFetch:
             reply = parse(peer.socket.recv_multipart(NOW))
         except zmq.Again:
             return
+        peer.watchdog.received()
         if self.is_over or reply is None or reply.request_id != self._asked:
             return  # the answer to a request that was given up
         self._asked = b""

@@ -17,6 +17,7 @@ from oms.node.feed import Feed
 from oms.node.ingress import Ingress
 from oms.node.leases import Leases
 from oms.node.outputs_fetch import OutputsFetch
+from oms.node.peer import Peer
 from oms.node.replica import Replica
 from oms.node.requests import Requests
 from oms.node.sequencer import Sequencer
@@ -52,8 +53,9 @@ class NodeParts:
     snapshots: Snapshots
     fetch: OutputsFetch | None  # while outputs are missing
     zap: ZapHandler
-    peers: Sequence[Socket]  # the other nodes' `status|`
-    join: Callable[[Replaced], Socket | None]  # a node came: its `status|`
+    peers: Sequence[Peer]  # the other nodes' `status|`
+    join: Callable[[Replaced], Peer | None]  # a node came: its `status|`
+    reconnect: Callable[[Socket], Socket]  # Closes a peer's socket, and returns its replacement.
     wakeup: Wakeup
     supervisor: Supervisor
     clock: Clock

@@ -78,6 +78,7 @@ class Requests:
         self.socket = socket
         self._replies = Replies(socket, queries)
         self._sequencer = sequencer
+        self._leases = leases
         self._gateways = GatewayList(leases)
         self._not_leader = not_leader
         self._say = say
@@ -151,7 +152,8 @@ class Requests:
                 self._replies.answer(asker, found)
         elif asker.role is Role.GATEWAY:
             self._gateways.add(request, now_ns)
-            self._replies.answer(asker, link.Announced())
+            lacks_pushes = self.is_accepting and self._leases.is_silent(request.gateway_id, now_ns)
+            self._replies.answer(asker, link.Announced(lacks_pushes))
         else:
             self._replies.refuse(asker, f"role {asker.role} may not announce a gateway")
 

@@ -52,6 +52,9 @@ cdef class SteadyLoop:
     def handle_aside(self, source, handler):
         self.side_handlers[source] = handler
 
+    def remove_side_handler(self, source):
+        del self.side_handlers[source]
+
     def begin(
         self, *, bint is_leading, int64_t until_ns, int64_t clock_offset_ns, int64_t event_seq_max,
         bint has_waiting_readers,

@@ -18,6 +18,7 @@ from oms.node.ingress import Ingress
 from oms.node.leases import Leases
 from oms.node.loop import Loop
 from oms.node.parts import NodeParts
+from oms.node.peer import Peer
 from oms.node.wakeup import Wakeup
 from oms.service.supervisor import Supervisor
 from oms.transport import topics
@@ -140,7 +141,8 @@ class Bench:
                 snapshots=one.snapshots,
                 fetch=None,
                 zap=cast("ZapHandler", self.zap),
-                peers=[self.peer.as_socket],
+                peers=[Peer("n2", self.peer.as_socket)],
+                reconnect=lambda socket: socket,
                 join=lambda _: None,
                 wakeup=self.wakeup,
                 supervisor=self.supervisor,

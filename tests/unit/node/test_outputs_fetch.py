@@ -12,7 +12,8 @@ from oms.messages import link
 from oms.messages.enums import EventKind
 from oms.messages.link import ANSWER, REFUSAL
 from oms.node.event_log import EventLog
-from oms.node.outputs_fetch import RETRY_NS, OutputsFetch, Peer
+from oms.node.outputs_fetch import RETRY_NS, OutputsFetch
+from oms.node.peer import Peer
 from tests.support.node_parts import FakeSocket, event, silent_log
 
 BASE, END = 100, 110

@@ -1,0 +1,45 @@
+"""Watches a gateway's three connections to one node for signs of life.
+
+Called by `sockets.py`, which replaces a socket whose watchdog expires. The checks use only periodic
+messages, so they add nothing to an order's path. The time is an argument.
+"""
+
+from typing import Final
+
+import msgspec
+
+from oms.link.announcer import REQUEST_ID
+from oms.messages.link import ANSWER, Announced, Status
+from oms.transport.requests import parse
+from oms.transport.watchdog import Watchdog
+
+_decode_announced: Final = msgspec.msgpack.Decoder(Announced).decode
+
+
+class ConnectionWatch:
+    """The watchdogs of the SUB, DEALER and PUSH sockets to one node."""
+
+    def __init__(self) -> None:
+        self.subscriber = Watchdog()
+        self.dealer = Watchdog()
+        self.push = Watchdog()
+        self._status: Status | None = None
+
+    def tick(self, latest: Status | None, now_ns: int) -> None:
+        """Expect the node's next status, and its response to the next announcement."""
+        if latest is not self._status:
+            self._status = latest
+            self.subscriber.received()
+        self.subscriber.expect(now_ns)
+        self.dealer.expect(now_ns)
+
+    def note_reply(self, frames: list[bytes], now_ns: int) -> None:
+        """A PUSH socket receives nothing, so its state is in the response to an announcement."""
+        self.dealer.received()
+        reply = parse(frames)
+        if reply is None or reply.request_id != REQUEST_ID or reply.code != ANSWER:
+            return
+        if _decode_announced(reply.body).lacks_pushes:
+            self.push.expect(now_ns)
+        else:
+            self.push.received()
