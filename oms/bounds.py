@@ -121,6 +121,8 @@ REPLIES_HWM: Final = 64  # replies waiting for one requester; beyond, a reply is
 # --- node
 SEQUENCER_QUEUE_MAX: Final = 32_768  # commands waiting for an entry; beyond, PULL is not read
 PIPELINE_ENTRIES_MAX: Final = 1  # entries proposed and not yet committed
+ELECTION_TIMEOUT_MS: Final = 300  # The default, which is also the minimum.
+ELECTION_TIMEOUT_MAX_MS: Final = 30_000
 STATUS_PERIOD_NS: Final = 100_000_000
 TOPIC_HEARTBEAT_NS: Final = 1_000_000_000
 CLOCK_SKEW_MAX_NS: Final = 50_000_000  # of a leader's clock against the majority's

@@ -21,6 +21,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Final, TypeVar
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -154,7 +156,7 @@ def main() -> int:
     progress("starting a venue")
     config = replay_config(symbol=SYMBOL, session_count=SESSIONS)
     try:
-        with LocalVenue.temporary(config) as venue:
+        with LocalVenue.temporary(config, election_timeout_ms=ELECTION_TIMEOUT_MS) as venue:
             alone = sync_alone(venue.folder.path)
             load = OpenLoop(venue.gateway_addresses, config.users, SYMBOL, options.rate)
             figures = asyncio.run(measure(options, venue, load))

@@ -20,6 +20,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -150,7 +152,9 @@ def measure(orders: int, rounds: int) -> dict[str, object]:
     """All figures."""
     config = replay_config(symbol=SYMBOL)
     progress("starting a venue")
-    with LocalVenue.temporary(config, others=("itch",)) as venue:
+    with LocalVenue.temporary(
+        config, others=("itch",), election_timeout_ms=ELECTION_TIMEOUT_MS
+    ) as venue:
         bench = Bench(venue, config)
         empty_s = median(bench.start_s() for _ in range(3))
         bench.send(orders, 1, speed=None)  # not counted

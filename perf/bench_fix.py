@@ -24,6 +24,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 import msgspec
@@ -241,7 +243,9 @@ def measure(rounds: int) -> Figures:
     config = replay_config(symbol=SYMBOL.decode(), session_count=SESSIONS)
     config = msgspec.structs.replace(config, fix=FixConfig(wire_log=False))  # as in production
     progress("starting a venue")
-    with LocalVenue.temporary(config, others=("fix",)) as venue:
+    with LocalVenue.temporary(
+        config, others=("fix",), election_timeout_ms=ELECTION_TIMEOUT_MS
+    ) as venue:
         pids = venue.pids()
         sides: dict[str, Side] = {}
         for name, protocol, make in (("ouch", "binary", OuchLine), ("fix", "fix", FixLine)):

@@ -16,6 +16,8 @@ from typing import Final
 
 import grpc
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -87,7 +89,9 @@ def measure(rounds: int) -> Figures:
     """One venue, both gateways in turn. Raises: VenueError, OSError."""
     config = replay_config(symbol=SYMBOL.decode(), session_count=SESSIONS)
     progress("starting a venue")
-    with LocalVenue.temporary(config, others=("grpc",)) as venue:
+    with LocalVenue.temporary(
+        config, others=("grpc",), election_timeout_ms=ELECTION_TIMEOUT_MS
+    ) as venue:
         pids = venue.pids()
         [by_ouch], [by_grpc] = venue.addresses_of("binary"), venue.addresses_of("grpc")
         ouch = Side([OuchLine(by_ouch, user) for user in config.users], pids["g1"] or 0)

@@ -24,6 +24,8 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -200,7 +202,7 @@ def live(rate: int, seconds: int) -> Figures:
     config = replay_config(symbol=SYMBOL)
     user, firms = config.users[0], [account.firm for account in config.accounts]
     waits: list[float] = []
-    with LocalVenue.temporary(config) as venue:
+    with LocalVenue.temporary(config, election_timeout_ms=ELECTION_TIMEOUT_MS) as venue:
         venue.settings_of(HISTORY).touch()
         venue.start()
         stream = SessionStream(

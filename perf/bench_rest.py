@@ -13,6 +13,8 @@ import time
 from pathlib import Path
 from typing import Final
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -51,7 +53,9 @@ def main() -> int:
     options = parser.parse_args()
     progress("starting a venue")
     try:
-        with LocalVenue.temporary(replay_config(symbol="AAPL", session_count=1)) as venue:
+        with LocalVenue.temporary(
+            replay_config(symbol="AAPL", session_count=1), election_timeout_ms=ELECTION_TIMEOUT_MS
+        ) as venue:
             figures = measure(venue, options.seconds)
     except VenueError as error:
         print(f"no figure: {error}", file=sys.stderr)

@@ -22,6 +22,8 @@ from typing import Final
 
 import msgspec
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
@@ -219,7 +221,7 @@ def main() -> int:
     progress("starting a venue")
     config = replay_config(symbol=SYMBOL, session_count=options.sessions)
     try:
-        with LocalVenue.temporary(config) as venue:
+        with LocalVenue.temporary(config, election_timeout_ms=ELECTION_TIMEOUT_MS) as venue:
             figures = measure(options, venue, config)
     except (ClientError, TimeoutError, VenueError) as error:
         print(f"no figure: {error}", file=sys.stderr)

@@ -22,6 +22,8 @@ from pathlib import Path
 
 import numpy as np
 
+from oms.bounds import ELECTION_TIMEOUT_MS
+
 # Behind PYTHONPATH, by which builds_in_turn.py names the build whose venue is measured.
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
@@ -79,7 +81,7 @@ def measure(rate: int, seconds: int) -> dict[str, object]:
     warm_up = orders_flow(rate or FULL_RATE, WARM_UP_S, firms)
     flow = orders_flow(rate or FULL_RATE, seconds, firms)
     progress("starting a venue")
-    with LocalVenue.temporary(config) as venue:
+    with LocalVenue.temporary(config, election_timeout_ms=ELECTION_TIMEOUT_MS) as venue:
         probe = SyncProbe(venue.folder.path)
         probe.measure_alone()
         address = venue.gateway_addresses[0]

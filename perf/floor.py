@@ -21,6 +21,7 @@ from typing import Final, NamedTuple
 import zmq
 
 from oms.admin.samples import replay_config
+from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.cli import up_metrics
 from oms.local.gateway_kinds import new_venues_others
 from oms.local.guardian import guarded_folder
@@ -50,7 +51,11 @@ class Measured(NamedTuple):
 def venue(*, has_reader: bool, is_full: bool) -> Iterator[Measured]:
     """Three nodes and an OUCH gateway as `oms up` configures them, or all that `oms up` starts."""
     with (
-        full_venue() if is_full else LocalVenue.temporary(_CONFIG, is_test=False) as made,
+        full_venue()
+        if is_full
+        else LocalVenue.temporary(
+            _CONFIG, is_test=False, election_timeout_ms=ELECTION_TIMEOUT_MS
+        ) as made,
         feed_reader(made.folder.path) if has_reader else contextlib.nullcontext(),
     ):
         pids = [pid for pid in made.pids().values() if pid is not None]

@@ -32,7 +32,11 @@ if TYPE_CHECKING:
     from oms.local.fix_settings import FixLogin
     from oms.local.venue import LocalVenue
 
-pytest_plugins = ["pytest_quorate.bot", "pytest_quorate.unused_faults"]
+pytest_plugins = [
+    "pytest_quorate.bot",
+    "pytest_quorate.port_shares",
+    "pytest_quorate.unused_faults",
+]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
 _RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
@@ -155,6 +159,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     from oms.local import path_host, provoke
     from pytest_quorate import unused_faults
 
+    unused_faults.note(item, running.take_missed_kills())
     are_alive = [running.kill(name, signal.SIGCONT) for name in running.names]
     unused_faults.note(item, provoke.cancel_all(running.folder))
     if not all(are_alive):

@@ -17,6 +17,7 @@ import typer
 import uvloop
 
 from oms.admin.samples import GUEST, demo_config
+from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.cli.options import Json
 from oms.cli.texts import say
 from oms.client.errors import ClientError
@@ -72,6 +73,7 @@ def demo(
         say("starting three nodes and their gateways ...")
         options = past_options(config, PAST_HOURS)
         options["others"] = [*new_venues_others(), "itch"]
+        options["election_timeout_ms"] = ELECTION_TIMEOUT_MS
         with LocalVenue.temporary(
             with_trader(config), is_canceled=interrupts.is_set, **options
         ) as venue:

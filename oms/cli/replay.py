@@ -10,7 +10,13 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
-from oms.bounds import FIRM_BYTES, SOUP_PASSWORD_BYTES, SOUP_USER_BYTES, SYMBOL_BYTES_MAX
+from oms.bounds import (
+    ELECTION_TIMEOUT_MS,
+    FIRM_BYTES,
+    SOUP_PASSWORD_BYTES,
+    SOUP_USER_BYTES,
+    SYMBOL_BYTES_MAX,
+)
 from oms.cli.options import Json
 from oms.cli.progress import progress
 from oms.cli.replay_venue import final_nodes, kept_venue, replay_past
@@ -332,7 +338,7 @@ def _replay_into_venue(
     flows = _build_flows(recorded, [account.firm for account in config.accounts], pace, symbol)
     logins = [Login(user.name, user.password) for user in config.users]
     if target.data is None:
-        place = LocalVenue.temporary(config)
+        place = LocalVenue.temporary(config, election_timeout_ms=ELECTION_TIMEOUT_MS)
     else:
         config = with_guest(config, recorded.messages)
         if pace == Pace(1, 1, None):  # the orders need not be sent one by one

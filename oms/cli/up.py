@@ -354,7 +354,7 @@ def _shows_running(venue: LocalVenue) -> bool:
     """Say so when everything runs, answers and accepts."""
     with contextlib.closing(venue):
         is_whole = all(venue.pids().values()) and None not in venue.statuses().values()
-        if not is_whole or venue.leader() is None:
+        if not is_whole or venue.leader(0) is None:
             return False
         print(f"the venue in {venue.folder.path} is already running")
         _show(venue)

@@ -17,12 +17,13 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import SettingsError
+from oms.config.timeouts import start_timeout_s
 from oms.errors import VenueUnavailable
 from oms.local.folder import is_operators, sync_folder
 from oms.local.last_words import Ending, ending
 from oms.local.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE
 from oms.local.venue import LocalVenue
-from oms.local.venue_state import POLL_S, START_TIMEOUT_S
+from oms.local.venue_state import POLL_S
 from oms.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,
@@ -181,13 +182,13 @@ def _write_target(venue: LocalVenue) -> None:
 
 
 def _wait_until_ready(venue: LocalVenue, units: Sequence[str]) -> None:
-    deadline = time.monotonic() + START_TIMEOUT_S
+    deadline = time.monotonic() + start_timeout_s(venue.folder.election_timeout_ms)
     while True:
         states = _states(units)
         late = [unit for unit in units if states[unit] != "active"]
         # One machine of several only waits for its own processes: it has no key to ask the others.
         is_alone = venue.folder.is_operators or not venue.folder.may_ask
-        accepts = is_alone or venue.leader() is not None
+        accepts = is_alone or venue.leader(0) is not None
         if accepts and not late:
             return
         are_lost = accepts and all(states[unit] == "failed" for unit in late)

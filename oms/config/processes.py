@@ -11,6 +11,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
+from oms.config.timeouts import ElectionTimeout
 from oms.config.venue import Natural
 from oms.fix_config import DEFAULT_COMP_ID
 
@@ -64,6 +65,8 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             one. Do not change it.
         metrics: The HOST:PORT of `/metrics`, `/livez` and `/readyz`. Port 0 selects a free port,
             and an empty string turns them off.
+        election_timeout_ms: How long the leader may be silent before this node starts an election,
+            in milliseconds. The default is 300. Use the same value on all nodes.
     """
 
     node_id: str
@@ -78,6 +81,7 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     archive_days: Natural = 0
     has_journal: bool = False
     metrics: MetricsAddress = METRICS_ANYWHERE
+    election_timeout_ms: ElectionTimeout | None = None  # Older releases reject the key.
 
     def __post_init__(self) -> None:
         _make_plain(self, "data", "keys", "genesis")

@@ -10,6 +10,7 @@ import msgspec
 from msgspec import Meta
 
 from oms import bounds
+from oms.config.timeouts import ElectionTimeout
 from oms.fix_config import FixConfig
 from oms.standing_rules import CounterpartyRule
 
@@ -300,6 +301,9 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             prices move by single ticks.
         fix: The CompIDs, sessions, exchange codes, security IDs and TLS of the FIX gateways.
         counterparty: The standing rules that fill, cancel or bust orders on a test venue.
+        election_timeout_ms: The election timeout of the nodes of a venue on one host, in
+            milliseconds. The default is 2000 for the `venue` fixture and `LocalVenue.temporary`,
+            and otherwise 300.
     """
 
     instruments: list[InstrumentConfig]
@@ -319,6 +323,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     robots_trend_bps: Natural = 0
     fix: FixConfig = msgspec.field(default_factory=FixConfig)
     counterparty: list[CounterpartyRule] = []
+    election_timeout_ms: ElectionTimeout | None = None
 
 
 class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

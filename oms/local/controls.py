@@ -6,7 +6,6 @@ has to send its response first. The gateway has already checked the caller's rol
 """
 
 import contextlib
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,11 +21,9 @@ from oms.local import provoke
 from oms.local.counterparty_controls import BODIES, CounterpartyControls
 from oms.local.path_controls import PATH_CONTROLS, control_path
 from oms.local.venue import LocalVenue
-from oms.local.venue_state import POLL_S
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 
-ELECTION_S: Final = 10.0  # how long a control waits for a leader while a majority is running
 _ONLY_COUNTED: Final = "no fault was injected"
 
 
@@ -95,7 +92,7 @@ class Controls:
 def _list(venue: LocalVenue, request: Request) -> Reply:
     processes = [_describe(venue, name) for name in venue.names]
     processes.sort(key=lambda process: (process.kind != "node", process.name))
-    return _reply(Processes(processes=processes, leader=venue.leader(), gateway=request.gateway))
+    return _reply(Processes(processes=processes, leader=venue.leader(0), gateway=request.gateway))
 
 
 def _provoke(venue: LocalVenue, request: Request) -> Reply:
@@ -148,8 +145,8 @@ def _restart(venue: LocalVenue, request: Request) -> Reply:
 
 def _restart_now(venue: LocalVenue, name: str) -> Reply:
     venue.restart(name)
-    if _has_majority(venue) and _wait_for_leader(venue) is None:
-        detail = f"{name} was restarted, but no leader was elected within {ELECTION_S:.0f} s"
+    if _has_majority(venue) and venue.leader() is None:
+        detail = f"{name} was restarted, but no leader was elected in time"
         raise _Refused("CONTROL_FAILED", detail)
     return _reply(_describe(venue, name))
 
@@ -162,20 +159,10 @@ def _find(venue: LocalVenue, process: str) -> str:
         names = ", ".join(sorted(venue.names))
         detail = f"the venue has no process {process!r}; choose {LEADER} or one of {names}"
         raise _Refused("MALFORMED", detail, "process")
-    leader = _wait_for_leader(venue)
+    leader = venue.leader() if _has_majority(venue) else None
     if leader is None:
         raise _Refused("WRONG_STATE", "there is no leader; restart a stopped node", "process")
     return leader
-
-
-def _wait_for_leader(venue: LocalVenue) -> str | None:
-    """The leader, after an election that is in progress. Without a majority there is none."""
-    deadline = time.monotonic() + ELECTION_S
-    while _has_majority(venue) and time.monotonic() < deadline:
-        if (leader := venue.leader()) is not None:
-            return leader
-        time.sleep(POLL_S)
-    return None
 
 
 def _has_majority(venue: LocalVenue) -> bool:

@@ -29,6 +29,7 @@ from typing import Final, NoReturn, TypedDict
 
 import msgspec
 
+from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.config import (
     GatewaySettings,
     NodeAddress,
@@ -75,6 +76,9 @@ class Options(TypedDict, total=False):
         is_test: Whether to allow `reset` and `provoke`, regardless of the configuration.
         now_ns: The time at which the log begins, in nanoseconds since 1970. The default is now.
         past: A function that receives the genesis entry and returns the initial log.
+        election_timeout_ms: How long the leader may be silent before it is replaced, from 300 to
+            30000 milliseconds. It overrides the configuration's key of the same name. The default
+            is 2000 for `LocalVenue.temporary`, and 300 for `LocalVenue.format`.
     """
 
     node_count: int
@@ -85,6 +89,7 @@ class Options(TypedDict, total=False):
     is_test: bool
     now_ns: int
     past: Callable[[bytes], Sequence[bytes]]
+    election_timeout_ms: int
 
 
 class GatewayAddress(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -145,6 +150,18 @@ class DataFolder:
                     f" name: run `oms down`, then `oms cluster replace {node.node_id} NEW`"
                 )
         return why
+
+    def configured_election_timeout_ms(self) -> int | None:
+        """Return the longest election timeout that a readable `node.toml` on this host sets."""
+        found = []
+        for node in self.venue.nodes:
+            with contextlib.suppress(SettingsError):
+                found.append(load_node(self, node.node_id).election_timeout_ms)
+        return max(filter(None, found), default=None)
+
+    @property
+    def election_timeout_ms(self) -> int:
+        return self.configured_election_timeout_ms() or ELECTION_TIMEOUT_MS
 
     def gateway_settings(self, name: str) -> Path:
         return self.path / name / "gateway.toml"

@@ -14,11 +14,15 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Final, NamedTuple, Unpack
 
+import msgspec
+
 from oms.admin import reserved_account, reset
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.samples import with_logins
 from oms.admin.trial import try_genesis
+from oms.bounds import ELECTION_TIMEOUT_MAX_MS, ELECTION_TIMEOUT_MS
 from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
+from oms.config.timeouts import ElectionTimeout
 from oms.errors import InvalidArgument
 from oms.local import administering
 from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
@@ -36,10 +40,10 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.gateway_kinds import Gateway, named
+from oms.local.gateway_kinds import KINDS, Gateway, named
 from oms.local.listening import split
 from oms.local.past_log import write_past
-from oms.local.ports import free_ports
+from oms.local.ports import free_rows
 from oms.local.process_folders import make_gateway, make_node
 from oms.local.processes import COUNTERPARTY, ROBOTS
 from oms.local.venue_ports import gateway_ports
@@ -114,13 +118,15 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
         config = with_logins(config)
     if config.counterparty and not (config.test_venue or wanted.get("is_test")):
         raise refused_config("counterparty: standing rules require `test_venue = true`")
+    timeout_ms = _checked_timeout(wanted.get("election_timeout_ms", config.election_timeout_ms))
     refuse_content(path)
     binary = ["binary"] * wanted.get("gateway_count", 1)
     kinds = named([*binary, *wanted.get("others", ())])
     allowed = _administering(kinds) if wanted.get("administers") else []
     moved = dict(wanted.get("listen", {}))  # the address goes to the protocol's first gateway
     taken = gateway_ports(GatewayAddress("", place, kind) for kind, place in moved.items())
-    ports = free_ports(node_count + len(kinds), besides=taken, in_a_row=PORTS_OF_NODE)
+    lengths = [PORTS_OF_NODE] * node_count + [KINDS[one.kind].ports for one in kinds]
+    ports = free_rows(lengths, besides=taken)
     nodes = [HostedNode(f"n{at}", HOST, port) for at, port in enumerate(ports[:node_count], 1)]
     cluster, beginning, secret = new_venue(
         config,
@@ -156,7 +162,21 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     finish = None
     if "past" in wanted:
         finish = partial(write_past, entries=wanted["past"](beginning[GENESIS]))
-    return lay_out(path, venue, NewVenue(cluster, beginning | files, secret), finish)
+    return lay_out(path, venue, NewVenue(cluster, beginning | files, secret), finish, timeout_ms)
+
+
+def _checked_timeout(timeout_ms: int | None) -> int | None:
+    """Return the value for `node.toml`, which omits the default. Raises: InvalidArgument."""
+    try:
+        msgspec.convert(timeout_ms, ElectionTimeout | None)
+    except msgspec.ValidationError:
+        raise InvalidArgument(
+            what="no venue was created",
+            why=f"election_timeout_ms is {timeout_ms!r}",
+            do=f"specify an integer from {ELECTION_TIMEOUT_MS} to {ELECTION_TIMEOUT_MAX_MS}",
+            read="docs/configuration.md, Election timeout",
+        ) from None
+    return None if timeout_ms == ELECTION_TIMEOUT_MS else timeout_ms
 
 
 def _administering(gateways: Sequence[Gateway]) -> list[str]:
@@ -172,7 +192,11 @@ def _administering(gateways: Sequence[Gateway]) -> list[str]:
 
 
 def lay_out(
-    path: Path, venue: VenueFile, new: NewVenue, finish: Callable[[DataFolder], None] | None = None
+    path: Path,
+    venue: VenueFile,
+    new: NewVenue,
+    finish: Callable[[DataFolder], None] | None = None,
+    election_timeout_ms: int | None = None,
 ) -> DataFolder:
     """Write the folder of a venue on this machine. `finish` runs before `venue.toml` exists."""
     folder = DataFolder(path, venue)
@@ -181,7 +205,7 @@ def lay_out(
     write_whole(unfinished, to_toml(venue))
     write_folder(path, new.cluster, new.beginning, new.secrets)
     for node in venue.nodes:
-        make_node(folder, node.node_id, venue.nodes)
+        make_node(folder, node.node_id, venue.nodes, election_timeout_ms=election_timeout_ms)
     for gateway in venue.gateways:
         make_gateway(folder, gateway, venue.nodes)
     folder.run.mkdir(mode=0o700)

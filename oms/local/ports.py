@@ -5,7 +5,7 @@ import random
 import re
 import socket
 import threading
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Final
@@ -13,6 +13,8 @@ from typing import Final
 from oms.errors import InvalidConfiguration
 
 RANGE_VARIABLE: Final = "OMS_PORTS"
+# The pytest plugin sets this variable, as in "20000-20999: 0/4" for the first of four workers.
+SHARE_VARIABLE: Final = "QUORATE_PORT_SHARE"
 _LOWEST: Final = 10_240
 _HIGHEST: Final = 59_999
 _PORT_MAX: Final = 65_535
@@ -25,27 +27,55 @@ def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) 
 
     Raises: OSError, InvalidConfiguration.
     """
+    return free_rows([in_a_row] * count, besides=besides)
+
+
+def free_rows(lengths: Sequence[int], *, besides: Collection[int] = ()) -> list[int]:
+    """Return the first port of a row of free ports for each length.
+
+    Raises: OSError, InvalidConfiguration.
+    """
     allowed = port_range()
-    candidates = allowed[: max(0, len(allowed) - in_a_row + 1)]
-    chosen: list[int] = []
-    taken = set(besides)
-    for port in random.SystemRandom().sample(candidates, min(len(candidates), _TRIES)):
-        if len(chosen) == count:
-            break
-        row = range(port, port + in_a_row)
-        if taken.isdisjoint(row) and all(map(is_free, row)):
-            chosen.append(port)
-            taken.update(row)
-    if len(chosen) < count:
-        raise OSError(
-            f"cannot find {count * in_a_row} free ports from {allowed[0]} to {allowed[-1]} on"
-            f" 127.0.0.1; set {RANGE_VARIABLE} to a wider range"
-        )
-    return chosen
+    at_random = random.SystemRandom().sample(allowed, min(len(allowed), _TRIES))
+    for candidates in (at_random, allowed):  # Random rows can leave too many gaps in a small range.
+        chosen: list[int] = []
+        taken = set(besides)
+        for port in candidates:
+            if len(chosen) == len(lengths):
+                break
+            row = range(port, port + lengths[len(chosen)])
+            if row[-1] in allowed and taken.isdisjoint(row) and all(map(is_free, row)):
+                chosen.append(port)
+                taken.update(row)
+        if len(chosen) == len(lengths):
+            return chosen
+    share = ", which is this pytest worker's share" if _shares() else ""
+    raise OSError(
+        f"cannot find {sum(lengths)} free ports from {allowed.start} to {allowed.stop - 1} on"
+        f" 127.0.0.1{share}; set {RANGE_VARIABLE} to a wider range"
+    )
 
 
 def port_range() -> range:
     """Return the range from which ports are chosen. Raises: InvalidConfiguration."""
+    allowed = _whole_range()
+    for number, count in _shares():
+        allowed = allowed[len(allowed) * number // count : len(allowed) * (number + 1) // count]
+    return allowed
+
+
+def _shares() -> list[tuple[int, int]]:
+    """Return this process's share of the range, which nested pytest runs divide further.
+
+    A worker that has set another range for itself uses all of that range.
+    """
+    divided, _, shares = os.environ.get(SHARE_VARIABLE, "").rpartition(":")
+    if divided != os.environ.get(RANGE_VARIABLE, "").strip():
+        return []
+    return [(int(number), int(count)) for number, count in re.findall(r"(\d+)/([1-9]\d*)", shares)]
+
+
+def _whole_range() -> range:
     text = os.environ.get(RANGE_VARIABLE, "").strip()
     if not text:
         highest = min(_ephemeral_from() - 1, _HIGHEST)

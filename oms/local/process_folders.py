@@ -23,7 +23,8 @@ from oms.local.ports import free_ports
 from oms.local.venue_ports import venue_ports
 from oms.replication.journal import DiskJournal
 
-_KEPT: Final = ("core", "durability", "engine", "archive_days")  # of a node that is replaced
+# The settings that a replacement takes from the node that it replaces.
+_KEPT: Final = ("core", "durability", "engine", "archive_days", "election_timeout_ms")
 NOTHING_MORE: Final[Mapping[str, bytes]] = {}
 
 
@@ -35,15 +36,19 @@ def make_node(
     is_joining: bool = False,
     former: NodeSettings | None = None,
     files: Mapping[str, bytes] = NOTHING_MORE,
+    election_timeout_ms: int | None = None,
 ) -> None:
     """Make a node's folder under another name, then rename it. `nodes`: all addresses, for this
     node the ones on which it listens. `is_joining`: it has no vote until it has caught up.
     `former`: the settings of the node that it replaces. `files`: further files for the folder.
+    The election timeout defaults to that of the other nodes on this host.
     """
     home = folder.node_settings(node_id).parent
     if home.exists():
         return
     settings = new_node_settings(folder, node_id, nodes)
+    timeout_ms = election_timeout_ms or folder.configured_election_timeout_ms()
+    settings = msgspec.structs.replace(settings, election_timeout_ms=timeout_ms)
     if former is not None:
         kept = {name: getattr(former, name) for name in _KEPT}
         settings = msgspec.structs.replace(settings, **kept)

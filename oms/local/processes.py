@@ -21,6 +21,7 @@ from typing import Final
 import msgspec
 
 from oms import system
+from oms.config.signaled import SignaledProcesses
 from oms.local.children import module_command
 from oms.local.guardian import marked
 from oms.local.last_words import Ending, ending, readable
@@ -85,6 +86,7 @@ class Processes:
     def __init__(self, run_dir: Path, log_dir: Path) -> None:
         self._run_dir = run_dir
         self._log_dir = log_dir
+        self.signaled = SignaledProcesses(run_dir)
 
     def start(self, program: Program) -> int:
         """Start it detached unless it runs already. Returns its pid."""
@@ -245,6 +247,7 @@ class Processes:
             pid=pid, start_ticks=-1 if ticks is None else ticks, boot_id=system.boot_id()
         )
         _write_record(self._pid_file(name), record)
+        self.signaled.discard(name)
         release = Release(installed_version(), RULES_KNOWN)
         _write_record(self._release_file(name), _ReleaseRecord(record, release))
 

@@ -3,10 +3,13 @@
 The port of a stopped process appears to be free, so a search for free ports must exclude these.
 """
 
-from collections.abc import Iterable
+import errno
+import os
+from collections.abc import Iterable, Mapping
 
 from oms.local.folder import GatewayAddress, VenueFile
 from oms.local.gateway_kinds import KINDS
+from oms.local.ports import is_free
 
 
 def port_of(address: str) -> int:
@@ -31,3 +34,16 @@ def venue_ports(venue: VenueFile) -> set[int]:
         for address in (node.raft, node.pull, node.pub, node.feed, node.router)
     ]
     return {port_of(address) for address in addresses if address} | gateway_ports(venue.gateways)
+
+
+def has_lost_port(venue: VenueFile, fixed: Mapping[str, str], failure: str) -> bool:
+    """Whether a start failed because another program took a port that was chosen for the venue.
+
+    The venue must be stopped. `fixed` has the addresses that the user specified, by protocol, and
+    `failure` has the last log lines of the failed processes.
+    """
+    specified = gateway_ports(GatewayAddress("", place, kind) for kind, place in fixed.items())
+    if not all(map(is_free, specified)):
+        return False
+    was_in_use = os.strerror(errno.EADDRINUSE).lower() in failure.lower()
+    return was_in_use or not all(map(is_free, venue_ports(venue)))

@@ -8,6 +8,7 @@ import time
 from typing import Final
 
 from oms.admin.requests import NodeRequests
+from oms.config.timeouts import leader_timeout_s, start_timeout_s
 from oms.errors import VenueUnavailable
 from oms.local import listening
 from oms.local.folder import DataFolder
@@ -17,7 +18,6 @@ from oms.local.venue_layout import VenueLayout
 from oms.messages.link import GetStatus, Status
 from oms.system import is_listening
 
-START_TIMEOUT_S: Final = 30.0
 STATUS_TIMEOUT_S: Final = 0.5
 POLL_S: Final = 0.02
 READ_ON_STARTUP: Final = "docs/trouble.md, Startup errors"
@@ -67,21 +67,36 @@ class VenueState(VenueLayout):
         answers = self.requests().ask_all(GetStatus(), Status, timeout_s, self.asked())
         return {node.node_id: answers.get(node.node_id) for node in self.nodes}
 
-    def leader(self) -> str | None:
-        """Find the current leader.
+    def leader(self, timeout_s: float | None = None) -> str | None:
+        """Find the leader, and wait for an election while a majority of the nodes is running.
+
+        Args:
+            timeout_s: The maximum time to wait, in seconds. With 0, the nodes are queried once.
+                The default is five election timeouts, but at least 10 seconds.
 
         Returns:
-            The name of the node that accepts commands, or None if there is none, as during an
-            election. If several nodes claim to lead, the one with the highest term is returned.
+            The name of the node that accepts commands, or None if there is none after the wait.
+            If several nodes claim to lead, the one with the highest term is returned.
         """
-        found = leader_of(self.statuses().values())
-        return None if found is None else found.node_id
+        began = time.monotonic()
+        while True:
+            statuses = self.statuses()
+            if found := leader_of(statuses.values()):
+                return found.node_id
+            if timeout_s is None:
+                timeout_s = leader_timeout_s(self.folder.election_timeout_ms)
+            running = self.asked()
+            if self.folder.is_operators:  # Only a response shows that a remote node is running.
+                running = [name for name in running if statuses[name] is not None]
+            if 2 * len(running) <= len(self.nodes) or time.monotonic() - began >= timeout_s:
+                return None
+            time.sleep(POLL_S)
 
-    def wait_equal(self, timeout_s: float = START_TIMEOUT_S) -> list[Status]:
+    def wait_equal(self, timeout_s: float | None = None) -> list[Status]:
         """Wait until all nodes have applied the same log index, and compare their digests.
 
         Args:
-            timeout_s: The maximum time to wait, in seconds.
+            timeout_s: The maximum time to wait, in seconds. The default is that of `start`.
 
         Returns:
             The status of each node.
@@ -89,7 +104,7 @@ class VenueState(VenueLayout):
         Raises:
             VenueError: The timeout expired, a process exited, or the digests differ.
         """
-        deadline = time.monotonic() + timeout_s
+        deadline = self._deadline(timeout_s)
         while True:
             statuses = list(self.statuses().values())
             known = [status for status in statuses if status is not None]
@@ -106,12 +121,18 @@ class VenueState(VenueLayout):
             self._check_alive(deadline, "the nodes did not reach the same log index in time")
             time.sleep(POLL_S)
 
+    def _deadline(self, timeout_s: float | None = None) -> float:
+        """Return the monotonic time at which a wait ends. The default is the limit on a start."""
+        if timeout_s is None:
+            timeout_s = start_timeout_s(self.folder.election_timeout_ms)
+        return time.monotonic() + timeout_s
+
     def _wait_market(self, deadline: float) -> None:
         """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
         from oms.local.first_quotes import FirstQuotes  # noqa: PLC0415 - few venues need it
 
         quotes = FirstQuotes(self.folder, self.settings_of(ROBOTS))
-        while not quotes.are_complete(self.requests(), self.leader() or self.nodes[0].node_id):
+        while not quotes.are_complete(self.requests(), self.leader(0) or self.nodes[0].node_id):
             self._check_alive(
                 deadline,
                 "the simulated traders did not quote every instrument in time",

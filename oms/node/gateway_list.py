@@ -4,14 +4,11 @@ Called by `requests.py`. Pure: the time is an argument. The list is not replicat
 gateway repeats its announcement to every node. It holds at most GATEWAYS_MAX gateways.
 """
 
-from typing import Final
+from collections.abc import Collection
 
 from oms.bounds import GATEWAY_LEASE_NS, GATEWAYS_MAX
 from oms.messages.link import AnnounceGateway, Gateways
 from oms.node.leases import Leases
-
-# An announcement outlasts the lease, so that a gateway that has exited does not appear unannounced.
-VALID_NS: Final = 2 * GATEWAY_LEASE_NS
 
 
 class GatewayList:
@@ -27,8 +24,16 @@ class GatewayList:
         if len(self._latest) > GATEWAYS_MAX:
             del self._latest[next(iter(self._latest))]
 
+    def failed(self, signaled: Collection[str]) -> set[int]:
+        """Return the IDs of the gateways that were signaled, or that a new process has replaced."""
+        newest = {one.name: one.gateway_id for _, one in self._latest.values()}
+        running = {gateway_id for name, gateway_id in newest.items() if name not in signaled}
+        return self._latest.keys() - running
+
     def current(self, now_ns: int, *, is_leader: bool) -> Gateways:
         """Return the valid announcements. Only the leader's leases are up to date."""
-        valid = [one for at_ns, one in self._latest.values() if now_ns - at_ns <= VALID_NS]
+        # An announcement outlasts the lease, so a gateway that has exited is never unannounced.
+        valid_ns = self._leases.lease_ns + GATEWAY_LEASE_NS
+        valid = [one for at_ns, one in self._latest.values() if now_ns - at_ns <= valid_ns]
         unannounced = self._leases.gateway_ids - {one.gateway_id for one in valid}
         return Gateways(valid, len(unannounced) if is_leader else 0)

@@ -16,7 +16,10 @@ from pathlib import Path
 from typing import Final
 
 from oms import system
+from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.config import NodeSettings, SettingsError, load
+from oms.config.signaled import SignaledProcesses
+from oms.config.timeouts import gateway_lease_ns
 from oms.errors import StorageError, VenueUnavailable
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
@@ -105,8 +108,10 @@ class Node:
         self._cluster_id = int(settings.cluster_id, 16)
         self._node_ids = [node.node_id for node in settings.nodes]
         self._settings = settings
+        self._election_timeout_ms = settings.election_timeout_ms or ELECTION_TIMEOUT_MS
         self._engine = engine
         self._clock = clock
+        self._signaled_processes = SignaledProcesses(Path(settings.keys).with_name("run"))
         self._supervisor = Supervisor()
         self._supervisor.busy("restoring the snapshot", START_S)
         self._cores = system.allowed_cores()
@@ -136,7 +141,8 @@ class Node:
         clock, symbols, index = self._clock, Symbols(engine), EventIndex(event_log)
         pull, pub, feed_socket, router = self._sockets.doors()
         feed = Feed(feed_socket, index, symbols, say)
-        egress, leases, sequencer = Egress(pub, feed), Leases(), Sequencer(engine, self._genesis)
+        egress, sequencer = Egress(pub, feed), Sequencer(engine, self._genesis)
+        leases = Leases(gateway_lease_ns(self._election_timeout_ms))
         digests = DigestWatch(len(settings.nodes))
         scrub = Scrub(engine, digests)
         snapshots = self._snapshots(snapshot_folder)
@@ -210,7 +216,14 @@ class Node:
             clock=clock,
             say=say,
             genesis_entries=len(self._genesis),
+            signaled=self._signaled,
         )
+
+    def _signaled(self) -> frozenset[str]:
+        """Return the processes that get the default timeouts instead of the configured ones."""
+        if self._election_timeout_ms == ELECTION_TIMEOUT_MS:
+            return frozenset()
+        return self._signaled_processes.names()
 
     def _log_base(self) -> int:
         """Where the journal begins; read only when the newest snapshot cannot be used."""
@@ -267,6 +280,7 @@ class Node:
                 on_commit=replica.on_commit,
                 on_skip=replica.on_skip,
                 start_index=self._restored.log_index,
+                election_timeout_s=self._election_timeout_ms / 1_000,
                 snapshot_source=snapshots,
                 snapshot_folder=self._data / "snapshots",
                 on_installed=self._on_installed,

@@ -61,3 +61,4 @@ class NodeParts:
     clock: Clock
     say: Log
     genesis_entries: int  # entries of a genesis that must be applied first; 0 after a snapshot
+    signaled: Callable[[], frozenset[str]] = frozenset  # Processes that a test has stopped.

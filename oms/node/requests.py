@@ -79,7 +79,7 @@ class Requests:
         self._replies = Replies(socket, queries)
         self._sequencer = sequencer
         self._leases = leases
-        self._gateways = GatewayList(leases)
+        self.gateways = GatewayList(leases)
         self._not_leader = not_leader
         self._say = say
         self._submitted: dict[int, _Submitted] = {}
@@ -148,10 +148,10 @@ class Requests:
     ) -> None:
         if isinstance(request, link.GetGateways):
             if self._is_admin(asker, "list the gateways"):
-                found = self._gateways.current(now_ns, is_leader=self.is_accepting)
+                found = self.gateways.current(now_ns, is_leader=self.is_accepting)
                 self._replies.answer(asker, found)
         elif asker.role is Role.GATEWAY:
-            self._gateways.add(request, now_ns)
+            self.gateways.add(request, now_ns)
             lacks_pushes = self.is_accepting and self._leases.is_silent(request.gateway_id, now_ns)
             self._replies.answer(asker, link.Announced(lacks_pushes))
         else:

@@ -139,6 +139,7 @@ class CoreBase:
     term: int
     commit_index: int  # The last entry that is known to be committed.
     applied_index: int  # The last entry that was passed to a callback.
+    _timeout_s: float  # The election timeout. Each wait is between one and two times as long.
     _election_at_s: float  # A follower that hears no leader until then asks for pre-votes.
     _heartbeat_at_s: float  # When a leader sends its next heartbeat.
     _notice_at_s: float  # When a leader sends a commit index that no entry has carried.

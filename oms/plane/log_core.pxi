@@ -10,13 +10,10 @@ from oms.plane.slices cimport rest
 
 from oms.plane.log_constants import (
     APPLY_ENTRIES, APPLY_SLICE_S, COMMIT_NOTICE_S, LEADER, MESSAGE_BYTES, NEVER, RAW, ROOM,
-    TIMEOUT_MAX_S, TIMEOUT_MIN_S,
 )
 
 cdef int leader_role = LEADER
 cdef char raw_marker = RAW[0]
-cdef double timeout_min_s = TIMEOUT_MIN_S
-cdef double timeout_max_s = TIMEOUT_MAX_S
 cdef double commit_notice_s = COMMIT_NOTICE_S
 cdef double apply_slice_s = APPLY_SLICE_S
 cdef double never = NEVER
@@ -46,6 +43,7 @@ cdef class CoreBase:
     cdef public uint64_t term
     cdef public int64_t commit_index, applied_index
     cdef public object leader
+    cdef public double _timeout_s
     cdef public double _election_at_s, _heartbeat_at_s, _notice_at_s, _heard_leader_s
     cdef public dict _matched, _responded_s
     cdef public JournalBase _journal
@@ -56,7 +54,7 @@ cdef class CoreBase:
         self._notice_at_s = never
 
     cpdef double _draw_timeout_s(self) except? -1:
-        return timeout_min_s + (timeout_max_s - timeout_min_s) * <double> self._draw()
+        return self._timeout_s + self._timeout_s * <double> self._draw()
 
     cpdef object _restart_timeout(self):
         self._election_at_s = seconds_of(self._clock) + self._draw_timeout_s()

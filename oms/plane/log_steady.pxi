@@ -249,7 +249,7 @@ cdef class SteadyLog(SteadyPort):
         """Whether a majority has responded recently. The library's rule allows twice the time."""
         cdef Py_ssize_t heard = 1
         for responded_s in self._core._responded_s.values():
-            heard += now - <double> responded_s < timeout_min_s
+            heard += now - <double> responded_s < self._core._timeout_s
         return 2 * heard > len(self._core._matched) + 1
 
     cdef object send_to(self, Peer peer, bytes body, double now):

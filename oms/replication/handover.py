@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-ATTEMPT_S: Final = 0.6
+ATTEMPT_MAX_S: Final = 4.0  # The request for a transfer is answered within five seconds.
 PAUSE_S: Final = 1.0  # between attempts that nobody asked for
 
 
@@ -38,7 +38,8 @@ class Successor:
 class Handover:
     """One leader's attempts to hand over."""
 
-    def __init__(self) -> None:
+    def __init__(self, election_timeout_s: float) -> None:
+        self._attempt_s = min(2 * election_timeout_s, ATTEMPT_MAX_S)
         self.target: str | None = None
         self.is_told = False
         self._until_s = 0.0
@@ -51,8 +52,8 @@ class Handover:
 
     def begin(self, target: str, now: float) -> None:
         """Let the log only wait for `target` from now on."""
-        self.target, self.is_told, self._until_s = target, False, now + ATTEMPT_S
-        self._again_s = now + ATTEMPT_S + PAUSE_S
+        self.target, self.is_told, self._until_s = target, False, now + self._attempt_s
+        self._again_s = now + self._attempt_s + PAUSE_S
 
     def end(self) -> None:
         """End the attempt: another node leads, or this one goes on."""

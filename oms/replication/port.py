@@ -152,6 +152,9 @@ class ReplicatedLog(Protocol):
     def set_may_lead(self, may_lead: bool) -> None:  # noqa: FBT001  # a state, not an option
         """False: this node does not campaign, and hands over if it leads."""
 
+    def set_signaled(self, names: frozenset[str]) -> None:
+        """Apply the default timeouts to these peers, which a test has killed or suspended."""
+
     def set_storage_ok(self, is_ok: bool) -> None:  # noqa: FBT001  # a state, not an option
         """False: the owner's own files have no room either; the same as a journal without room."""
 

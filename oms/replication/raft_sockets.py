@@ -28,7 +28,6 @@ _LOST_ON_ITS_WAY: Final = frozenset(
     }
 )
 _SOCKET_BUFFER_BYTES: Final = 1 << 20
-_SILENCE_MS: Final = 2000  # unacknowledged data for so long: the kernel ends the connection
 
 
 def parse(address: str) -> tuple[str, int]:
@@ -41,7 +40,7 @@ def _family(address: tuple[str, int]) -> socket.AddressFamily:
     return socket.AF_INET6 if ":" in address[0] else socket.AF_INET
 
 
-def dial(address: tuple[str, int]) -> socket.socket | None:
+def dial(address: tuple[str, int], silence_s: float) -> socket.socket | None:
     """Connect to `address`, a number. None: refused at once, or the system has no socket left."""
     try:
         sock = socket.socket(_family(address), socket.SOCK_STREAM)
@@ -49,7 +48,7 @@ def dial(address: tuple[str, int]) -> socket.socket | None:
         if error.errno in SCARCE:
             return None
         raise
-    _prepare(sock)
+    _prepare(sock, silence_s)
     if sock.connect_ex(address) in {0, errno.EINPROGRESS}:
         return sock
     sock.close()
@@ -61,7 +60,7 @@ def has_failed(sock: socket.socket) -> bool:
     return bool(sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR))
 
 
-def accept(listener: socket.socket) -> socket.socket | None:
+def accept(listener: socket.socket, silence_s: float) -> socket.socket | None:
     """The next connection; None: there is none, or it was lost on its way. Raises: OSError when the
     system has too little of something (`errors.SCARCE`): then it still waits.
     """
@@ -73,17 +72,17 @@ def accept(listener: socket.socket) -> socket.socket | None:
         if error.errno in _LOST_ON_ITS_WAY:
             return None
         raise
-    _prepare(sock)
+    _prepare(sock, silence_s)
     return sock
 
 
-def _prepare(sock: socket.socket) -> None:
+def _prepare(sock: socket.socket, silence_s: float) -> None:
     """Never waiting, never holding data back, ended by the kernel when the other side is gone."""
     sock.setblocking(False)
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # its port may be a node's own
     sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SOCKET_BUFFER_BYTES)
-    system.detect_dead_peer(sock, unacknowledged_ms=_SILENCE_MS)
+    system.detect_dead_peer(sock, unacknowledged_ms=round(silence_s * 1_000))
 
 
 def listen(address: tuple[str, int]) -> socket.socket:

@@ -24,6 +24,7 @@ from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.client.session import SessionState
 from oms.client.terms import NO_TERMS, Terms
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, start_timeout_s
 from oms.messages.enums import EventKind, Side
 from oms.robots.audit import Fact, FactLog
 from oms.robots.market import Market
@@ -32,7 +33,8 @@ from oms.wire import soupbin
 
 WINDOW: Final = 64  # orders without an answer; with so many the robot pauses
 BURST_MAX: Final = 12
-LOGIN_S: Final = 60.0  # nodes that start with the robots may read a long log first
+# The traders start with the nodes, which may read a long log first.
+LOGIN_S: Final = start_timeout_s(TEST_ELECTION_TIMEOUT_MS)
 AGAIN_S: Final = 0.1
 _K = EventKind
 

@@ -51,6 +51,7 @@ class HopVenue:
         self.pub: dict[tuple[str, str], Relay] = {}
         self.router: dict[tuple[str, str], Relay] = {}
         self.raft: dict[tuple[str, str], Relay] = {}  # lower id dials higher id
+        self.status: dict[tuple[str, str], Relay] = {}  # by subscriber and publisher
         self.door: dict[str, Relay] = {}
         self._before = self._term = 0  # events and term of the venue when the story began
         self._narrow_bytes = 4_096 if narrow else 0
@@ -85,14 +86,15 @@ class HopVenue:
     def _relay_node(self, node_id: str) -> None:
         path = self.venue.folder.node_settings(node_id)
         settings = load(path, NodeSettings)
-        nodes = [self._raft_address(node_id, node) for node in settings.nodes]
+        nodes = [self._peer_address(node_id, node) for node in settings.nodes]
         path.write_text(to_toml(msgspec.structs.replace(settings, nodes=nodes)))
 
-    def _raft_address(self, dialler: str, node: NodeAddress) -> NodeAddress:
+    def _peer_address(self, dialler: str, node: NodeAddress) -> NodeAddress:
         if node.node_id <= dialler:
             return node
         relay = self.raft[dialler, node.node_id] = self._relays.link(node.raft)
-        return msgspec.structs.replace(node, raft=relay.address)
+        status = self.status[dialler, node.node_id] = self._relays.link(node.pub)
+        return msgspec.structs.replace(node, raft=relay.address, pub=status.address)
 
     def doors(self, gateways: Sequence[str] = GATEWAYS) -> list[tuple[str, int]]:
         """Where clients connect: the relays before the gateways."""

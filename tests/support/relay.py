@@ -150,6 +150,18 @@ class Relay:
 
         self._hub.do(cut)
 
+    def cut_silently(self) -> None:
+        """Forward nothing more on the open connections, not even their end. New ones work."""
+
+        def cut() -> None:
+            for pair in self.pairs:
+                for flow in pair.flows:
+                    flow.faults = Faults()
+                    flow.faults.is_held = True
+                    flow.waiting.append((0.0, b""))  # The end is forwarded only after all data.
+
+        self._hub.do(cut)
+
     def drop_after(self, way: Way, count: int) -> None:
         """Pass on so many bytes more, then `drop`: a message is torn where the test wants it."""
         self._hub.do(lambda: setattr(self.faults[way], "left", count))

@@ -9,11 +9,11 @@ import typer
 
 from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
-from oms.bounds import GATEWAY_LEASE_NS
 from oms.cli.admin.administrator import applied
 from oms.cli.cluster.health import silent_gateways
 from oms.cli.options import Data
 from oms.config import SettingsError
+from oms.config.timeouts import gateway_lease_ns
 from oms.errors import CommandRejected
 from oms.local import releases
 from oms.local.processes import Release
@@ -24,7 +24,6 @@ from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.records import RULES_KNOWN
 
-LEASE_WAIT_S: Final = 2 * GATEWAY_LEASE_NS / 1e9
 POLL_S: Final = 0.2
 
 app = typer.Typer()
@@ -76,7 +75,7 @@ def _check_support(venue: LocalVenue, version: int) -> None:
     required = [node.node_id for node in venue.nodes]
     if venue.folder.is_operators:
         required += [gateway.name for gateway in venue.folder.venue.gateways]
-    deadline = time.monotonic() + LEASE_WAIT_S
+    deadline = time.monotonic() + 2 * gateway_lease_ns(venue.folder.election_timeout_ms) / 1e9
     while True:
         found = _releases(venue)
         if reasons := obstacles(found, version, required):

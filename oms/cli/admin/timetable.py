@@ -139,7 +139,7 @@ def resume(data: Data) -> None:
 
 def _start_process(venue: LocalVenue) -> None:
     """Start the timetable's process: beside an operator's folder, or if the venue runs."""
-    if venue.folder.is_operators or venue.leader() is not None:
+    if venue.folder.is_operators or venue.leader(0) is not None:
         up_service.start(venue, [TIMETABLE])
     if venue.folder.is_operators and not up_service.is_service(venue.folder.path):
         print(
@@ -192,6 +192,6 @@ def _open_with_timetable(data: Path) -> LocalVenue:
 
 
 def _void_commands_under_way(venue: LocalVenue) -> None:
-    if venue.leader() is not None:
+    if venue.leader(0) is not None:
         with administrator(venue.folder.path) as session:
             session.login()

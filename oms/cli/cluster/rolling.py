@@ -64,7 +64,7 @@ def restart_each(
 
     Raises: SettingsError. The remaining processes then keep running.
     """
-    ordered = in_order(venue, names, venue.leader())
+    ordered = in_order(venue, names, venue.leader(0))
     node_ids = [node.node_id for node in venue.nodes]
     for position, name in enumerate(ordered):
         print(f"restarting {name} ({position + 1} of {len(ordered)})", flush=True)
@@ -93,7 +93,7 @@ class _Step:
     def hand_over(self) -> str:
         """Make another node the leader, preferably one that has been restarted."""
         venue = self._venue
-        leader = venue.leader()
+        leader = venue.leader(0)
         if leader != self._name:
             return "" if leader else "no leader accepts orders"
         others = [node.node_id for node in venue.nodes if node.node_id != self._name]

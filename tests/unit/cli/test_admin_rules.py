@@ -153,7 +153,7 @@ def test_an_old_gateway_that_is_not_listed_is_enough(
     venue: Venue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     venue.lists = [link.Gateways([], 1)]
-    monkeypatch.setattr(work, "LEASE_WAIT_S", 0)
+    monkeypatch.setattr(work, "gateway_lease_ns", lambda _timeout_ms: 0)
     check_rejected(venue, "connected to gateways of an older release")
 
 

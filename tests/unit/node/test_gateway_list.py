@@ -5,10 +5,12 @@ import pytest
 
 from oms.bounds import GATEWAYS_MAX
 from oms.messages import link
-from oms.node.gateway_list import VALID_NS, GatewayList
+from oms.node.gateway_list import GatewayList
 from oms.node.leases import Leases
 from tests.support.node_replica import OneReplica
 from tests.unit.node.test_requests import answer, ask, refusal
+
+VALID_NS = 6_000_000_000
 
 
 def announcement(gateway_id: int) -> link.AnnounceGateway:
@@ -58,3 +60,18 @@ def test_a_full_list_drops_the_oldest_announcement() -> None:
         gateways.add(announcement(gateway_id), 0)
     kept = [one.gateway_id for one in gateways.current(0, is_leader=True).announced]
     assert kept == list(range(1, GATEWAYS_MAX + 1))
+
+
+def test_only_signaled_and_replaced_gateways_get_the_default_lease():
+    leases = Leases(10 * 10**9)
+    gateways = GatewayList(leases)
+    for gateway_id, name in [(1, "stalled"), (2, "killed"), (3, "restarted"), (4, "restarted")]:
+        gateways.add(link.AnnounceGateway(gateway_id, name, "1.2.3", 12), 0)
+        leases.heard(gateway_id, 0)
+    failed = gateways.failed({"killed"})
+    lost_at_ms = {
+        gateway_id: now_ms
+        for now_ms in range(0, 11_000, 100)
+        for gateway_id in leases.expired(now_ms * 10**6, is_reading=True, failed=failed)
+    }
+    assert lost_at_ms == {1: 10_100, 2: 3_100, 3: 3_100, 4: 10_100}

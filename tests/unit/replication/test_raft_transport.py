@@ -299,7 +299,7 @@ def test_peer_that_does_not_read_is_dropped_at_the_bound(wire: Wire) -> None:
 
 
 def test_handshake_that_hangs_is_ended(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("oms.replication.raft_transport._HANDSHAKE_S", 0.05)
+    monkeypatch.setattr("oms.replication.raft_transport._SILENCE_MIN_S", 0.05)
     two = wire.end("n2")
     with wire.stranger() as sock:
         wire.until(lambda: bool(two.transport.refusals))

@@ -15,7 +15,6 @@ from oms.lab import Market
 from oms.lab.administrator import InMemory
 from oms.local.folder import to_toml
 from oms.local.venue import LocalVenue
-from oms.local.venue_state import START_TIMEOUT_S
 from oms.messages.link import GetBook
 from oms.robots.crowd import Crowd
 
@@ -45,7 +44,7 @@ def test_robots_wait_for_their_login_as_long_as_a_venue_may_take_to_start(monkey
     monkeypatch.setattr(AsyncClient, "connect", connect)
     crowd = Crowd(up_robots.demo_config(1), seed=1, rate=10, on_accepted=lambda _: None)
     asyncio.run(crowd.connect([("127.0.0.1", 1)]))
-    assert min(one.kwargs["timeout_s"] for one in connect.call_args_list) >= START_TIMEOUT_S
+    assert min(one.kwargs["timeout_s"] for one in connect.call_args_list) >= 100
 
 
 @pytest.mark.parametrize("error", [NoAnswer, RequestRefused])
