@@ -13,8 +13,6 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from oms.gateways.http.protocol import BoundedHttp
 
-pytestmark = pytest.mark.before_merge
-
 ROOT = Path(__file__).parent.parent
 
 

@@ -2,11 +2,7 @@
 
 from pathlib import Path
 
-import pytest
-
 from scripts import tidy
-
-pytestmark = pytest.mark.before_merge
 
 ROOT = Path(__file__).parent.parent
 

@@ -18,7 +18,7 @@ from tests.hosts.test_machines import (
 )
 from tests.support.booted_machine import PYTHON
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(900)]
 PAGE = "backup.md"
 
 

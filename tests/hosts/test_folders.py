@@ -46,7 +46,6 @@ def running(commands: dict[str, list[str]]) -> Iterator[dict[str, subprocess.Pop
         yield started
 
 
-@pytest.mark.before_merge
 def test_machines_that_are_set_up_one_after_the_other_become_a_venue(tmp_path: Path) -> None:
     """Each node runs before the next one is formatted: the first has met nobody, and decides
     nothing.
@@ -154,7 +153,6 @@ def test_three_folders_trade_and_their_operator_sees_it(tmp_path: Path) -> None:
         assert "entries" in oms("log", "inspect", "--data", site / leader)
 
 
-@pytest.mark.before_merge
 def test_a_replaced_node_that_comes_back_says_who_has_its_place(tmp_path: Path) -> None:
     """It decides nothing, and ends by itself; the others go on."""
     site = tmp_path / "site"

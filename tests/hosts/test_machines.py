@@ -30,7 +30,7 @@ from tests.hosts.traders import FIX_PORT, OUCH_PORT
 from tests.support.booted_machine import PYTHON, SOURCE
 from tests.support.procedures import ROOT, console_blocks, is_as_shown
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 ORDERS: Final = 100  # that have to be accepted while something is broken
 NAME_MIN: Final = 5  # characters; shorter ones stand in any megabyte of ciphertext
 _LINE: Final = re.compile(r"^(host\d[$#]|nodes#) (.+)$", re.MULTILINE)

@@ -13,7 +13,7 @@ from oms.local.ports import free_ports
 from oms.local.venue import LocalVenue
 from tests.hosts.test_folders import oms
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 # Made in FOLDER by `oms up --config config/dev.toml` of that commit. 4937f72: three orders of NORA.
 # a06be31: two days with TRADES of NORA and SVEN each and a third one begun, in small segments.
 PACKED = "venue_of_{}.tar.xz"

@@ -20,7 +20,7 @@ from tests.hosts.test_machines import (
     write_config,
 )
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(900)]
 SITE = Path("srv/site/operator")
 
 

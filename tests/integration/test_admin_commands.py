@@ -23,7 +23,6 @@ def cash(venue):
     return [int(json.loads(text)["cash"]) for text in shown]
 
 
-@pytest.mark.before_merge
 def test_a_broken_trade_reaches_both_clients_and_everything_goes_back(venue):
     """The fee is the configuration's; after the bust all three accounts have what they had."""
     with (

@@ -20,7 +20,7 @@ from tests.support.crash_evidence import ASK_S, directory_of, read_stream, run
 from tests.support.crash_load import PATIENCE_S, TapedClient
 
 pytestmark = [
-    pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120),
+    pytest.mark.integration, pytest.mark.timeout(120),
     pytest.mark.usefixtures("witnessed"),
 ]  # fmt: skip
 

@@ -4,7 +4,6 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.client import Client
-from tests.support.leaders import leader_of
 
 
 def test_a_trader_is_added_and_trades_after_a_failover_and_a_reset(venue):
@@ -13,7 +12,7 @@ def test_a_trader_is_added_and_trades_after_a_failover_and_a_reset(venue):
     with Client.connect(venue.gateway_addresses, added.user, added.password) as client:
         client.enter("ALDER", "BUY", 1, "100").outcome(timeout=10)
         (order,) = admin.orders(added.user, linearizable=True).orders
-        venue.kill(leader_of(venue))
+        venue.kill(venue.leader())
         admin.cancel_order(order.order_id)
         assert admin.orders(added.user).orders == []
     venue.start()

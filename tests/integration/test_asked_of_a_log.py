@@ -12,7 +12,7 @@ from oms.client import Client
 from tests.support.days import roll
 from tests.support.shared_venue import PASSWORDS
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(90)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(90)]
 
 
 def told(*words):

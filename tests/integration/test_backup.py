@@ -18,7 +18,6 @@ from oms.lab import Market
 from oms.local.venue import LocalVenue
 from oms.replication.journal_reader import no_progress
 from tests.support.days import roll
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD
 
@@ -51,7 +50,6 @@ def clock():
     return f"{datetime.now(UTC):%H:%M:%S.%f}"
 
 
-@pytest.mark.before_merge
 def test_a_copy_goes_on_as_it_was(venue, tmp_path):
     copy = tmp_path / "copy"
     with Client.connect(venue.gateway_addresses, "GUEST", PASSWORD) as client:
@@ -119,7 +117,7 @@ def test_the_directory_above_the_venue_is_refused(venue):
 
 def test_a_node_without_a_leader_is_not_copied(venue, tmp_path, monkeypatch):
     monkeypatch.setattr(source, "PATIENCE_S", 0.5)
-    leader = leader_of(venue)
+    leader = venue.leader()
     follower = next(node.node_id for node in venue.nodes if node.node_id != leader)
     for node in venue.nodes:
         if node.node_id != follower:
@@ -145,7 +143,6 @@ def test_verify_rejects_an_option_that_would_have_no_effect(tmp_path, option):
     assert "cannot be used with --verify" in done.stderr
 
 
-@pytest.mark.before_merge
 def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(tmp_path):
     config, copy = demo_config(1), tmp_path / "copy"
     password = next(user.password for user in config.users if user.name == "GUEST")
@@ -153,7 +150,7 @@ def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(t
         data = str(own.folder.path)
 
         def fail_over():
-            leader = leader_of(own)
+            leader = own.leader()
             own.kill(leader)
             own.restart(leader)
 
@@ -174,7 +171,6 @@ def test_one_backup_continues_through_a_failover_a_new_day_a_reset_and_a_split(t
         assert restored.wait_equal()[0].applied_index >= read_backup(copy).log_index
 
 
-@pytest.mark.before_merge
 def test_a_venue_without_gateways_is_backed_up_and_restored(tmp_path):
     copy = tmp_path / "copy"
     with LocalVenue.temporary(demo_config(1), gateway_count=0) as own:

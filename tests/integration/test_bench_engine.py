@@ -13,7 +13,7 @@ from perf import workload as generator
 ROOT = Path(__file__).parents[2]
 TRADE_HASH_AT = 96  # byte of the workload's header
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration]
+pytestmark = [pytest.mark.integration]
 
 
 def _generate(path, family, *options):

@@ -8,7 +8,6 @@ import pytest
 from oms.bounds import GATEWAY_LEASE_NS
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
-from tests.support.leaders import leader_of
 
 pytestmark = pytest.mark.integration
 
@@ -132,7 +131,7 @@ def test_orders_in_flight_survive_the_leaders_death(venue, new_user):
     """Accepted means committed: with the leader killed under load, every order has one outcome."""
     login = new_user()
     count = 3_000
-    leader = leader_of(venue)
+    leader = venue.leader()
     with Client(venue.gateway_addresses[0], login) as client:
         for number in range(1, count + 1):
             client.order(number, side="BS"[number % 2])

@@ -4,7 +4,7 @@ import pytest
 
 from tests.support.page_examples import DOCS, assert_same_output, run_examples
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(400)]
 
 
 def test_the_five_recipes_pass_as_printed(tmp_path):

@@ -13,7 +13,7 @@ from oms.local import LocalVenue
 from tests.support import bot_peers
 from tests.support.bot_peers import PEERS
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 
 
 @pytest.fixture(scope="module")

@@ -24,7 +24,7 @@ from tests.support import troubles
 from tests.support.leftovers import processes_of, wait_for_nothing
 from tests.support.oms_command import oms_here
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
 ROOT = Path(__file__).resolve().parents[2]
 SEED = 3

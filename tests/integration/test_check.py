@@ -17,7 +17,7 @@ from oms.cli.main import app
 from oms.client.aio import AsyncClient
 from tests.support.page_examples import assert_same_output, shown_command
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
 CLIENTS = 4
 SYMBOL = SYMBOLS[0]

@@ -22,7 +22,6 @@ from oms.transport import topics
 from tests.support.admin_verbs import admin
 from tests.support.days import roll
 from tests.support.feed_child import Settings
-from tests.support.leaders import leader_of
 from tests.support.told import told
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -181,7 +180,7 @@ def test_links_are_entered_whole_and_once_when_their_gateway_is_killed(venue, co
 
 def test_a_killed_leader_is_only_a_pause(venue, config, price):
     """No order is lost or entered twice, and the connection stays."""
-    leader = leader_of(venue)
+    leader = venue.leader()
     with client_of(venue, config, "MAKE4") as client:
         next_urn = client.query_account()
         orders = [client.enter(SYMBOL, "BUY", 1, price) for _ in range(100)]
@@ -196,7 +195,6 @@ def test_a_killed_leader_is_only_a_pause(venue, config, price):
         client.query_account()
 
 
-@pytest.mark.before_merge
 def test_a_stopped_subscriber_ends_with_the_same_stream(venue, config, price, tmp_path):
     """Stopped for longer than its connections live, while a leader dies: nothing is missing."""
     account = next(i for i, one in enumerate(config.accounts, start=1) if one.firm == "M1")
@@ -205,7 +203,7 @@ def test_a_stopped_subscriber_ends_with_the_same_stream(venue, config, price, tm
     wanted = Settings(venue.nodes, str(venue.keys), names, LAST_QTY)
     settings.write_bytes(msgspec.json.encode(wanted))
     outputs = [tmp_path / "steady", tmp_path / "stopped"]
-    leader = leader_of(venue)
+    leader = venue.leader()
     children = [
         subprocess.Popen(
             [sys.executable, "-m", "tests.support.feed_child", str(settings), str(output)],
@@ -305,7 +303,7 @@ def test_stop_orders_survive_the_leader_that_they_were_sent_to(venue, config):
     instrument = config.instruments[-1]
     symbol = instrument.symbol
     middle, tick = price_units(instrument.reference_price), price_units(instrument.tick_size)
-    leader = leader_of(venue)
+    leader = venue.leader()
     with (
         client_of(venue, config, MAKER) as owner,
         client_of(venue, config, "MAKE2") as maker,

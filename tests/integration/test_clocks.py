@@ -27,7 +27,6 @@ def typed(venue, *words, clock):
     return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.before_merge
 @pytest.mark.skipif(not shutil.which("faketime"), reason="needs Debian's package faketime")
 def test_an_operators_clock_may_be_anything(venue):
     """Each command is a login and an entry of its own, whatever the clock shows."""
@@ -48,7 +47,6 @@ def test_an_operators_clock_may_be_anything(venue):
     assert f"started the trading day {tomorrow:%Y%m%d}" in said.stdout
 
 
-@pytest.mark.before_merge
 def test_all_clocks_are_set_back_and_the_market_can_be_stopped(tmp_path):
     """The log's time stands still for an hour; its operator does not wait for it."""
     with node_venue(tmp_path, node_module=MODULE) as venue:

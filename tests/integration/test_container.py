@@ -16,7 +16,6 @@ from tests.support import go_example
 from tests.support.page_examples import code_blocks
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.skipif(os.getuid() != 0 or not shutil.which("curl"), reason="needs root, and curl"),
 ]

@@ -21,11 +21,10 @@ from pytest_quorate.venue import pytest_runtest_teardown as tear_down
 from tests.integration.test_http_schema import CHECKS
 from tests.integration.test_http_schema import TOOL as SCHEMATHESIS
 from tests.support.controlled import Caller, add_user, until
-from tests.support.leaders import leader_of
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 
-pytestmark = pytest.mark.integration
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("added_gateways_removed")]
 
 PRICE = f"{float(PRICES['ALDER']) * 0.9:.2f}"
 ORDER = {"symbol": "ALDER", "side": "BUY", "price": PRICE, "order_qty": "10"}
@@ -117,7 +116,6 @@ def test_a_gateway_that_may_not_administer_offers_no_control(venue, root):
         root.log_in(root.user, root.password)
 
 
-@pytest.mark.before_merge
 def test_any_other_venue_answers_404_to_everybody(venue, root, guest):
     hidden = venue.folder.reset.rename(venue.folder.path / "hidden")
     try:
@@ -169,7 +167,7 @@ def test_an_idempotency_key_ends_with_any_reset(venue, root, guest):
 def test_the_leader_is_killed_and_restarted(venue, root, guest):
     listed = root.get("/v1/test/processes").body
     assert {one["name"]: one["pid"] for one in listed["processes"]} == venue.pids()
-    assert (listed["leader"], listed["gateway"]) == (leader_of(venue), "h1")
+    assert (listed["leader"], listed["gateway"]) == (venue.leader(), "h1")
 
     killed = root.post("/v1/test/kill", {"process": "leader"}).body
     name = killed["name"]
@@ -178,14 +176,13 @@ def test_the_leader_is_killed_and_restarted(venue, root, guest):
     again = root.post("/v1/test/kill", {"process": name})
     assert again.problem == (409, "WRONG_STATE", "/process")
     assert_order_is_accepted_after_election(guest)
-    applied = venue.statuses(5)[leader_of(venue)].applied_index
+    applied = venue.statuses(5)[venue.leader()].applied_index
 
     restarted = root.post("/v1/test/restart", {"process": name})
     assert (restarted.status, restarted.body["pid"]) == (200, venue.pids()[name])
     assert venue.statuses(5)[name].applied_index >= applied
 
 
-@pytest.mark.before_merge
 def test_a_venue_without_nodes_is_brought_back(venue, root, guest):
     for _ in range(2):  # The second request waits for the election.
         assert root.post("/v1/test/kill", {"process": "leader"}).status == 200
@@ -201,7 +198,6 @@ def test_a_venue_without_nodes_is_brought_back(venue, root, guest):
     assert_order_is_accepted_after_election(guest)
 
 
-@pytest.mark.before_merge
 def test_the_gateway_that_carries_the_request_is_restarted_but_not_killed(venue, root):
     pid = venue.pids()["h1"]
     refused = root.post("/v1/test/kill", {"process": "h1"})
@@ -219,7 +215,6 @@ def test_the_gateway_that_carries_the_request_is_restarted_but_not_killed(venue,
     assert pids["h1"] not in {None, pid}
 
 
-@pytest.mark.before_merge
 def test_concurrent_controls_of_two_gateways_take_turns(venue, root):
     second = with_two_gateways(venue, "http")[1]
     was_on = administering.is_on(venue.folder, "h2")
@@ -241,7 +236,6 @@ def test_concurrent_controls_of_two_gateways_take_turns(venue, root):
             administering.turn_off(venue.folder, "h2")
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("ending", [signal.SIGKILL, signal.SIGTERM])
 def test_a_control_process_that_has_ended_is_started_again(venue, root, ending):
     assert root.get("/v1/test/processes").status == 200
@@ -286,7 +280,6 @@ def test_the_fixture_cancels_a_fault_that_was_injected_by_rest(root, guest, requ
     assert guest.post("/v1/orders", ORDER).status == 201
 
 
-@pytest.mark.before_merge
 @pytest.mark.skipif(SCHEMATHESIS is None, reason="schemathesis is not installed")
 @pytest.mark.timeout(480)  # Schemathesis generates requests for every route under /v1/test.
 def test_every_answer_of_a_test_venue_is_documented(root, tmp_path):

@@ -26,7 +26,6 @@ from tests.support.counterparty_market import CONFIG
 from tests.support.fault_clients import CLIENTS, Fix, Person
 from tests.support.fix_client import FixClient
 from tests.support.fix_trader import TIME
-from tests.support.leaders import leader_of
 from tests.support.page_examples import code_blocks
 from tests.support.shared_venue import PASSWORD
 
@@ -243,7 +242,7 @@ def test_the_commands_print_what_the_page_shows(venue, venue_client):
 def test_a_fill_happens_once_across_a_failover(venue, venue_client, venue_counterparty):
     sent = venue_client().enter("FIG", "BUY", 100, "10.00")
     order = venue_counterparty.next_order(GUEST)
-    killing = threading.Timer(0.02, venue.kill, (leader_of(venue), signal.SIGKILL))
+    killing = threading.Timer(0.02, venue.kill, (venue.leader(), signal.SIGKILL))
     killing.start()
     for _ in range(20):
         order.fill(5)
@@ -282,7 +281,6 @@ def test_a_reset_and_a_new_day(venue, fix, venue_counterparty):
     other.close()
 
 
-@pytest.mark.before_merge
 def test_the_standing_rules_of_the_page_survive_a_restart_and_a_failover():
     config = CONFIG | tomllib.loads(page_block("toml"))
     with LocalVenue.temporary(venue_config(config), others=["fix"]) as own:
@@ -312,13 +310,12 @@ def test_the_standing_rules_of_the_page_survive_a_restart_and_a_failover():
         own.start_node(COUNTERPARTY)
         assert outcome(order) == ("FILLED", [20, 30, 50])
         order = enter(b"C", 200, b"50.00")
-        own.kill(leader_of(own))
+        own.kill(own.leader())
         assert outcome(order) == ("FILLED", [40, 60, 100])
         own.reset()
         fix.close()
 
 
-@pytest.mark.before_merge
 def test_a_standing_rejection_happens_once_despite_stopped_processes():
     config = CONFIG | tomllib.loads(page_block("toml"))
     with LocalVenue.temporary(venue_config(config), others=["fix"]) as own:
@@ -360,7 +357,6 @@ def test_a_standing_rejection_happens_once_despite_stopped_processes():
         fix.close()
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("is_added_first", [True, False])
 def test_a_rejection_holds_at_a_gateway_that_was_added(is_added_first):
     with LocalVenue.temporary(venue_config(CONFIG), others=["fix"]) as own:

@@ -16,7 +16,7 @@ from tests.support.crash_load import BURST, PATIENCE_S
 from tests.support.node_rig import Rig, replay_events
 
 pytestmark = [
-    pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(180),
+    pytest.mark.integration, pytest.mark.timeout(180),
     pytest.mark.usefixtures("witnessed"),
 ]  # fmt: skip
 

@@ -137,7 +137,6 @@ _NOBODY = link.Status(
 )  # fmt: skip
 
 
-@pytest.mark.before_merge
 def test_a_follower_that_was_away_over_the_day_comes_back_by_snapshot(venue, tmp_path):
     """As simulated ones do every day. It starts itself anew under its pid, and has the day's
     outputs byte for byte. An init system is patient with either start, and only then.
@@ -156,7 +155,6 @@ def test_a_follower_that_was_away_over_the_day_comes_back_by_snapshot(venue, tmp
     rolled.check_equal()
 
 
-@pytest.mark.before_merge
 def test_a_node_killed_at_any_moment_of_the_installation_gets_there(venue):
     """Received, renamed, journal begun anew, process replaced: no step may leave it stuck."""
     rolled = Rolled(venue)
@@ -180,7 +178,6 @@ def of_day(day, items):
     ]
 
 
-@pytest.mark.before_merge
 def test_all_nodes_killed_at_the_change_of_day(venue):
     """Whatever of the new day is on disk by then: every node ends the same day the same way."""
     draw = random.Random(new_seed())
@@ -207,7 +204,6 @@ def test_all_nodes_killed_at_the_change_of_day(venue):
     entries.verify(venue.folder.path)
 
 
-@pytest.mark.before_merge
 def test_a_node_killed_while_it_fetches_begins_anew(venue):
     """Half of the outputs in the file must not be taken for all of them."""
     rolled = Rolled(venue)
@@ -223,7 +219,6 @@ def test_a_node_killed_while_it_fetches_begins_anew(venue):
     rolled.check_equal()
 
 
-@pytest.mark.before_merge
 def test_lost_outputs_come_from_the_log_or_from_the_others(venue):
     """With the end-of-day snapshot from the own log, without it from another node."""
     rolled = Rolled(venue)
@@ -248,7 +243,6 @@ def test_lost_outputs_come_from_the_log_or_from_the_others(venue):
         assert data[: len(kept)] == kept
 
 
-@pytest.mark.before_merge
 def test_a_peer_that_answers_wrong_bytes_is_not_believed(venue):
     """One flipped bit at one node, on disk while it runs: it stays that node's trouble."""
     rolled = Rolled(venue)

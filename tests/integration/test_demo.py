@@ -20,7 +20,7 @@ from tests.support.controlled import Caller, until
 from tests.support.demo import demo as running_demo
 from tests.support.leftovers import processes_of, wait_for_nothing
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -90,7 +90,6 @@ def test_a_killed_demo_leaves_no_process_and_no_file(tmp_path, moment):
     wait_for_nothing(tmp_path)
 
 
-@pytest.mark.before_merge
 def test_the_demo_is_its_own_control_process(tmp_path, monkeypatch):
     """It offers the controls that leave its audit intact."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))

@@ -12,7 +12,7 @@ import pytest
 
 from tests.support.leftovers import processes_of
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
 ROOT = Path(__file__).resolve().parents[2]
 LOG_IN = """

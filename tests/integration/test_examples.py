@@ -38,7 +38,6 @@ def test_the_workflow_of_the_bot_passes(tmp_path):
     assert "3 passed" in run.stdout, run.stdout + run.stderr
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)
 def test_the_fix_certification_suite_passes(tmp_path):
     if not shutil.which("java") or not any(JARS.glob("quickfixj-core*.jar")):
@@ -62,7 +61,6 @@ def test_the_fix_certification_suite_passes(tmp_path):
     assert (project / "certification.xml").exists()
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(300)
 @go_example.needs_go
 def test_the_suite_in_go_passes_twice_on_one_venue(tmp_path):

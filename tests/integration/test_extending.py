@@ -95,7 +95,6 @@ def test_a_new_order_type(tree):
     assert shown == f"$ python -m tests.scenarios.play best.scn\n{played}"
 
 
-@pytest.mark.before_merge
 @pytest.mark.usefixtures("binary_only")
 def test_a_new_gateway_and_a_new_report(tree, data):
     """An order by the one is in the other."""

@@ -254,7 +254,6 @@ def test_a_websocket_that_logs_in_without_a_header_is_cut(venue, person, path):
             list(iter(lambda: stream.recv(timeout=30), None))
 
 
-@pytest.mark.before_merge
 def test_a_fault_outlasts_its_gateway(venue, person):
     venue.provoke(person.user, "refuse", reason="HALTED", at="f1")
     venue.kill("f1")

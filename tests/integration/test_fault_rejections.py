@@ -14,7 +14,6 @@ from oms.wire import ouch_messages as m
 from tests.support import fault_clients
 from tests.support.days import roll
 from tests.support.fault_clients import CLIENTS
-from tests.support.leaders import leader_of
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -162,7 +161,6 @@ def test_a_rejection_follows_a_new_number_to_another_gateway(venue, person, conn
     assert client.cancel() == "ok"
 
 
-@pytest.mark.before_merge
 def test_a_rejection_follows_a_replace_across_a_restart(venue, person, connect):
     first = connect("fix")
     assert first.enter() == "ok"
@@ -201,14 +199,12 @@ def auction(venue):
 
 
 def failover(venue):
-    leader = leader_of(venue)
+    leader = venue.leader()
     venue.kill(leader)
     venue.restart(leader)
 
 
-@pytest.mark.parametrize(
-    "change", [roll, split, auction, pytest.param(failover, marks=pytest.mark.before_merge)]
-)
+@pytest.mark.parametrize("change", [roll, split, auction, failover])
 def test_faults_outlast_a_change_of_the_venue(venue, person, connect, change):
     """Each protocol has a rejection for its open order, and two faults for later orders."""
     earlier = {}

@@ -193,7 +193,6 @@ def test_a_login_gets_nothing_at_the_other_sockets(venue, folders):
         context.term()
 
 
-@pytest.mark.before_merge
 def test_nothing_is_missing_and_nothing_comes_twice_while_nodes_die(
     venue, config, folders, trading
 ):

@@ -17,11 +17,10 @@ from oms.local.children import child_environment, module_command
 from oms.local.cluster_file import PORTS_OF_NODE
 from oms.local.ports import free_ports, is_answered
 from oms.local.venue import LocalVenue
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import ANSWER_S, SYMBOL, wait_for
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(180)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 NODES = ["n1", "n2", "n3", "n4", "n5"]
 CONFIG = f"""
@@ -94,7 +93,7 @@ def test_five_nodes_tolerate_two_failures_and_replace_a_node(site: Site) -> None
     ):
         trade(client)
         venue.wait_equal()
-        leader = leader_of(venue)
+        leader = venue.leader()
         lost, third, *others = (name for name in reversed(NODES) if name != leader)
         site.kill(leader, lost)
         trade(client)
@@ -105,7 +104,7 @@ def test_five_nodes_tolerate_two_failures_and_replace_a_node(site: Site) -> None
         with pytest.raises(OrderStatusUnknown):
             waiting.outcome(timeout=0.5)
         site.start(third)
-        leader_of(venue)
+        venue.leader()
         trade(client)
 
         # The former leader misses the replacement, and its settings never name the new node.

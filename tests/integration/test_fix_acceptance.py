@@ -11,7 +11,7 @@ from tests.support.acceptance_venue import (
     waiver_of,
 )
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
 
 def test_conversations_go_as_counterparties_expect():

@@ -9,7 +9,7 @@ from tests.support.days import roll
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
 from tests.support.shared_venue import PRICES
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(480)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]
 
 PRICE = PRICES["ALDER"]
 BEGIN = "FIX.4.4"

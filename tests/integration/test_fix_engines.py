@@ -10,11 +10,14 @@ import pytest
 
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
 from tests.support.foreign_dictionary import JARS
-from tests.support.leaders import leader_of
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PRICES, with_two_gateways
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(240),
+    pytest.mark.usefixtures("added_gateways_removed"),
+]
 
 TIME = f"60={datetime.now(UTC):%Y%m%d-%H:%M:%S}"
 TOMORROW = f"126={datetime.now(UTC) + timedelta(days=1):%Y%m%d-%H:%M:%S}"
@@ -242,7 +245,7 @@ def test_quickfixj_sees_lists_through_the_loss_of_the_gateway_and_the_leader(qui
         quickfixj.until(begin, "on")
         open_bracket(quickfixj, begin, here)
     venue.kill("f1")
-    venue.kill(leader_of(venue))
+    venue.kill(venue.leader())
     for begin, here in BEGINS.items():
         quickfixj.until(begin, "off")
         quickfixj.until(begin, "on")

@@ -9,7 +9,6 @@ from oms.messages.enums import Protocol, SessionOption
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from tests.support.fix_client import FixClient
-from tests.support.leaders import leader_of
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
@@ -37,7 +36,7 @@ def test_orders_and_numbers_outlive_leader_and_gateway(venue, new_user):
     enter(client, b"one")
     first = client.next()
     assert said(first) == (b"2", b"8", b"0", b"0", b"one")
-    leader = leader_of(venue)
+    leader = venue.leader()
     venue.kill(leader)
     enter(client, b"two")
     assert said(client.next()) == (b"3", b"8", b"0", b"0", b"two")
@@ -108,7 +107,7 @@ def test_copies_outlive_leader_and_gateway(venue, new_user):
     by_ouch = reader.next()
     assert (by_ouch[b"150"], by_ouch[b"38"], by_ouch[b"1"]) == (b"0", b"20", account.encode())
 
-    venue.kill(leader_of(venue))
+    venue.kill(venue.leader())
     expected = copy_of(b"two")
     assert told(reader.next()) == expected
     reader.close()

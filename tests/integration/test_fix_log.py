@@ -65,7 +65,6 @@ def untimed(message):
     return re.sub("\x01(52|10)=[^\x01]*", "", message)
 
 
-@pytest.mark.before_merge
 def test_it_tells_what_the_client_heard(venue, new_user, capsys):
     """Byte for byte, but for the time at which it was sent."""
     user, password, _ = new_user()

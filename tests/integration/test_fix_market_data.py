@@ -21,7 +21,11 @@ from tests.support.oms_command import oms_here
 from tests.support.prometheus import get, values
 from tests.support.shared_venue import more_gateways
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(240),
+    pytest.mark.usefixtures("added_gateways_removed"),
+]
 
 
 class Subscriber(FixClient):
@@ -56,12 +60,6 @@ class Subscriber(FixClient):
         self.request("e", "324=ping|263=0|55=ALDER")
         count = len(self.heard)
         self.read_until(lambda: any(b"324=ping" in one for one in self.heard[count:]))
-
-
-@pytest.fixture(scope="module", autouse=True)
-def _gateway_removed_afterwards(venue):
-    with more_gateways(venue, "fix-md", 0):
-        yield
 
 
 @pytest.fixture
@@ -110,7 +108,6 @@ def test_a_test_gets_market_data_beside_its_order_session(venue, venue_fix, subs
     client.read_until(lambda: books.levels("ALDER") == ([], []))
 
 
-@pytest.mark.before_merge
 def test_a_subscription_continues_through_a_halt_a_new_day_and_a_new_instrument(
     venue, subscriber, venue_client
 ):
@@ -139,7 +136,6 @@ def test_a_subscription_continues_through_a_halt_a_new_day_and_a_new_instrument(
     receives(b"320=list", b"55=FIXMD")
 
 
-@pytest.mark.before_merge
 def test_a_subscription_outlasts_the_loss_of_all_nodes(venue, venue_client, subscriber):
     reader = subscriber("GUEST")
     reader.subscribe("before", "FIG")
@@ -168,7 +164,6 @@ def test_a_changed_password_ends_only_the_sessions_of_its_user(venue, subscriber
     other.round_trip()
 
 
-@pytest.mark.before_merge
 def test_a_gateway_that_is_added_has_a_status_and_metrics(venue, venue_fix, capsys):
     with more_gateways(venue, "fix-md", 1) as addresses:
         name = venue.folder.venue.gateways[-1].name
@@ -183,7 +178,6 @@ def test_a_gateway_that_is_added_has_a_status_and_metrics(venue, venue_fix, caps
         assert re.search(rf"(?m)^{name} +gateway +{venue.pids()[name]}\b", status), status
 
 
-@pytest.mark.before_merge
 def test_a_client_that_does_not_read_holds_up_nobody_and_costs_limited_memory(
     venue, subscriber, venue_client
 ):

@@ -19,7 +19,7 @@ from tests.support.oms_command import oms_here
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PASSWORD, SAMPLE, more_gateways
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(400)]
 
 BEGINS = ("FIX.4.2", "FIX.4.4", "FIXT.1.1")
 JAVA = ("java", "-XX:TieredStopAtLevel=1")  # A short run does not repay the optimizing compiler.

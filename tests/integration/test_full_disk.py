@@ -21,7 +21,7 @@ from tests.support import troubles
 from tests.support.node_parts import CONFIG, SESSION
 from tests.support.node_rig import OUTCOMES, TIMEOUT_S, Rig, node_venue, orders
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 DISK_MIB = 112
 PUSHES_MAX = 400
 SILENT_S = 2.0  # After this time without an outcome, the venue counts as accepting nothing.

@@ -11,7 +11,7 @@ from oms.cli.main import app
 from oms.local import LocalVenue, demo_config
 from oms.local.processes import HISTORY
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge]
+pytestmark = [pytest.mark.integration]
 
 
 def test_the_first_query_by_date_starts_the_reporting_process() -> None:

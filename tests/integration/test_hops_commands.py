@@ -5,12 +5,15 @@ what every node replays; the file ends with the committed log, played to both en
 """
 
 import asyncio
+import os
+import signal
 import time
 
 import pytest
 
 from oms.chaos.relay import Way
 from oms.messages.enums import EventKind
+from tests.support import troubles
 from tests.support.hops import hop_venue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
@@ -28,7 +31,6 @@ def hops(venue, explained):  # noqa: ARG001 - its end is asked for
 # ---- client -> gateway
 
 
-@pytest.mark.before_merge
 def test_client_to_gateway_is_cut_in_the_middle_of_a_message(hops):
     """The gateway has half an order: it is none, and the client sends it again."""
 
@@ -163,6 +165,7 @@ def test_push_cut_with_frames_in_flight_is_healed_by_a_gap(hops):
     async def story(trader):
         await trader.settled(trader.enter(20))
         leader = await hops.leader()
+        (hops.venue.folder.path / troubles.NO_TIMER).touch()  # The timer must not repair it first.
         push = hops.push["g1", leader]
         lost = push.lost(Way.UP)
         push.hold(Way.UP)
@@ -176,7 +179,8 @@ def test_push_cut_with_frames_in_flight_is_healed_by_a_gap(hops):
         await trader.stream_in(50)
         await trader.settled()
 
-    hops.play_until(story, lambda trader: hops.count(trader, EventKind.GAP) > 0)
+    trader = hops.play(story)
+    assert hops.count(trader, EventKind.GAP) > 0
     assert any(line["cause"] == "GAP" for line in hops.said("g1", "commands_resent"))
 
 
@@ -189,13 +193,15 @@ def test_push_cut_with_the_last_frames_in_flight_is_healed_by_the_timer(hops):
         push = hops.push["g1", leader]
         push.hold(Way.UP)
         await trader.stream_in(50)
+        await hops.until(lambda: push.waiting(Way.UP) > 50 * ORDER_BYTES, "orders in the pipe")
         await asyncio.sleep(0.1)
         push.drop()
         push.mend()
         await trader.settled()
 
     before = len(hops.said("g1", "windows_resent"))
-    hops.play_until(story, lambda _: len(hops.said("g1", "windows_resent")) > before)
+    hops.play(story)
+    assert len(hops.said("g1", "windows_resent")) > before
 
 
 def test_full_pipe_stops_the_clients_and_loses_nothing(hops):
@@ -214,7 +220,8 @@ def test_full_pipe_stops_the_clients_and_loses_nothing(hops):
         push.release(Way.UP)
         await trader.settled()
 
-    hops.play_until(story, lambda _: stopped == 3_000)
+    hops.play(story)
+    assert stopped == 3_000
 
 
 # ---- PULL -> leader
@@ -229,39 +236,39 @@ def test_late_frames_are_refused_by_their_limit(hops):
         push = hops.push["g1", leader]
         push.hold(Way.UP)
         trader.enter(100)
+        await hops.until(lambda: push.waiting(Way.UP) > 100 * ORDER_BYTES, "orders in the pipe")
         await asyncio.sleep(2.1)  # longer than a command lives, shorter than a lease
         push.release(Way.UP)
         await trader.settled()
 
-    hops.play_until(story, lambda trader: hops.count(trader, EventKind.COMMAND_EXPIRED) > 0)
+    trader = hops.play(story)
+    assert hops.count(trader, EventKind.COMMAND_EXPIRED) > 0
 
 
 def test_killed_pull_loses_hundreds_and_the_resend_heals_it(hops):
     """The kernel and PULL have taken them, the leader dies before it reads them."""
-    stopped_ns, were_taken = 0, False
+    stopped_ns = 0
 
     async def story(trader):
-        nonlocal stopped_ns, were_taken
+        nonlocal stopped_ns
         await trader.settled(trader.enter(5))
         leader = await hops.leader()
         await hops.heard("g1", leader)
         push = hops.push["g1", leader]
         before = push.passed(Way.UP)
-        hops.stop(leader)
+        os.kill(hops.venue.pids()[leader], signal.SIGSTOP)  # The election must not come early.
         stopped_ns = time.time_ns()
         trader.enter(HUNDREDS)
 
         def are_taken():
             return push.passed(Way.UP) - before > HUNDREDS * ORDER_BYTES
 
-        # Orders that reach the gateway after the election go to the next leader directly.
-        await hops.until(lambda: are_taken() or not trader.undecided, "the sending of the orders")
-        were_taken = are_taken()
+        await hops.until(are_taken, "the sending of the orders")
         await hops.kill(leader)
         await trader.settled()
         await hops.started(leader)
 
-    trader = hops.play_until(story, lambda _: were_taken)
+    trader = hops.play(story)
     session_id = hops.session_id(trader)
     late = [
         event
@@ -292,7 +299,6 @@ def test_stale_leader_that_wakes_up_has_no_effect(hops):
     hops.play(story)
 
 
-@pytest.mark.before_merge
 def test_frames_on_their_way_to_two_leaders_are_done_once(hops):
     """The old leader's come late to a follower, which reads them away; the new one has copies."""
 

@@ -28,7 +28,6 @@ def missing(hops):
     return len(hops.said("g1", "events_missing"))
 
 
-@pytest.mark.before_merge
 def test_cut_publication_is_healed_by_number(hops):
     """Nothing that is published while the gateway is away comes again by itself."""
 
@@ -37,14 +36,15 @@ def test_cut_publication_is_healed_by_number(hops):
         leader = await hops.leader()
         hops.pub["g1", leader].cut()
         await trader.stream_in(100)
+        await hops.until(lambda: len(hops.accepted(trader)) > 20, "a lost publication")
         hops.pub["g1", leader].mend()
         await trader.settled()
 
     before = missing(hops)
-    hops.play_until(story, lambda _: missing(hops) > before)
+    hops.play(story)
+    assert missing(hops) > before
 
 
-@pytest.mark.before_merge
 def test_slow_subscriber_loses_in_silence_and_is_healed_by_number(hops):
     """PUB drops what its queue has no room for, and tells neither side. Where processes wait for a
     core the connection may break as well, and is healed alike.
@@ -64,7 +64,8 @@ def test_slow_subscriber_loses_in_silence_and_is_healed_by_number(hops):
         print(f"broken connections: {pub.connections - connections}")
 
     before = missing(hops)
-    hops.play_until(story, lambda _: missing(hops) > before)
+    hops.play(story)
+    assert missing(hops) > before
 
 
 def test_frames_of_a_dead_leader_arrive_behind_those_of_the_next(hops):
@@ -96,8 +97,8 @@ def test_no_publication_for_a_while_makes_repeats_that_have_no_effect(hops):
         for node in NODES:
             hops.pub["g1", node].hold(Way.DOWN)
         trader.enter(100)
-        if await hops.until_or_election(lambda: has_repeats(trader), "the repeats"):
-            assert trader.undecided == 100
+        await hops.until(lambda: has_repeats(trader), "the repeats")
+        assert trader.undecided == 100
         for node in NODES:
             hops.pub["g1", node].release(Way.DOWN)
         await trader.settled()
@@ -105,7 +106,7 @@ def test_no_publication_for_a_while_makes_repeats_that_have_no_effect(hops):
     def has_repeats(trader):
         return hops.count(trader, EventKind.ALREADY_APPLIED) >= 100
 
-    hops.play_until(story, has_repeats)
+    hops.play(story)
 
 
 def test_replay_is_served_by_whoever_can(hops):
@@ -157,7 +158,6 @@ def test_leader_killed_with_its_last_frames_on_their_way(hops):
     hops.play(story)
 
 
-@pytest.mark.before_merge
 def test_client_far_behind_reads_the_past_and_the_present_without_a_seam(hops):
     """A second connection joins the replay to live events while orders go on."""
 

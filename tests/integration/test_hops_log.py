@@ -168,7 +168,6 @@ def remove_derived_files(folder):
             path.unlink()
 
 
-@pytest.mark.before_merge
 def test_derived_files_are_rebuilt_byte_for_byte(hops):
     """Snapshots and outputs come out of the journal again as they were."""
 

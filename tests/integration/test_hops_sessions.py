@@ -8,13 +8,15 @@ import asyncio
 
 import pytest
 
-from oms.bounds import COMMAND_TTL_NS, GATEWAY_LEASE_NS
+from oms.bounds import COMMAND_TTL_NS
 from oms.chaos.relay import Way
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, gateway_lease_ns
 from oms.messages.enums import EventKind
+from tests.support import troubles
 from tests.support.hops import NODES, hop_venue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
-LEASE_S = GATEWAY_LEASE_NS / 1e9
+LEASE_S = gateway_lease_ns(TEST_ELECTION_TIMEOUT_MS) / 1e9
 
 
 @pytest.fixture(scope="module")
@@ -34,7 +36,6 @@ def canceled(hops, trader):
     return hops.count(trader, EventKind.ORDER_CANCELED)
 
 
-@pytest.mark.before_merge
 def test_gateway_paused_past_its_lease_has_lost_its_sessions(hops):
     """It wakes up with orders in its sockets and logins that are over: none has an effect."""
 
@@ -55,7 +56,6 @@ def test_gateway_paused_past_its_lease_has_lost_its_sessions(hops):
     assert hops.count(trader, EventKind.SESSION_LOGGED_OUT) > 0
 
 
-@pytest.mark.before_merge
 def test_session_of_a_killed_gateway_is_not_disturbed_by_its_late_loss(hops):
     """The client is elsewhere long before the leader misses the dead one: it keeps its orders,
     though it wants them canceled when it is disconnected.
@@ -66,16 +66,16 @@ def test_session_of_a_killed_gateway_is_not_disturbed_by_its_late_loss(hops):
         await hops.kill("g1")
         await hops.until(lambda: trader.logins == 2, "the login at the other gateway")
         trader.enter(20)
-        await hops.until_or_election(lambda: lost_gateways(hops) > before, "the lease's end")
+        await hops.until(lambda: lost_gateways(hops) > before, "the lease's end")
         await trader.settled(trader.enter(20))
         assert trader.logins == 2
         assert canceled(hops, trader) == 0
 
     before = lost_gateways(hops)
-    hops.play_until(story, lambda _: lost_gateways(hops) > before, is_canceler=True)
+    hops.play(story, is_canceler=True)
+    assert lost_gateways(hops) > before
 
 
-@pytest.mark.before_merge
 def test_orders_of_a_lost_gateways_client_are_canceled_with_its_lease(hops):
     """A gateway that was killed logs nobody out: the leader does, when the lease ends."""
 
@@ -146,9 +146,10 @@ def test_late_copy_of_a_login_ends_nobodys_connection(hops):
         hops.door["g1"].drop()
         await hops.until(lambda: not trader.client.is_live, "the connection's end")
         push.hold(Way.UP)
+        pushed = hops.venue.folder.path / troubles.LOGIN_PUSHED
+        pushed.unlink()
         late = asyncio.create_task(trader.connect())
-        await hops.until(lambda: push.waiting(Way.UP) > 0, "a pipe that fills")
-        await asyncio.sleep(0.2)  # for the login to get there, too
+        await hops.until(pushed.exists, "the push of the login")
         hops.door["g1"].cut()
         await late
         assert trader.logins == 1
@@ -160,7 +161,8 @@ def test_late_copy_of_a_login_ends_nobodys_connection(hops):
         assert trader.client.is_live
         assert trader.logins == 1, "the late copy threw the client out"
 
-    hops.play_until(story, lambda trader: hops.count(trader, EventKind.COMMAND_EXPIRED) > 0)
+    trader = hops.play(story)
+    assert hops.count(trader, EventKind.COMMAND_EXPIRED) > 0
 
 
 def test_frozen_gateway_costs_a_client_its_own_patience(hops):
@@ -178,7 +180,6 @@ def test_frozen_gateway_costs_a_client_its_own_patience(hops):
     hops.play(story)
 
 
-@pytest.mark.before_merge
 def test_lease_is_not_lost_while_the_leader_changes(hops):
     """A new leader gives every gateway a whole lease: no client is logged out."""
 

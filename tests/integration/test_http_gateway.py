@@ -35,7 +35,11 @@ RESTING_PRICE = f"{float(PRICES['ALDER']) * 0.9:.2f}"
 VARYING = re.compile(r'("(?:order_id|created_at|updated_at|seq)": )"[0-9TZ:.-]+"')
 OPEN_ORDERS = "/v1/orders?account=GST&open=true"
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(110),
+    pytest.mark.usefixtures("added_gateways_removed"),
+]
 
 
 class Response(NamedTuple):
@@ -219,7 +223,6 @@ def test_small_clock_skew_is_accepted_and_large_skew_is_reported(running):
     assert send_signed(5).status == 200
 
 
-@pytest.mark.before_merge  # It waits for five seconds.
 def test_an_idle_stream_sends_its_last_sequence_number_every_second(running):
     """A client must be able to tell an idle stream from one that has stopped.
 

@@ -10,7 +10,6 @@ from tests.support.browser import DRIVER, browser
 from tests.support.demo import demo
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -11,7 +11,6 @@ from tests.unit.gateways.reporting import Reporting
 from tests.unit.gateways.served_api import order, play
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(180),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -11,7 +11,6 @@ from tests.support.browser import DRIVER, browser
 from tests.support.shared_venue import PASSWORD
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -15,7 +15,6 @@ from tests.support.shared_venue import PASSWORD
 from tests.unit.gateways.served_api import order, play
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

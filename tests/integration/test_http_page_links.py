@@ -10,7 +10,6 @@ from tests.unit.gateways.test_http_day_limits import TRIP_TEXT, limit_account
 from tests.unit.gateways.test_http_links import take
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -282,7 +282,7 @@ WEIGHTS = {
 @pytest.mark.parametrize(
     "step_count",
     [
-        pytest.param(50, marks=[pytest.mark.before_merge, pytest.mark.timeout(300)]),
+        pytest.param(50, marks=[pytest.mark.timeout(300)]),
         pytest.param(1000, marks=[pytest.mark.slow, pytest.mark.timeout(3600)]),
     ],
 )

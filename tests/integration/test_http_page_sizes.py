@@ -15,7 +15,6 @@ from tests.unit.gateways.test_http_links import bracket
 axe = pytest.importorskip("axe_core_python")
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -6,7 +6,6 @@ from tests.support.browser import DRIVER, browser
 from tests.support.console import ENTER, ESCAPE, with_console
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(180),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),

@@ -21,7 +21,6 @@ CHECKS = (
 )  # fmt: skip
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(300),
     pytest.mark.skipif(TOOL is None, reason="schemathesis is not installed"),

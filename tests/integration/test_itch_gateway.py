@@ -22,7 +22,6 @@ from oms.transport import keys, sockets
 from oms.wire import soupbin
 from tests.support.days import roll
 from tests.support.itch_book import messages
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, more_gateways
 
@@ -95,13 +94,12 @@ def oms(market, *words):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.before_merge
 def test_the_same_from_each_whatever_dies(market, reader, tmp_path):
     first, second = market.addresses_of("itch")
     live = reader(first)
     one = trade(market, "80.00")
     said = live.until("A", one)
-    leader = leader_of(market)
+    leader = market.leader()
     market.kill(leader)
     two = trade(market, "80.01")
     said += live.until("A", two)
@@ -193,7 +191,7 @@ def test_books_go_on_whoever_dies(market):
     ):
         book = data["ALDER"]
         before = levels(book.bids)
-        for price, victim in ((700_000, "i1"), (700_100, leader_of(market)), (700_200, "i2")):
+        for price, victim in ((700_000, "i1"), (700_100, market.leader()), (700_200, "i2")):
             market.kill(victim)
             client.enter("ALDER", "BUY", 10, PriceUnits(price)).outcome(timeout=60)
             while price not in levels(book.bids):

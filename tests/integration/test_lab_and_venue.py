@@ -23,7 +23,6 @@ def market_data(feed, count=0):
     return found
 
 
-@pytest.mark.before_merge
 def test_a_random_program_hears_the_same_from_both(venue, config, venue_client, tmp_path):
     """Every event of every client, every order's end, and all market data. The venue's log opens in
     the lab with the venue's digest, before and after.

@@ -17,10 +17,9 @@ from oms.client.feed import FeedReader
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import unpack_events
 from oms.messages.market_data import Trade
-from tests.support.leaders import leader_of
 from tests.support.node_rig import replay_events
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 COUNT = MATCHES_MAX + 2_000  # orders of one share: no entry may have so many matches
 AHEAD = 3_000
 
@@ -55,7 +54,7 @@ async def trade(clients, symbol, price):
 
 def matches_of_entries(venue, start):
     """How many matches each entry made, behind the first bytes: its events have one time."""
-    events = unpack_events(replay_events(venue, leader_of(venue))[start:])
+    events = unpack_events(replay_events(venue, venue.leader())[start:])
     return Counter(event.timestamp_ns for event in events if event.kind == EventKind.TRADE).values()
 
 
@@ -84,7 +83,7 @@ def test_an_order_for_everybody_holds_nobody_up(venue, config):
                 await client.close()
 
     sold = config.instruments[0]
-    start = len(replay_events(venue, leader_of(venue)))
+    start = len(replay_events(venue, venue.leader()))
     with FeedReader(venue.nodes, venue.keys, [f"md.{sold.symbol}|"]) as feed:
         watcher = threading.Thread(target=watch, args=(feed,), daemon=True)
         watcher.start()

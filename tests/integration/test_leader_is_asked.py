@@ -4,7 +4,6 @@ import pytest
 
 from oms.admin.requests import NotTheLeader, RequestRefused
 from oms.messages import link, views
-from tests.support.leaders import leader_of
 from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -21,10 +20,10 @@ def test_leadership_goes_where_the_administrator_says(venue):
         )
 
     wait_for(lambda: all(one is not None and one.may_lead for one in venue.statuses().values()))
-    leader = leader_of(venue)
+    leader = venue.leader()
     others = [node.node_id for node in venue.nodes if node.node_id != leader]
     for to in (*others, leader):
-        assert transfer(leader_of(venue), to).leader_id == to
+        assert transfer(venue.leader(), to).leader_id == to
         wait_for(lambda: venue.leader() == to)  # noqa: B023
     with pytest.raises(RequestRefused, match="is already the leader"):
         transfer(leader, leader)
@@ -35,7 +34,7 @@ def test_leadership_goes_where_the_administrator_says(venue):
 
 def test_linearizable_reads_over_a_change_of_leader(venue):
     """The leader proves its term by an entry; a follower names the leader; then the next one."""
-    leader, ask = leader_of(venue), venue.requests().ask
+    leader, ask = venue.leader(), venue.requests().ask
     before = venue.wait_equal()[0].applied_index
     request = link.GetTotals(linearizable=True)
     totals = ask(leader, request, views.Totals, ANSWER_S)
@@ -49,5 +48,5 @@ def test_linearizable_reads_over_a_change_of_leader(venue):
             answer = ask(node.node_id, waited, views.Totals, ANSWER_S)
             assert answer.applied_index >= totals.applied_index
     venue.kill(leader)
-    after = ask(leader_of(venue, besides=(leader,)), request, views.Totals, ANSWER_S)
+    after = ask(venue.leader(), request, views.Totals, ANSWER_S)
     assert after.applied_index > totals.applied_index

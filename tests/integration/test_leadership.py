@@ -41,7 +41,6 @@ def has_caught_up(rig, node_id):
     return rig.roles[node_id].commit_index == max(s.commit_index for s in rig.roles.values())
 
 
-@pytest.mark.before_merge
 def test_a_node_whose_clock_is_ahead_never_leads_while_the_others_live(venue):
     """Not at the start, and not when the leader goes: the third does."""
     wrong = venue.nodes[0].node_id
@@ -68,7 +67,6 @@ def test_a_node_whose_clock_is_ahead_never_leads_while_the_others_live(venue):
     assert not ever_led(venue, wrong)
 
 
-@pytest.mark.before_merge
 def test_a_leader_whose_clock_goes_wrong_hands_over(venue):
     """And what it stamped before is not hurried: an order lives for the time that it was given."""
     venue.start(TIMEOUT_S)

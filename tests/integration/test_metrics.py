@@ -18,6 +18,7 @@ from oms.cli import status as status_verb
 from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, OrderRejected
 from oms.client.feed import FeedReader
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.gateway_kinds import named, new_venues_others
 from oms.local.ports import free_ports
 from oms.local.venue import LocalVenue
@@ -49,7 +50,9 @@ PASSWORD = next(user.password for user in CONFIG.users if user.name == GUEST)
 def venue(tmp_path_factory):
     """Made by a program that knew no metrics, and started by `oms up`."""
     data = tmp_path_factory.mktemp("metrics") / "venue"
-    made = LocalVenue.format(data, CONFIG, others=new_venues_others())
+    made = LocalVenue.format(
+        data, CONFIG, others=new_venues_others(), election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+    )
     for settings in (*data.glob("*/node.toml"), *data.glob("*/gateway.toml")):
         lines = settings.read_text().splitlines(keepends=True)
         settings.write_text("".join(line for line in lines if not line.startswith("metrics")))
@@ -101,7 +104,6 @@ def post(url, token, **body):
         return json.load(answer)
 
 
-@pytest.mark.before_merge
 def test_every_process_of_an_older_venue_is_seen(venue, addresses, capsys):
     """At an address that stays, for people and for Prometheus."""
     assert addresses.keys() == NAMES

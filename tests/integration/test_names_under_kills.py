@@ -16,7 +16,11 @@ from tests.support.fix_client import FixClient, Message
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import with_two_gateways
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(150)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(150),
+    pytest.mark.usefixtures("added_gateways_removed"),
+]
 
 KILLS = 6
 EVENT_BYTES = 128
@@ -86,7 +90,7 @@ def test_one_order_for_each_name_whoever_dies(venue, new_user):
         trader.start()
     for kind in dice.sample(["f1", "f2", "leader"] * (KILLS // 3), KILLS):
         time.sleep(0.5 + dice.random())
-        victim = (venue.leader() or "n1") if kind == "leader" else kind
+        victim = venue.leader() if kind == "leader" else kind
         venue.kill(victim)
         venue.start()
     for trader in traders:

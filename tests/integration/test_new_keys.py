@@ -17,6 +17,7 @@ import pytest
 from oms.admin.samples import GUEST, demo_config
 from oms.cli.admin.user import api_key
 from oms.client import Client, FeedReader
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.cluster_file import PORTS_OF_NODE
 from oms.local.listening import split
 from oms.local.ports import free_ports
@@ -31,7 +32,7 @@ from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import wait_for
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 REFUSED_MS = 1_000  # so long a key is tried that must not open
 ANSWER_MS = 20_000
 
@@ -93,7 +94,9 @@ def password_of(config):
 
 def test_every_key_is_changed_while_clients_trade(tmp_path):
     config = demo_config(1)
-    with LocalVenue.format(tmp_path / "venue", config, gateway_count=2) as venue:
+    with LocalVenue.format(
+        tmp_path / "venue", config, gateway_count=2, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+    ) as venue:
         venue.start()
         before = tmp_path / "before"
         before.mkdir()
@@ -132,7 +135,11 @@ def api_key_status(venue, key_id, secret):
 
 def test_a_stolen_secret_of_api_keys_is_useless_after_its_replacement(tmp_path):
     with LocalVenue.format(
-        tmp_path / "venue", demo_config(1), node_count=1, others=["http"]
+        tmp_path / "venue",
+        demo_config(1),
+        node_count=1,
+        others=["http"],
+        election_timeout_ms=TEST_ELECTION_TIMEOUT_MS,
     ) as venue:
         venue.start()
         here = ["--data", venue.folder.path]

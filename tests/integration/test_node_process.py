@@ -29,7 +29,6 @@ from oms.replication.snapshot_file import Snapshot
 from oms.transport import topics
 from oms.wire import frames
 from tests.support.crash_evidence import directory_of
-from tests.support.leaders import leader_of
 from tests.support.node_parts import ADMIN_SESSION
 from tests.support.node_rig import TIMEOUT_S, Rig, engine_kind, node_venue, orders, replay_events
 from tests.support.surroundings import has_ipv6
@@ -38,7 +37,6 @@ pytestmark = pytest.mark.integration
 FAR_NS = 1 << 62
 SYMBOL = "FIG"
 PRICE = 100_000
-RUNS_MAX = 5
 
 
 class Member(NamedTuple):
@@ -48,21 +46,18 @@ class Member(NamedTuple):
     account_id: int
     instrument_id: int
 
-    def orders(self, epoch, count, after=0):
-        """Buys and sells in turn, whose UserRefNums follow `after`."""
+    def orders(self, epoch, count):
+        """Buys and sells in turn, numbered from 1."""
         own = {"session_id": self.session_id, "account_id": self.account_id, "price": PRICE}
         own["instrument_id"] = self.instrument_id
-        return [
-            msgspec.structs.replace(one, **own, user_ref_num=after + one.user_ref_num)
-            for one in orders(epoch, 1, count)
-        ]
+        return [msgspec.structs.replace(one, **own) for one in orders(epoch, 1, count)]
 
 
 @pytest.fixture
 def member(venue, new_user):
     """A new user's numbers."""
     login = new_user()
-    known = directory_of(venue, leader_of(venue))
+    known = directory_of(venue, venue.leader())
     return Member(
         known.credentials(login.user, Protocol.OUCH).session_id,
         known.accounts[login.account.encode()],
@@ -82,23 +77,12 @@ def replays_are_equal(venue):
 
 def test_an_order_goes_from_push_to_every_reader(venue, member):
     """Pushed to the leader, published once committed, alike in every replay."""
-    # A leader that is voted out drops the frames that it has not published, and readers fetch them.
-    # Only a run without an election can show that everything is published.
-    assert any(publishes_all_it_replays(venue, member, run) for run in range(RUNS_MAX))
-
-
-def publishes_all_it_replays(venue, member, run):
-    """Enter orders, and compare what is published with what every node replays.
-
-    Return False if frames are missing after an election.
-    """
     market, own = topics.market_data(SYMBOL), topics.executions(member.account_id)
     with Rig(venue, (market, own)) as rig:
         rig.wait_ready()
-        term = rig.term
         rig.wait(lambda: {topic for topic, _ in rig.heartbeats} == {market, own}, "a subscription")
         first = {topic: header.number + 1 for topic, header in rig.heartbeats}
-        entered = member.orders(rig.log_in(member.session_id), 1_000, after=run * 1_000)
+        entered = member.orders(rig.log_in(member.session_id), 1_000)
         rig.enter(entered, per_push=100)
         assert len(rig.seen(EventKind.ORDER_ACCEPTED)) == 1_000
         replayed = replays_are_equal(venue)
@@ -109,9 +93,7 @@ def publishes_all_it_replays(venue, member, run):
         ]
         assert all(other == kept for other in others)
         assert all(kept.values())
-        rig.wait(lambda: rig.feed == kept or rig.term != term, "the publication of every frame")
-        assert all(rig.feed[topic].items() <= kept[topic].items() for topic in rig.feed)
-        return rig.feed == kept
+        rig.wait(lambda: rig.feed == kept, "the publication of every frame")
 
 
 def replay_topic(venue, node_id, topic, first):
@@ -126,7 +108,7 @@ def replay_topic(venue, node_id, topic, first):
 
 
 def test_the_administrator_submits_to_the_leader_only(venue):
-    leader, ask = leader_of(venue), venue.requests().ask
+    leader, ask = venue.leader(), venue.requests().ask
     before = ask(leader, link.GetAccount(1), views.AccountView, TIMEOUT_S).cash
     done = ask(leader, link.Submit(Login(ADMIN_SESSION, 5, 1)), link.Outcome, TIMEOUT_S)
     epoch = unpack_event(done.record).conn_epoch
@@ -150,10 +132,9 @@ def test_a_push_to_a_follower_is_answered_by_its_status(venue, member):
     """A gateway that missed the change of leader must learn of it without a time-out."""
     with Rig(venue) as rig:
         leader = rig.wait_ready()
-        term = rig.roles[leader].term
         follower = next(node.node_id for node in venue.nodes if node.node_id != leader)
         rig.push(follower, *member.orders(1, 1))
-        rig.wait(lambda: rig.roles[follower].leader_id == leader or rig.term != term, "the hint")
+        rig.wait(lambda: rig.roles[follower].leader_id == leader, "the hint")
         venue.wait_equal(TIMEOUT_S)
         assert rig.seen(EventKind.ORDER_ACCEPTED) == []
 
@@ -206,7 +187,6 @@ def test_a_taken_port_stops_the_start_with_four_lines(venue):
         assert "cannot listen on" in refused_start(venue, "n1")
 
 
-@pytest.mark.before_merge
 def test_a_replica_that_differs_from_the_majority_fences_itself(tmp_path):
     """It neither votes nor leads nor publishes; the other two go on."""
     with node_venue(tmp_path) as venue:
@@ -259,7 +239,6 @@ def test_numbers_of_a_quiet_topic_are_heard_at_once(venue, member):
         assert header.number == 20  # ten acceptances, and both sides of five trades
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("host", ["localhost", "[::1]"])
 def test_nodes_find_each_other_by_name_and_by_ipv6(tmp_path, host):
     """Raft links and every ZeroMQ socket; the addresses are those of the files."""

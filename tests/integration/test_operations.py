@@ -7,19 +7,17 @@ import time
 
 import pytest
 
-from oms.bounds import GATEWAY_LEASE_NS
+from oms.config.timeouts import gateway_lease_ns
 from oms.local.processes import Processes
 from oms.local.venue import LocalVenue
 from oms.node.engine import make_engine
 from oms.node.genesis import split_entries
 from oms.replication.segment_maker import segment_path
-from tests.support.leaders import leader_of
 from tests.support.node_on_disk import flip
 from tests.support.oms_command import oms_here
 from tests.support.process_logs import logged
 
 pytestmark = [
-    pytest.mark.before_merge,
     pytest.mark.integration,
     pytest.mark.timeout(110),
     pytest.mark.usefixtures("binary_only"),
@@ -62,17 +60,12 @@ def oms(tmp_path):
 def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     """Looking needs no stop and changes nothing."""
     oms = Operator(venue.folder.path)
-    time.sleep(GATEWAY_LEASE_NS / 1e9 + 0.5)  # gateways that the test before had are given up
+    # The leases of gateways that earlier tests have stopped must not end during this test.
+    time.sleep(gateway_lease_ns(venue.folder.election_timeout_ms) / 1e9 + 0.5)
     oms("admin", "deposit", "GST", "1.5")
     oms("cluster", "health", "--exit-when-healthy", "--timeout", "20")
-    found = {}
-
-    def is_healthy():  # On a busy host, a node can respond too late for one query.
-        done = oms_here("cluster", "status", "--json", environment={"OMS_DATA": str(oms.data)})
-        found.update(json.loads(done.stdout))
-        return (done.returncode, found["verdict"], found["reasons"]) == (0, "healthy", [])
-
-    wait_for(is_healthy)
+    found = json.loads(oms("cluster", "status", "--json").stdout)
+    assert (found["verdict"], found["reasons"]) == ("healthy", [])
     assert [node["digest"] for node in found["nodes"]] == ["equal"] * 3
     assert found["leader_id"] in oms("cluster", "status").stdout
 
@@ -91,8 +84,7 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     assert [line["node_id"] for line in verified] == list(NODES)
     assert all(line["is_as_written"] for line in verified)
     assert {line["digest"] for line in verified} == {made["digest"]}
-    # An election on a busy host appends an entry without commands.
-    [*_, last] = (line for line in oms.lines("log", "inspect", "--count", "20") if "kinds" in line)
+    last = oms.lines("log", "inspect", "--count", "1")[0]
     assert last["kinds"] == {"DEPOSIT_CASH": 1}
     assert last["commands"][0]["fields"]["amount"] == 15_000
     shown = oms("log", "inspect", "--index", str(last["log_index"])).stdout
@@ -123,7 +115,7 @@ def wait_for(condition, timeout_s=30.0):
 
 def test_health_says_what_is_missing(venue):
     """One node down, two nodes down, and back."""
-    oms, leader = Operator(venue.folder.path), leader_of(venue)
+    oms, leader = Operator(venue.folder.path), venue.leader()
     first, second = [name for name in NODES if name != leader]
     assert venue.kill(first, signal.SIGKILL)
     assert venue.wait_gone(first, 20)

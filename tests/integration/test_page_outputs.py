@@ -113,7 +113,6 @@ def test_the_websocket_exchange(venue, venue_client):
             assert is_as_shown(pattern, f"< {json.dumps(message)}"), (line, message)
 
 
-@pytest.mark.before_merge  # It starts a gateway and a trading day.
 def test_a_new_market_data_gateway_and_its_book(venue, venue_client):
     page = "docs/protocols/market_data.md"
     before = venue.folder.venue

@@ -18,7 +18,7 @@ from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
 from tests.support.process_logs import logged
 from tests.support.troubles import MODULE, POISON
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration]
+pytestmark = [pytest.mark.integration]
 _NAMED = re.compile(r"--index (\d+) --hash ([0-9a-f]{64})")
 
 

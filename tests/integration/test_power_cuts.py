@@ -22,7 +22,7 @@ from tests.support.crash_evidence import (
 from tests.support.crash_load import Load
 from tests.support.powered_venue import powered_venue
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 CUTS = 3
 SYNC_MS = (0, 2, 10)
 

@@ -16,11 +16,10 @@ from oms.local import LocalVenue, coins_config, demo_config
 from oms.local.processes import ROBOTS
 from oms.price_paths import PathCause, PathFailed, PathRejected
 from tests.support.controlled import Caller, until
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 from tests.support.page_examples import assert_same_output, code_blocks
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge]
+pytestmark = [pytest.mark.integration]
 
 PATHS = "/v1/test/paths"
 
@@ -91,7 +90,7 @@ def test_a_stop_loss_fills_beyond_a_gap_and_pays_its_fee(coins):
 
 def test_a_path_survives_a_failover_and_the_restart_of_the_gateway(coins):
     run = coins.paths.start("BTCUSDT", "to 50000 in 1s, hold for 1s, gap to 45000")
-    coins.kill(leader_of(coins))
+    coins.kill(coins.leader())
     coins.restart("g1")
     assert run.wait(timeout=90).price == 45_000
 

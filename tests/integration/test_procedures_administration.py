@@ -18,7 +18,7 @@ from oms.config import venue_config
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
 from tests.support.procedures import ROOT, in_text
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 PAGES = ("logs", "reports", "administration", "configuration")
 TOML_BLOCK = re.compile(r"^ *```toml\n(.+?)^ *```", re.MULTILINE | re.DOTALL)
 NAME_ONLY = re.compile(r"oms( [a-z][a-z-]*)+")

@@ -8,7 +8,7 @@ import pytest
 from oms.client.orders import Accepted
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
 
 @pytest.fixture(scope="module")

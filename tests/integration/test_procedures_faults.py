@@ -9,7 +9,7 @@ from oms.client.errors import OrderRejected, OrderStatusUnknown
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue, wait_for
 from tests.support.troubles import FULL, MODULE, POISON, clock_file, set_skew
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
 NODES = ("n1", "n2", "n3")
 DATE = "20301231"

@@ -9,7 +9,7 @@ import pytest
 from tests.support.node_on_disk import flip
 from tests.support.operated_venue import operated_venue
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(110)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
 
 @pytest.fixture(scope="module")

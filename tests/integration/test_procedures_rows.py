@@ -10,7 +10,7 @@ import pytest
 from tests.support.operated_venue import operated_venue
 from tests.support.procedures import ROOT, in_text, read_page
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 PAGES = ("operating.md", "monitoring.md", "upgrades.md", "security.md")
 ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),

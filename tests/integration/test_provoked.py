@@ -175,7 +175,6 @@ def test_a_link_with_an_unknown_outcome_is_repeated(venue, program):
     assert [program.ask("POST", "/v1/links", link)[0] for _ in range(2)] == [504, 200]
 
 
-@pytest.mark.before_merge
 def test_a_stream_stalls_and_another_one_goes_on_where_it_was(venue, program):
     """Its heartbeats are missed; `after` names the last event that came."""
     host, port = venue.addresses_of("http")[0]

@@ -112,6 +112,7 @@ def test_a_killer_leaves_orders_behind(venue, venue_client):
         for name in (venue.leader(), "g1"):
             venue.kill(name)
             assert venue.wait_gone(name, 20)
+        assert venue.kill(None) is False
 
 def test_the_next_test_finds_a_whole_venue_without_orders(venue, venue_client):
     assert None not in venue.pids().values()
@@ -132,12 +133,13 @@ def run_pytest(folder, **files):
     return run.stdout + run.stderr
 
 
-@pytest.mark.before_merge
 def test_a_venue_from_a_file_answers_by_name(tmp_path):
     """Users in any case; what is not there is refused with what is."""
     (tmp_path / "venue.toml").write_text(SMALL)
     said = run_pytest(tmp_path, conftest=FROM_A_FILE, test_own=OF_THE_VENUE)
     assert "13 passed" in said, said
+    assert "test_a_killer_leaves_orders_behind: venue.kill(None) had no effect" in said
+    assert said.count("had no effect") == 1
 
 
 @pytest.mark.parametrize(
@@ -162,3 +164,23 @@ def test_a_run_without_a_venue_pays_nothing():
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True
     )
     assert done.stdout.strip() == "[]"
+
+
+CHANGES_A_SETTING = """
+def test_changes_a_setting(venue):
+    with venue.folder.gateway_settings("g1").open("a") as file:
+        file.write("# changed")
+"""
+FINDS_THE_ORIGINAL = """
+def test_finds_the_original(venue):
+    assert "# changed" not in venue.folder.gateway_settings("g1").read_text()
+"""
+
+
+def test_our_suite_fails_only_the_file_that_changes_the_shared_venue(tmp_path):
+    conftest = 'pytest_plugins = ["tests.support.venue_changes"]'
+    said = run_pytest(
+        tmp_path, conftest=conftest, test_a=CHANGES_A_SETTING, test_b=FINDS_THE_ORIGINAL
+    )
+    assert "test_a.py changed the shared venue: g1/gateway.toml differs" in said
+    assert "2 passed, 1 error" in said, said

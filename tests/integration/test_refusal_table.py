@@ -41,7 +41,6 @@ def refusal_of(venue: LocalVenue, urn: int, start: int) -> Refusal:
     pytest.fail(f"the log has no refusal of order {urn}")
 
 
-@pytest.mark.before_merge
 def test_every_row_is_refused_as_it_says(venue, venue_client, venue_admin):
     """With its figures where it has any."""
     wrong = []

@@ -24,10 +24,9 @@ from oms.messages import link, views
 from oms.messages.commands import Act, Login
 from oms.messages.enums import Protocol
 from oms.transport import keys, sockets
-from tests.support.leaders import leader_of
 from tests.support.page_examples import shown_text
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
 CONFIG = VenueConfig(
     instruments=[InstrumentConfig(symbol="OAK", reference_price="100.00")],
@@ -84,7 +83,7 @@ def log_in(url, user="ADA"):
 
 
 def read(venue, request, answer):
-    return venue.requests().ask(leader_of(venue), request, answer, 10)
+    return venue.requests().ask(venue.leader(), request, answer, 10)
 
 
 def cash(venue):
@@ -144,7 +143,7 @@ def test_the_same_act_has_an_effect_only_under_an_administering_key(running, key
         asker.session_id, 0, 0, 1 << 62,
     )  # fmt: skip
     frame = msgspec.msgpack.encode(link.Push(5, [Login(own.session_id, 100 + gain, 5), act]))
-    known, leader = keys.KeyFolder(running.folder.keys), leader_of(running)
+    known, leader = keys.KeyFolder(running.folder.keys), running.leader()
     address = next(one.pull for one in running.nodes if one.node_id == leader)
     pair, public = known.pair(key_name), known.public(keys.node_name(leader))
     with (
@@ -174,7 +173,7 @@ def test_two_gateways_apply_each_operation_once_although_the_leader_is_killed(ru
                 results.append(settled(url, "/v1/admin/add-account", body, token, f"add-{number}"))
         return results
 
-    leader = leader_of(running)
+    leader = running.leader()
     with ThreadPoolExecutor() as pool:
         pending = pool.map(perform_all, both)
         assert halfway.wait(120)

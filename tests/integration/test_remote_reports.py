@@ -10,10 +10,9 @@ from oms.local.venue import LocalVenue
 from tests.integration.test_backup import opened, run
 from tests.integration.test_remote_administration import CONFIG, settled, urls
 from tests.support.controlled import Caller
-from tests.support.leaders import leader_of
 from tests.support.page_examples import shown_text
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
 AUDITOR = UserConfig(name="AUDREY", participant="NORTH", password="secret", role="read")
 ORDER = {"symbol": "OAK", "side": "BUY", "price": "99", "order_qty": "10"}
@@ -48,7 +47,7 @@ def test_acts_are_reported_after_a_failover_a_rebuild_and_a_restore(tmp_path):
         expected = [("deposit cash: account GST, amount 12.5", "APPLIED")]
         assert acts_of(audited(venue, "admin")) == expected
 
-        venue.kill(leader_of(venue))
+        venue.kill(venue.leader())
         administer("cancel-order", order_id=int(order_id))
         expected.append((f"cancel an order: order {order_id}", "APPLIED"))
         run("report", "rebuild", *data)
@@ -58,7 +57,7 @@ def test_acts_are_reported_after_a_failover_a_rebuild_and_a_restore(tmp_path):
         assert rows == [json.loads(line) for line in printed.splitlines()]
         assert "no  " not in run("report", "check", *data)
         assert "canceled" in run("why", order_id, *data)
-        running = ("--node", leader_of(venue))  # The default node can be the killed one.
+        running = ("--node", venue.leader())  # The default node can be the killed one.
         assert "ADMIN_CANCEL_ORDER" in run("log", "events", "--user", "ADA", *running, *data)
         run("backup", str(tmp_path / "backup"), *data)
 

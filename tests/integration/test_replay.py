@@ -64,7 +64,6 @@ def processes_with(text):
     return found
 
 
-@pytest.mark.before_merge
 def test_generated_flow_comes_out_exactly_in_every_repeat(tmp_path):
     """Without a recording; also the report's keys."""
     report = replay(tmp_path, "--synthetic", "7", "--repeat", "2")
@@ -73,7 +72,6 @@ def test_generated_flow_comes_out_exactly_in_every_repeat(tmp_path):
     assert report.messages == report.orders + report.cancels == 200_000
 
 
-@pytest.mark.before_merge
 def test_the_recorded_hour_is_reproduced_as_far_as_a_plain_book_can(tmp_path):
     """4,055 known executions, 4,044 of them exactly: fewer of either is a fault of the venue."""
     if not APPLE_HOUR.exists():
@@ -84,7 +82,6 @@ def test_the_recorded_hour_is_reproduced_as_far_as_a_plain_book_can(tmp_path):
     assert report.orders == 48_311
 
 
-@pytest.mark.before_merge
 def test_a_share_below_a_dollar_trades_in_its_own_ticks(tmp_path, tmp_path_factory):
     """The small recording at 0.50 instead of 50 dollars, packed and with a header."""
     rows = [[*row[:4], str(int(row[4]) // 100), row[5]] for row in ROWS]
@@ -96,7 +93,6 @@ def test_a_share_below_a_dollar_trades_in_its_own_ticks(tmp_path, tmp_path_facto
     assert report.executions_exact == report.executions_known == 4
 
 
-@pytest.mark.before_merge
 def test_a_flow_split_over_sessions_reaches_the_same_nodes(tmp_path):
     """Orders of several sessions overtake each other: the share of exact ones is only reported."""
     report = replay(tmp_path, "--synthetic", "7", "--sessions", "3")
@@ -104,7 +100,6 @@ def test_a_flow_split_over_sessions_reaches_the_same_nodes(tmp_path):
     assert 0 < report.executions_exact <= report.executions_known
 
 
-@pytest.mark.before_merge
 def test_an_interrupted_replay_leaves_nothing_behind(tmp_path):
     """Neither file nor process, and the exit code of an interrupt."""
     command = [sys.executable, "-m", "oms.cli.main", "replay", "--synthetic", "7"]

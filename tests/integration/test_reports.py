@@ -20,7 +20,6 @@ from oms.history.store import tables_of
 from oms.local import history_on_demand
 from oms.local.processes import HISTORY
 from tests.support.admin_verbs import admin
-from tests.support.leaders import leader_of
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import SAMPLE
 from tests.unit.history import days_by_hand
@@ -63,7 +62,6 @@ def trade_until(is_over, client, price):
     return count
 
 
-@pytest.mark.before_merge
 def test_each_fill_is_told_once_whoever_dies(venue, new_user, venue_client, price):
     """By the report itself, and by the process that keeps the tables. That one and the nodes are
     killed at random moments, while orders come without a pause; in the end every table is that of
@@ -82,7 +80,7 @@ def test_each_fill_is_told_once_whoever_dies(venue, new_user, venue_client, pric
         with venue_client(user) as client:
             trade(client, price, 3)
             assert len(fills()) == 6
-            leader = leader_of(venue)
+            leader = venue.leader()
             venue.kill(leader)
             trade(client, price, 2)
             assert len(fills()) == 10

@@ -71,10 +71,9 @@ def test_names_and_prices_are_free_and_no_session_ends(venue, venue_client, venu
     engine.close()
 
 
-@pytest.mark.before_merge
 def test_simulated_traders_are_not_expected_to_quote_an_instrument_that_was_added():
     config = msgspec.structs.replace(demo_config(1), robots=200, test_venue=True)
-    with LocalVenue.temporary(config, nodes=1) as own:
+    with LocalVenue.temporary(config, node_count=1) as own:
         own.administrator.add_instrument("LATER")
         own.administrator.set_phase("LATER", "CONTINUOUS")
         own.reset()

@@ -32,7 +32,7 @@ from tests.support.crash_evidence import (
 )
 from tests.support.crash_load import PATIENCE_S
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(180)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 
 @pytest.fixture

@@ -32,10 +32,9 @@ from tests.integration.test_backup import opened, run
 from tests.support import released
 from tests.support.days import roll
 from tests.support.fix_client import FixClient
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(300)]
 CONFIG = demo_config(1)
 PASSWORDS = {user.name: user.password for user in CONFIG.users}
 OTHER = next(name for name in PASSWORDS if name != "GUEST")
@@ -46,7 +45,7 @@ def address(venue, protocol):
 
 
 def directory(venue):
-    return venue.requests().ask(leader_of(venue), link.GetDirectory(), views.Directory, 60)
+    return venue.requests().ask(venue.leader(), link.GetDirectory(), views.Directory, 60)
 
 
 def soup_login(venue, protocol, session=b"", sequence=1):
@@ -165,11 +164,11 @@ def test_a_followed_backup_continues_through_a_failover_and_a_new_day(tmp_path):
             ) as feed,
             pytest.raises(RequestForbidden),
         ):
-            feed.ask(leader_of(venue), link.ReplayLog(1), link.Entries, 60)
+            feed.ask(venue.leader(), link.ReplayLog(1), link.Entries, 60)
         command = [sys.executable, "-m", "oms.cli.main", "backup", backup, "--follow", "--key", key]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as follower:
             try:
-                leader = leader_of(venue)
+                leader = venue.leader()
                 venue.kill(leader)
                 venue.restart(leader)
                 until(lambda: read_backup(backup).is_followed, "the follower starts")

@@ -14,7 +14,7 @@ from tests.integration.test_itch_gateway import Reader, trade
 from tests.support.admin_verbs import admin
 from tests.support.shared_venue import more_gateways
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
 ANSWER_S = 30
 

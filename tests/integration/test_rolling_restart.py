@@ -10,7 +10,7 @@ from oms.local.venue import LocalVenue
 from oms.release import installed_version
 from tests.support.oms_command import NODE_MODULE, oms_here
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 PROCESSES = {"timetable", "history", "robots", "g1", "f1", "n1"}
 ALWAYS_OPEN = """
 weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]

@@ -133,7 +133,6 @@ class Bare:
             self.frames += self.splitter.feed(data)
 
 
-@pytest.mark.before_merge
 def test_messages_in_single_bytes_are_whole_messages(venue, config, seed):
     """TCP has no messages: the bytes may be cut anywhere."""
 

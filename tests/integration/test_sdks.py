@@ -15,7 +15,6 @@ import pytest
 
 from oms.admin.samples import GUEST
 from oms.client import Client
-from tests.support.leaders import leader_of
 from tests.support.page_examples import ROOT
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 
@@ -177,7 +176,7 @@ def test_linked_orders_are_entered_as_the_manual_shows_and_survive_the_leader(
     assert run_bot(example[1]) == example[2].strip()
     above, below = (f"{float(PRICES['OAK']) + step:.2f}" for step in (0.05, -0.05))
     assert run_bot(enter_oco.format(above=above, below=below)) == "2"
-    venue.kill(leader_of(venue))
+    venue.kill(venue.leader())
     trade("BUY", above)
     program, expected = show_oco
     assert run_bot(program) == expected
@@ -197,7 +196,7 @@ def test_no_order_is_lost_or_doubled_when_the_leader_dies(venue, tmp_path, packa
         for line in running.stdout:
             names += [line.strip()] if line.startswith(package) else []
             if len(names) == UNTIL_DEATH:
-                venue.kill(leader_of(venue))
+                venue.kill(venue.leader())
     assert running.returncode == 0
     orders = ask(venue, "GET", "/v1/orders?account=GST&open=true&limit=1000", token=token)["orders"]
     entered = [one["client_order_id"] for one in orders]

@@ -8,7 +8,7 @@ from tests.support.booted_machine import PYTHON, booted_machine
 from tests.support.procedures import in_text, read_page
 from tests.support.timetables import EXCHANGE as TIMETABLE
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 DATA = "/srv/a venue"
 PAGE = read_page("operating.md")
 UNITS = {

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.page_examples import code_blocks
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCKS = [*code_blocks("testing.md"), *code_blocks("fault-injection.md")]

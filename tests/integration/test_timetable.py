@@ -18,7 +18,6 @@ from oms.messages.event_records import unpack_events
 from oms.timetable.timetable import Change
 from tests.integration.test_day_roll import replay_from, wait
 from tests.support.crash_load import new_seed
-from tests.support.leaders import leader_of
 from tests.support.node_rig import TIMEOUT_S, node_venue
 from tests.support.process_logs import logged
 from tests.support.timetables import NIGHT, at, timetable, written
@@ -76,7 +75,6 @@ def given(venue):
     return told
 
 
-@pytest.mark.before_merge
 def test_each_change_is_given_once_whichever_process_dies(venue, tmp_path):
     """Leader and timetable's process are killed at each; both are started again."""
     draw = random.Random(new_seed())
@@ -91,7 +89,7 @@ def test_each_change_is_given_once_whichever_process_dies(venue, tmp_path):
             change = plan.latest(moment)
             assert change is not None
             set_clock(venue, moment - AHEAD_NS)
-            leader = leader_of(venue)
+            leader = venue.leader()
             time.sleep(AHEAD_NS / 1e9 + draw.random() * 0.02)
             for name in draw.sample([leader, TIMETABLE], 2):
                 venue.kill(name)
@@ -107,7 +105,6 @@ def test_each_change_is_given_once_whichever_process_dies(venue, tmp_path):
     assert given(venue) == ["CLOSED", "END_DAY", *without_an_hour, *day]
 
 
-@pytest.mark.before_merge
 def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
     """The process comes with the timetable and goes with the venue."""
     file = tmp_path / "always.toml"

@@ -92,7 +92,6 @@ def test_ouch_by_tls(venue, encrypted):
     assert serial_at(gateway.at) == "serial=02\n"
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(
     ("protocol", "login"),
     [("binary", "second-ouch"), ("fix", "fix"), ("http", "rest"), ("grpc", "trade")],
@@ -126,7 +125,6 @@ def wait_for_health(venue, name, complaint):
         time.sleep(0.1)
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("protocol", ["http", "grpc"])
 def test_health_reports_an_expired_or_missing_certificate(venue, encrypted, protocol, capsys):
     gateway = encrypted(protocol)
@@ -144,7 +142,6 @@ def test_health_reports_an_expired_or_missing_certificate(venue, encrypted, prot
     assert venue.pids()[gateway.name] == pid
 
 
-@pytest.mark.before_merge
 def test_quickfixj_by_tls(encrypted, new_user, tmp_path):
     gateway, login, trusted = encrypted("fix"), new_user(), tmp_path / "trusted.p12"
     words = ["-importcert", "-noprompt", "-alias", "venue", "-storepass", "changeit"]

@@ -10,7 +10,6 @@ import pytest
 
 from oms.client import Client
 from oms.client.errors import OrderRejected
-from tests.support.leaders import leader_of
 from tests.support.recording_proxy import RecordingProxy
 from tests.tshark.checker import check_capture
 
@@ -77,7 +76,7 @@ def orders_across_a_kill(venue, client, config):
     """Orders in flight when the leader dies, and after it."""
     symbol = config.instruments[1].symbol
     price = config.instruments[1].reference_price
-    leader = leader_of(venue)
+    leader = venue.leader()
     before = [client.enter(symbol, "BUY", 10, price) for _ in range(50)]
     venue.kill(leader)
     after = [client.enter(symbol, "BUY", 10, price) for _ in range(50)]
@@ -85,7 +84,6 @@ def orders_across_a_kill(venue, client, config):
     venue.start_node(leader)
 
 
-@pytest.mark.before_merge
 @pytest.mark.usefixtures("witnessed")  # the sessions' streams are this test's own
 def test_a_dissector_finds_nothing_wrong_in_a_busy_session_and_a_fail_over(venue, config, tmp_path):
     """Our own decoder would share our own mistakes; tshark and its tables do not."""

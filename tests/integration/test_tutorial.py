@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.page_examples import code_blocks
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(300)]
 
 EXAMPLE_PORTS = {"g1": "16673", "h1": "25101"}
 END = "end of command, exit code"

@@ -21,7 +21,6 @@ from oms.local.ports import free_ports
 from oms.local.processes import Processes
 from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
-from tests.support.leaders import leader_of
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
@@ -118,7 +117,7 @@ def show_account(data):
 def test_admin_goes_on_without_the_leader_and_up_brings_it_back(venue):
     """`up` is what an operator types when something is missing; until then two nodes do."""
     data = venue.folder.path
-    leader = leader_of(venue)
+    leader = venue.leader()
     before = show_account(data)["cash"]
     assert venue.kill(leader, signal.SIGKILL)
     oms("admin", "deposit", "GST", "1.5", "--data", str(data))
@@ -141,7 +140,6 @@ def test_wrong_folders_are_refused_in_four_lines(tmp_path):
     assert [path.name for path in (tmp_path / "other").iterdir()] == ["letter.txt"]
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(("seconds", "refuses"), [(0, True), (4, True), (4, False)])
 def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, refuses):
     """It starts, or refuses, at once or long after the others; the error has its own reason."""
@@ -165,7 +163,6 @@ def test_up_succeeds_once_the_last_node_is_ready(venue, monkeypatch, seconds, re
     venue.start()
 
 
-@pytest.mark.before_merge
 def test_up_fails_beside_a_node_that_hangs(venue):
     """Everything runs, and one node does not answer."""
     venue.kill("n3", signal.SIGSTOP)
@@ -200,7 +197,6 @@ def bought_at_market(data):
     return 0
 
 
-@pytest.mark.before_merge
 def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     """Of yesterday, too, which come from the tables of reports."""
     oms("up", "--past", "25", "--nodes", "1", "--data", str(data))
@@ -213,7 +209,6 @@ def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     assert "--past is ignored" in oms("up", "--past", "1", "--data", str(data)).stdout
 
 
-@pytest.mark.before_merge
 def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     """The author of a strategy has somebody to trade with; then the venue is as at first again."""
     with subprocess.Popen(
@@ -241,7 +236,6 @@ def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     assert {item["qty"] for item in account["positions"]} == {1_000}
 
 
-@pytest.mark.before_merge
 def test_gateway_moves_while_the_venue_runs(data):
     """`oms up --listen` again: every verb and real clients find the gateway at its new place."""
     config = str(ROOT / "config" / "venue.example.toml")
@@ -266,7 +260,6 @@ def test_gateway_moves_while_the_venue_runs(data):
     assert "it is not a test venue" in refused
 
 
-@pytest.mark.before_merge
 def test_a_venue_that_exists_gets_a_gateway_for_fix():
     """Its users log on by FIX then, and one command more adds one gateway more."""
     config = demo_config(1)

@@ -26,7 +26,7 @@ from tests.support.fix_client import FixClient
 from tests.support.numbering_trader import Trader
 from tests.support.operated_venue import wait_for
 
-pytestmark = [pytest.mark.integration, pytest.mark.before_merge, pytest.mark.timeout(1_800)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(1_800)]
 NEW = released.ROOT
 MAKE = (
     "from pathlib import Path; from oms.local.samples import demo_config;"

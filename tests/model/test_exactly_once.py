@@ -26,7 +26,6 @@ EXPLORED = (  # of SMALL, one by one: states, transitions, depth. Fewer would pr
 )
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("case", SMALL, ids=lambda case: case.name)
 def test_every_promise_holds_in_every_state(case: Case) -> None:
     """Whatever dies, sleeps or is lost: no command is lost, doubled or misreported."""

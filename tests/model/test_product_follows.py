@@ -34,7 +34,6 @@ def cover(items: tuple[Item, ...], budget: Budget) -> None:
     print(f"{walker.walked:,} different steps in {sum(walker.counts.values()):,}")
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(
     ("items", "budget"),
     [

@@ -86,7 +86,6 @@ def planted() -> Iterator[Path]:
         yield tree
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.timeout(1_800)
 def test_scenarios_pass_under_the_sanitizers(planted: Path) -> None:
@@ -94,7 +93,6 @@ def test_scenarios_pass_under_the_sanitizers(planted: Path) -> None:
     _assert_passes(planted, "tests/scenarios", "-k", "core")
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.timeout(1_800)
 def test_a_sample_of_the_engines_faults_is_caught(planted: Path) -> None:
@@ -107,14 +105,12 @@ def test_a_sample_of_the_engines_faults_is_caught(planted: Path) -> None:
     assert all(caught_by), [one.name for one, by in zip(faults, caught_by, strict=True) if not by]
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.timeout(1_800)
 def test_the_data_plane_passes_under_the_sanitizers(planted: Path) -> None:
     _assert_passes(planted, "--timeout=900", *sanitized.PLANE_TESTS)
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.timeout(1_800)
 @pytest.mark.parametrize("name", [fault.name for fault in plane.faults()])
@@ -122,7 +118,6 @@ def test_each_fault_of_the_data_plane_is_caught(planted: Path, name: str) -> Non
     assert plane.hunt(planted, name)
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_a_sample_of_the_logs_faults_is_caught() -> None:
     """A simulation and a checker that let a planted fault through prove little about the log."""

@@ -14,7 +14,7 @@ import pytest
 from tests.portability.installing import ROOT, attempt, build_wheel, conda_python, install, run
 from tests.unit.replay.recordings import LINES, written
 
-pytestmark = [pytest.mark.before_merge, pytest.mark.integration, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 
 LOCKED = ("--constraint", ROOT / "requirements.lock")
 

@@ -52,13 +52,7 @@ def unresolved_symbols(module: bytes) -> set[str]:
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize(
-    "processor",
-    [
-        pytest.param("aarch64", marks=pytest.mark.before_merge),
-        pytest.param("x86_64", marks=pytest.mark.slow),
-    ],
-)
+@pytest.mark.parametrize("processor", ["aarch64", pytest.param("x86_64", marks=pytest.mark.slow)])
 def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
     pytest.importorskip("ziglang")
     tree, temporary = tmp_path / "tree", tmp_path / "temporary"

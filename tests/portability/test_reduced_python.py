@@ -29,7 +29,6 @@ def oms(*words):
     return run("macos", *module_command("oms.cli.main"), *words)
 
 
-@pytest.mark.before_merge
 @pytest.mark.integration
 @pytest.mark.parametrize("pretended", ["old-libc", "macos"])
 def test_the_lab_the_client_and_a_temporary_venue_work(pretended):
@@ -38,7 +37,6 @@ def test_the_lab_the_client_and_a_temporary_venue_work(pretended):
     assert not Path(done.stdout.strip()).parent.exists()
 
 
-@pytest.mark.before_merge
 @pytest.mark.integration
 def test_a_venue_is_operated_without_linux(tmp_path):
     data = tmp_path / ("a long name " * 10).strip()

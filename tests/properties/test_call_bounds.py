@@ -103,7 +103,6 @@ def test_the_day_ends_behind_its_uncross(module: str) -> None:
     assert kinds[-1] == EventKind.DAY_ENDED
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.parametrize("seed", range(40))
 def test_the_price_is_the_one_that_trying_all_finds(seed: int) -> None:

@@ -20,7 +20,6 @@ def _digests(module: str, hash_seed: str) -> str:
     return done.stdout
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.parametrize("module", ["oms.reference.engine", "oms._core.engine"])
 def test_hash_seed_does_not_reach_the_digest(module: str) -> None:

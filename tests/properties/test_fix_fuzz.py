@@ -8,14 +8,12 @@ from oms.wire.fix import Framer
 from tests.properties.fix_fuzz import VERSIONS, fuzz, message
 from tests.support.seeds import seed_of_this_run
 
-EVERYDAY, BEFORE_MERGE = 10_000, 90_000  # inputs
+EVERYDAY, THOROUGH = 10_000, 90_000  # inputs
 STRETCHES = 100
 
 
 @pytest.mark.timeout(240)
-@pytest.mark.parametrize(
-    "inputs", [EVERYDAY, pytest.param(BEFORE_MERGE, marks=pytest.mark.before_merge)]
-)
+@pytest.mark.parametrize("inputs", [EVERYDAY, THOROUGH])
 def test_the_session_stands_mutated_conversations(inputs: int) -> None:
     seed = f"fix-fuzz:{inputs}:{seed_of_this_run()}"
     print(f"seed {seed}")

@@ -171,7 +171,6 @@ def test_the_book_of_the_stream_is_the_engines():
         play(f"{FRESH_SEED}.{number}")
 
 
-@pytest.mark.before_merge
 def test_more_orders_live_on_than_an_entry_takes_over(tmp_path):
     """And others come, go and trade in the meantime."""
     rng, market = random.Random(FRESH_SEED), Market()

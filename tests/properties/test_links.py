@@ -35,7 +35,6 @@ def test_the_engines_agree_on_links():
     assert compare_venues(seed, 3)["entries"] > 0
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_links_trade_and_accounts_trip():
     mix = compare_venues("fixed", 12)

@@ -217,7 +217,6 @@ def _command(rng: Random, venue: DeepVenue) -> c.Command:
     return ac.EndDay(*venue.sign())
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.parametrize("seed", SEEDS)
 def test_engines_agree_while_orders_make_way(seed: int) -> None:

@@ -16,20 +16,14 @@ from tests.properties.compare import COMMANDS_OF_ONE_VENUE
 from tests.support.seeds import seed_of_this_run
 
 ROOT: Final = Path(__file__).parents[2]
-BEFORE_MERGE: Final = 400_000
+THOROUGH: Final = 400_000
 STATE_EVERY: Final = 350  # entries: about a thousand commands
 SECONDS: Final = 900
 
 
 @pytest.mark.property
 @pytest.mark.timeout(SECONDS + 30)
-@pytest.mark.parametrize(
-    "commands",
-    [
-        pytest.param(BEFORE_MERGE, marks=pytest.mark.before_merge),
-        pytest.param(1_000_000, marks=pytest.mark.slow),
-    ],
-)
+@pytest.mark.parametrize("commands", [THOROUGH, pytest.param(1_000_000, marks=pytest.mark.slow)])
 def test_random_commands_agree(commands) -> None:
     """Rare things in rare states: event by event, the incremental digest after every entry, the
     whole state every thousand commands. A difference is printed as a short scenario file.

@@ -45,10 +45,7 @@ MUST_HAPPEN_WITH_NAMES = (
 
 
 @pytest.mark.property
-@pytest.mark.parametrize(
-    "seed",
-    ["1", *(pytest.param(x, marks=pytest.mark.before_merge) for x in ("2", "3", "4")), FRESH_SEED],
-)
+@pytest.mark.parametrize("seed", ["1", "2", "3", "4", FRESH_SEED])
 def test_core_does_what_the_oracle_does(seed: str) -> None:
     """Two implementations of the rules by different hands agree on every byte."""
     print(f"seed {seed}")
@@ -58,9 +55,7 @@ def test_core_does_what_the_oracle_does(seed: str) -> None:
 
 
 @pytest.mark.property
-@pytest.mark.parametrize(
-    "seed", [DEEP_SEEDS[0], pytest.param(DEEP_SEEDS[1], marks=pytest.mark.before_merge)]
-)
+@pytest.mark.parametrize("seed", [DEEP_SEEDS[0], DEEP_SEEDS[1]])
 def test_deep_books_agree(seed: str) -> None:
     """More price levels than fit a piece of the core's ladder: where pieces split, merge, empty."""
     levels = number = 0
@@ -75,7 +70,6 @@ def test_deep_books_agree(seed: str) -> None:
     assert levels > DEEP_LEVELS
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_oracle_goes_on_from_its_own_snapshot() -> None:
     """The oracle runs as a shadow in production, so its snapshots must be exact too."""
@@ -83,7 +77,6 @@ def test_oracle_goes_on_from_its_own_snapshot() -> None:
         compare_one_venue(f"snapshot.{number}", COMMANDS, Engine, parts=PARTS)
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_named_commands_are_not_trivial() -> None:
     """Repeats, ids that are used, orders of other sessions: each of them happens."""
@@ -93,7 +86,6 @@ def test_named_commands_are_not_trivial() -> None:
     assert not [label for label in MUST_HAPPEN_WITH_NAMES if mix[label] == 0]
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_sequences_are_not_trivial() -> None:
     """A generator whose orders never trade or never fail would prove nothing."""
@@ -126,7 +118,6 @@ def _first_disagreement(make_engine: EngineFactory) -> str:
     pytest.fail("a wrong engine passed 20,000 commands")
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_a_wrong_engine_is_found_and_the_case_is_short() -> None:
     """The comparison must be able to fail, and what it prints must be readable."""

@@ -211,7 +211,6 @@ def told_by_reports(store: Store) -> dict[str, Any]:
     }  # fmt: skip
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 def test_reports_hold_what_both_engines_say(tmp_path: Path) -> None:
     seed = seed_of_this_run()

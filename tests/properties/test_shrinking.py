@@ -21,9 +21,7 @@ from tests.properties.minimise import scenario_of
 from tests.properties.steps import Planned, Step
 from tests.scenarios import world
 
-pytestmark = pytest.mark.before_merge
-
-EVERYDAY, BEFORE_MERGE = 4_000, 16_000  # steps
+EVERYDAY, THOROUGH = 4_000, 16_000  # steps
 STEPS_OF_ONE = 50  # then a new venue
 NEVER = world.NOT_AFTER_NS
 
@@ -139,7 +137,7 @@ _counted: Counter[str] = Counter()
 
 @pytest.mark.property
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("steps", [EVERYDAY, BEFORE_MERGE])
+@pytest.mark.parametrize("steps", [EVERYDAY, THOROUGH])
 def test_short_sequences_agree(steps: int) -> None:
     """What a random log may hide among a thousand commands shows here in three."""
     _counted.clear()

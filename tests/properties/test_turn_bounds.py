@@ -168,7 +168,6 @@ def _command(rng: Random, venue: WideVenue) -> c.Command:
     return ac.StartDay(*venue.sign(), date, world.MIDNIGHT_NS)
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.parametrize("seed", SEEDS)
 def test_engines_agree_while_instruments_take_turns(seed: int) -> None:

@@ -77,7 +77,6 @@ def _opened(comparison: Comparison) -> None:
         comparison.apply(Step(0, raw=entry))
 
 
-@pytest.mark.before_merge
 @pytest.mark.property
 @pytest.mark.parametrize("number", range(6))
 def test_what_is_near_moves_with_the_market(number: int) -> None:

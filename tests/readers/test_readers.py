@@ -25,7 +25,6 @@ def test_the_readers_agree_with_the_engine(number):
     play(int(seed_of_this_run()) + number)
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)  # It takes a minute of CPU time, and shares the cores with other tests.
 def test_the_fixed_seeds_agree_and_produce_every_kind_of_command_and_event():
     produced = set().union(*map(play, FIXED_SEEDS))

@@ -383,8 +383,8 @@ class Seams:
         yield oms.local.new_venue, "time", clock
         yield (
             oms.local.new_venue,
-            "free_ports",
-            lambda count, **_: [*range(20_000, 30_000, 5)][:count],
+            "free_rows",
+            lambda lengths, **_: [*range(20_000, 30_000, 5)][: len(lengths)],
         )
         small = functools.partial(DiskJournal.format, segment_bytes=SEGMENT_BYTES)
         yield oms.local.process_folders, "DiskJournal", SimpleNamespace(format=small)

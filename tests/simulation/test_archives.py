@@ -140,7 +140,6 @@ def test_a_paused_node_does_not_work_on_old_days(node: Archivist) -> None:
     assert node.seams.disk.calls == {"n1": OPERATIONS}
 
 
-@pytest.mark.before_merge
 def test_a_seed_cuts_the_power_in_the_middle_of_a_compression(runner: Runner) -> None:
     result = runner.play(2)
     assert not result.faults

@@ -50,7 +50,6 @@ def test_faults_lose_nothing_and_leave_one_history(seed, tmp_path, seen):
     play(Logs(seed, tmp_path), tmp_path, seen)
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("seed", seeds())
 def test_five_logs_lose_nothing_and_leave_one_history(seed, tmp_path, seen_of_five):
     """Two nodes also fail at once, and nodes are replaced while another one is down or lost."""
@@ -78,7 +77,6 @@ def test_runs_came_by_what_they_are_for(seen):
     assert seen["acknowledged"] > 100 * len(seeds())
 
 
-@pytest.mark.before_merge
 def test_runs_of_five_reached_every_fault_and_replacement(seen_of_five):
     if len(seeds()) < 12:
         pytest.skip("for all seeds together")

@@ -17,7 +17,6 @@ ROOT: Final = Path(__file__).parents[2]
 ONCE_FAILED: Final = tomllib.loads(Path(__file__).with_name("once_failed.toml").read_text())["run"]
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("run", ONCE_FAILED, ids=lambda run: str(run["seed"]))
 def test_what_failed_once_does_not_fail_again(run: dict[str, Any], runner: Runner) -> None:
     """Each found something: in the product, or in what judges it."""
@@ -29,8 +28,7 @@ def test_what_failed_once_does_not_fail_again(run: dict[str, Any], runner: Runne
     assert not result.verdict.examples
 
 
-@pytest.mark.before_merge
-@pytest.mark.parametrize("seed", ["3", pytest.param("2", marks=pytest.mark.before_merge)])
+@pytest.mark.parametrize("seed", ["3", "2"])
 def test_a_seed_is_one_run_whatever_the_hash_seed(seed: str) -> None:
     """A failing seed that cannot be repeated is worth nothing. Seed 2 compresses old days."""
     traces = set()

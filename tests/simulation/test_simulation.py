@@ -12,7 +12,7 @@ from tests.simulation.many import Runner
 
 pytestmark = pytest.mark.property
 EVERYDAY = range(1, 17)
-BEFORE_MERGE = range(17, 61)
+THOROUGH = range(17, 61)
 WITH_FIVE_NODES = range(2, 6)  # The plan of each has a fault that hits several nodes.
 RARE = (
     "archive_not_tidied",
@@ -37,10 +37,7 @@ def seen() -> Counter[str]:
     return Counter()
 
 
-@pytest.mark.parametrize(
-    "seed",
-    [*EVERYDAY, *(pytest.param(seed, marks=pytest.mark.before_merge) for seed in BEFORE_MERGE)],
-)
+@pytest.mark.parametrize("seed", [*EVERYDAY, *THOROUGH])
 def test_every_client_is_told_the_truth(seed: int, seen: Counter[str], runner: Runner) -> None:
     """Kills, power cuts, partitions, pauses: what was acknowledged stays, once and in order."""
     result = runner.play(seed, is_checked=True)
@@ -55,7 +52,6 @@ def test_every_client_is_told_the_truth(seed: int, seen: Counter[str], runner: R
     seen.update(result.seen)
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("seed", WITH_FIVE_NODES)
 def test_five_nodes_keep_the_same_promises(seed: int, runner: Runner) -> None:
     """Two or three nodes also fail at once, or are cut off together."""
@@ -67,7 +63,6 @@ def test_five_nodes_keep_the_same_promises(seed: int, runner: Runner) -> None:
     assert result.verdict.acknowledged > 100
 
 
-@pytest.mark.before_merge
 def test_runs_came_by_what_they_are_for(seen: Counter[str]) -> None:
     """A simulation in which nothing rare happens proves nothing about it."""
     if not seen:

@@ -31,6 +31,7 @@ from oms.config import (
     VenueConfig,
     load,
 )
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.folder import to_toml
 from oms.local.guardian import guarded_folder
 from oms.local.venue import LocalVenue
@@ -139,7 +140,12 @@ def acceptance_venue() -> Iterator[tuple[LocalVenue, int]]:
     """The venue, and the port of its FIX gateway."""
     with guarded_folder() as folder:
         venue = LocalVenue.format(
-            folder / "venue", _config(), node_count=1, others=("fix",), is_test=True
+            folder / "venue",
+            _config(),
+            node_count=1,
+            others=("fix",),
+            is_test=True,
+            election_timeout_ms=TEST_ELECTION_TIMEOUT_MS,
         )
         path = venue.folder.gateway_settings("f1")
         settings = msgspec.structs.replace(load(path, GatewaySettings), comp_id=COMP_ID)

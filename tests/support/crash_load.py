@@ -20,7 +20,6 @@ from oms.config import VenueConfig
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status
 from oms.robots.crowd import Crowd
-from tests.support.leaders import leader_of
 from tests.support.seeds import seed_of_this_run
 
 PATIENCE_S: Final = 30.0
@@ -145,7 +144,7 @@ class Load:
 
     async def leader(self) -> str:
         """The node that accepts, as soon as there is one."""
-        return await self.blocking(lambda: leader_of(self.venue))
+        return await self.blocking(self.venue.leader)
 
     async def kill(self, *names: str) -> int:
         """SIGKILL with orders in flight: how many. Returns when the processes are gone."""

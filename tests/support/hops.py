@@ -27,13 +27,11 @@ from tests.support import troubles
 from tests.support.crash_evidence import assert_tape_is_stream, directory_of, session_stream
 from tests.support.days import roll
 from tests.support.hop_trader import CANCELER, GATEWAYS, PATIENCE_S, USERS, Trader, assert_each_once
-from tests.support.leaders import leader_of
 from tests.support.node_rig import replay_events
 from tests.support.process_logs import logged
 from tests.support.relay import Relay, Relays
 
 POLL_S: Final = 0.005
-TRIES: Final = 4
 NODES: Final = ("n1", "n2", "n3")
 
 
@@ -53,7 +51,7 @@ class HopVenue:
         self.raft: dict[tuple[str, str], Relay] = {}  # lower id dials higher id
         self.status: dict[tuple[str, str], Relay] = {}  # by subscriber and publisher
         self.door: dict[str, Relay] = {}
-        self._before = self._term = 0  # events and term of the venue when the story began
+        self._before = 0  # events of the venue when the story began
         self._narrow_bytes = 4_096 if narrow else 0
         if narrow:
             (venue.folder.path / troubles.NARROW).touch()
@@ -114,23 +112,10 @@ class HopVenue:
         crew = [Trader(self, name) for name in USERS]
         self._play(crew, lambda: story(*crew))
 
-    def play_until(
-        self, story: Story, is_seen: Callable[[Trader], bool], *, is_canceler: bool = False
-    ) -> Trader:
-        """The story again until what it is about was seen: where processes wait for a core, the
-        same fault may be healed by another of the ways that are there for it.
-        """
-        for _ in range(TRIES):
-            trader = self.play(story, is_canceler=is_canceler)
-            if is_seen(trader):
-                return trader
-        raise AssertionError(f"not seen in {TRIES} tries")
-
     def _play(self, crew: list[Trader], story: Callable[[], Awaitable[None]]) -> None:
         self.make_whole()
         roll(self.venue)  # everybody's numbers begin at 1
-        status = self.venue.wait_equal(PATIENCE_S)[0]
-        self._before, self._term = status.event_seq, status.term
+        self._before = self.venue.wait_equal(PATIENCE_S)[0].event_seq
 
         async def run() -> None:
             try:
@@ -143,6 +128,7 @@ class HopVenue:
                 await self.blocking(lambda: self.venue.start(PATIENCE_S))
                 await self.blocking(lambda: self.prove(*crew))
             finally:
+                (self.venue.folder.path / troubles.NO_TIMER).unlink(missing_ok=True)
                 self._relays.mend()
                 self.wake_all()
                 for trader in crew:
@@ -174,24 +160,16 @@ class HopVenue:
             assert time.monotonic() < deadline, f"{what} did not happen"
             await asyncio.sleep(POLL_S)
 
-    async def until_or_election(self, is_done: Callable[[], bool], what: str) -> bool:
-        """Whether a condition came to hold. A leader that waits for the disk is voted out, and what
-        only it would have done does not happen then: `play_until` tries again.
-        """
-
-        def was_election() -> bool:
-            return any(self.said(node, "role")[-1]["term"] != self._term for node in NODES)
-
-        await self.until(lambda: is_done() or was_election(), what)
-        return is_done()
-
     async def leader(self) -> str:
         """The node that accepts orders, as soon as there is one."""
-        return await asyncio.to_thread(leader_of, self.venue)
+        return await asyncio.to_thread(self.venue.leader)
 
     async def successor(self, leader: str) -> str:
         """The node that accepts orders in the place of this one, which may not know it yet."""
-        return await asyncio.to_thread(leader_of, self.venue, besides=(leader,))
+        async with asyncio.timeout(PATIENCE_S):
+            while (found := await self.leader()) in {None, leader}:  # noqa: ASYNC110 - no event exists
+                await asyncio.sleep(POLL_S)
+        return found
 
     async def heard(self, gateway: str, leader: str) -> None:
         """The gateway has heard that this node leads."""
@@ -257,7 +235,7 @@ class HopVenue:
 
     def events(self) -> list[Event]:
         """Every event of the story so far, as the leader has it: all that clients received."""
-        return unpack_events(replay_events(self.venue, leader_of(self.venue), self._before))
+        return unpack_events(replay_events(self.venue, self.venue.leader(), self._before))
 
     def count(self, trader: Trader, kind: EventKind) -> int:
         """How many events of this kind a trader's session has had."""
@@ -275,7 +253,7 @@ class HopVenue:
 
     def session_id(self, trader: Trader) -> int:
         """A trader's session."""
-        directory = directory_of(self.venue, leader_of(self.venue))
+        directory = directory_of(self.venue, self.venue.leader())
         return directory.credentials(trader.name, Protocol.OUCH).session_id
 
     def prove(self, *traders: Trader) -> None:

@@ -15,6 +15,7 @@ import msgspec
 import zmq
 
 from oms.bounds import EVENT_BYTES, GATEWAY_HEARTBEAT_NS
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.commands import Command, NewOrder
@@ -40,7 +41,9 @@ def engine_kind() -> str:
 @contextlib.contextmanager
 def node_venue(folder, config=CONFIG, *, node_module=""):
     """Three formatted nodes without gateways, not started; nothing runs afterwards."""
-    venue = LocalVenue.format(folder / "venue", config, gateway_count=0)
+    venue = LocalVenue.format(
+        folder / "venue", config, gateway_count=0, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+    )
     venue.node_module = node_module
     for node in venue.nodes:
         path = venue.folder.node_settings(node.node_id)
@@ -190,7 +193,7 @@ class Rig:
     ) -> None:
         """Push the undecided commands once to each new leader, until none is left.
 
-        A busy host can have an election at any time, which loses uncommitted commands.
+        Tests provoke changes of the leader, which lose uncommitted commands.
         """
         pushed_in_term = 0
 

@@ -15,10 +15,10 @@ from typing import Final, NamedTuple
 
 from oms.admin.samples import GUEST, demo_config
 from oms.client.blocking import Client
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.processes import Processes
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
-from tests.support.leaders import ask_leader, leader_of
 from tests.support.procedures import Terminal
 
 ANSWER_S: Final = 20.0
@@ -45,7 +45,9 @@ class OperatedVenue:
         reference = next(i.reference_price for i in self._config.instruments if i.symbol == SYMBOL)
         self.low_price = f"{Decimal(reference) * 9 / 10:.2f}"  # within the collar, below all others
         self.terminal = Terminal(folder, self.data, node_module=node_module)
-        LocalVenue.format(self.data, self._config, others=["fix"])
+        LocalVenue.format(
+            self.data, self._config, others=["fix"], election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+        )
 
     def open(self) -> LocalVenue:
         """The venue as its folder is now."""
@@ -82,7 +84,8 @@ class OperatedVenue:
         venue = self.open()
         requests = venue.requests()
         try:
-            leader, totals = ask_leader(venue, link.GetTotals(linearizable=True), views.Totals)
+            leader = venue.leader()
+            totals = requests.ask(leader, link.GetTotals(linearizable=True), views.Totals, ANSWER_S)
             directory = requests.ask(leader, link.GetDirectory(), views.Directory, ANSWER_S)
             accounts = [
                 requests.ask(leader, link.GetAccount(item.account_id), views.AccountView, ANSWER_S)
@@ -108,7 +111,7 @@ class OperatedVenue:
         """The node that accepts orders."""
         venue = self.open()
         try:
-            return leader_of(venue)
+            return venue.leader()
         finally:
             venue.close()
 
@@ -122,7 +125,7 @@ class OperatedVenue:
         """Until another node than this one accepts."""
         venue = self.open()
         try:
-            leader_of(venue, besides=(without,))
+            wait_for(lambda: venue.leader() not in {None, without})
         finally:
             venue.close()
 

@@ -10,6 +10,7 @@ from typing import Final
 
 from oms.chaos.disk.file_system import DiskAnswer
 from oms.chaos.forgetful_disk import ForgetfulDisk
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.venue import LocalVenue
 
 GONE_S: Final = 30.0
@@ -52,7 +53,9 @@ class PoweredVenue:
 @contextmanager
 def powered_venue(folder, config, *, node_module=""):
     """A running venue in `folder`."""
-    venue = LocalVenue.format(folder / "venue", config)
+    venue = LocalVenue.format(
+        folder / "venue", config, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+    )
     venue.node_module = node_module
     with ExitStack() as disks:
         powered = PoweredVenue(

@@ -134,6 +134,20 @@ def push(original):
     return wrapped
 
 
+def skip_resend_timer(original):
+    switch = SETTINGS.parent.parent / troubles.NO_TIMER
+    return lambda *arguments: 0 if switch.exists() else original(*arguments)
+
+
+def record_login(original):
+    def wrapped(link, *arguments, **options):
+        nonce = original(link, *arguments, **options)
+        link._call_soon((SETTINGS.parent.parent / troubles.LOGIN_PUSHED).touch)  # After the flush.
+        return nonce
+
+    return wrapped
+
+
 def serve_narrowly(original):
     """PUB with as little room as there is, so that a slow subscriber loses soon."""
 
@@ -168,9 +182,13 @@ def run_node():
 
 def run_gateway():
     from oms.gateways.binary.main import main  # noqa: PLC0415  # nodes do not need it
+    from oms.link.commands import VenueLink  # noqa: PLC0415
     from oms.link.sockets import ZmqWires  # noqa: PLC0415
+    from oms.link.window import Courier  # noqa: PLC0415
 
     wrap(ZmqWires, "push", push)
+    wrap(Courier, "tick", skip_resend_timer)
+    wrap(VenueLink, "login", record_login)
     return main()
 
 

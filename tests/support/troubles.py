@@ -7,6 +7,8 @@ switches. The product itself has none.
     (settings.parent / FULL).touch()    the node's disk is full, as long as the file is there
     an order named POISON               kills every node that applies it
     place(venue, name).touch()          kills whoever gets there first with an order named MARK
+    (venue / NO_TIMER).touch()          gateways resend nothing by timer while the file exists
+    (venue / LOGIN_PUSHED).exists()     a gateway has pushed a login since the file was removed
     (venue / NARROW).touch()            before the start: nodes have short queues for subscribers
     (venue / SMALL).touch()             before the start: nodes take little room ahead for files
     UNSYNCED=1 in the environment       before the start: what a node syncs stays in the kernel
@@ -24,6 +26,8 @@ MODULE = "tests.support.troubled_node"
 FULL = "full"
 POISON = b"POISON"
 MARK = b"DIE HERE"
+NO_TIMER = "no-resend-timer"
+LOGIN_PUSHED = "login-pushed"
 NARROW = "narrow-pub"
 SMALL = "small-files"
 SMALL_BYTES = 1 << 20  # of a segment of the journal, and ahead of the event log

@@ -44,7 +44,6 @@ def test_an_invalid_ouch_message_is_reported(message, problem):
     assert length_problem(message, is_inbound=True) == problem
 
 
-@pytest.mark.before_merge
 @pytest.mark.skipif(shutil.which("tshark") is None, reason="tshark is not installed")
 def test_invalid_packets_are_reported_with_their_frames(tmp_path):
     valid = packet(b"U" + CANCEL)

@@ -58,7 +58,6 @@ def test_each_damaged_file_is_named(stopped, out, tmp_path):
     assert len(refused) == len(kept.files) + 1
 
 
-@pytest.mark.before_merge
 def test_a_damaged_backup_of_format_1_is_refused_or_has_every_order(stopped, out, tmp_path):
     convert_to_format_1(out, stopped.back_up(out))
     refused = 0
@@ -104,7 +103,6 @@ def back_up_until(number, strike, stopped, out):
     return left[0] >= 0
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("earlier", ["none", "format 1"])
 def test_a_full_disk_at_any_operation_leaves_a_backup_that_can_be_continued(
     stopped, tmp_path, earlier
@@ -128,7 +126,6 @@ def test_a_full_disk_at_any_operation_leaves_a_backup_that_can_be_continued(
     assert 30 < number < 999
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)
 def test_a_power_cut_at_any_operation_leaves_a_backup_that_restores(stopped, tmp_path):
     if reason := why_not():

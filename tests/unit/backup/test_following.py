@@ -202,7 +202,6 @@ def test_damage_to_the_followed_entries_is_named(out, nodes, base):
         verify(out, no_progress)
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(400)
 def test_a_power_cut_at_any_operation_leaves_a_backup_that_resumes(stopped, nodes, tmp_path):
     if reason := why_not():

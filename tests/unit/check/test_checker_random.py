@@ -134,7 +134,6 @@ def write_again(history: History, path: Path, place: int, bit: int) -> None:
     recorder.abandon()
 
 
-@pytest.mark.before_merge
 def test_no_bit_of_what_was_told_can_be_another_one(tmp_path: Path) -> None:
     """A hundred days that differ from what happened in one bit of one answer."""
     (tmp_path / "true").mkdir()
@@ -158,7 +157,6 @@ def test_no_bit_of_what_was_told_can_be_another_one(tmp_path: Path) -> None:
         assert not verdict.is_clean, (trial, place, bit)
 
 
-@pytest.mark.before_merge
 def test_no_lie_at_any_place_goes_unnoticed(tmp_path: Path) -> None:
     """Each message of a day changed, left out, repeated or moved, one at a time."""
     lies: list[Callable[[list[bytes], int], None]] = [change, leave_out, repeat, move]

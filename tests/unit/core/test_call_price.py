@@ -51,7 +51,6 @@ def _order(venue: CallVenue, rng: random.Random, spread: int) -> c.NewOrder:
     return order
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("spread", [30, 400, 3_000])
 @pytest.mark.parametrize("entry", [1, 40])
 def test_the_price_of_a_large_call_is_the_oracles(spread: int, entry: int) -> None:

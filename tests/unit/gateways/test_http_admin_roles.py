@@ -240,7 +240,6 @@ ODD_VALUES = {
 }
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("name", sorted(OPERATIONS.keys() - OWNER_ONLY))
 def test_one_odd_field_in_a_valid_request_is_applied_or_changes_nothing(name, monkeypatch):
     """Unlike schemathesis, this passes the lookup of names, and reaches the later checks."""

@@ -300,7 +300,6 @@ def test_aapl_names_the_instrument_of_a_saved_log(saved_log, tmp_path):
         Market.open(saved_log).book("AAPL")
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(
     "words",
     [

@@ -6,7 +6,6 @@ import sys
 from pathlib import Path
 
 import nbformat
-import pytest
 
 from oms.local.children import child_environment
 
@@ -24,7 +23,6 @@ nbformat.write(notebook, "executed.ipynb")
 """
 
 
-@pytest.mark.before_merge
 def test_the_notebook_goes_from_a_file_to_a_curve_a_sweep_and_an_explanation(tmp_path):
     own = {name: str(tmp_path) for name in ("IPYTHONDIR", "JUPYTER_RUNTIME_DIR")}
     done = subprocess.run(

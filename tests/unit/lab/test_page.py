@@ -13,14 +13,8 @@ SECTIONS = sections("lab.md") | sections("backtesting.md") | sections("position-
 CHART = "Draw a chart"
 
 
-def case(title):
-    """Sections with commands start processes, which takes longer."""
-    is_slow = "```console" in SECTIONS[title]
-    return pytest.param(title, marks=[pytest.mark.before_merge] if is_slow else [])
-
-
 @pytest.mark.timeout(240)
-@pytest.mark.parametrize("title", [case(title) for title in SECTIONS if title != CHART])
+@pytest.mark.parametrize("title", [title for title in SECTIONS if title != CHART])
 def test_the_examples_print_what_the_page_shows(title, tmp_path):
     check_examples(SECTIONS[title], tmp_path)
 

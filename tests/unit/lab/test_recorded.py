@@ -76,7 +76,6 @@ def best_of_others(engine, instrument_id, own):
     )
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("form", ["lobster", "itch", "databento"])
 def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form):
     """Behind each message, while somebody buys and sells; the messages say what was left."""

@@ -46,7 +46,6 @@ def test_robots_that_cannot_trade_say_why():
         Market(closed, robots=500)
 
 
-@pytest.mark.before_merge
 def test_a_fast_market_has_buyers_and_sellers():
     """Quotes leave room for the price to move; else the next orders would take them all."""
     fast = Market({**OWN, "robots_reach_bps": 3_000, "robots_trend_bps": 500}, robots=50, seed=7)

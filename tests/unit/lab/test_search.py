@@ -50,7 +50,6 @@ def played(program, **day):
     return Play(program, msgspec.structs.replace(draw_day(1, Round.ALL), **day)).run()
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("name", MISTAKES)
 def test_a_planted_mistake_is_found_where_it_belongs(name):
     found = search(bot(name), 150, Tally(), lambda _: None)
@@ -59,7 +58,6 @@ def test_a_planted_mistake_is_found_where_it_belongs(name):
     assert difference(bot(name), found) == ""
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(("name", "days"), [("right", 160), ("right_async", 40)])
 def test_a_right_program_is_left_alone(name, days):
     """The days are drawn from the seed of the test run."""
@@ -116,7 +114,6 @@ def test_a_days_file_is_read_back(tmp_path):
         read_day(tmp_path / "none")
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(
     ("text", "kind", "words"),
     [

@@ -72,7 +72,6 @@ def test_each_row_is_the_summary_of_a_single_run(day, count, capfd):
     assert capfd.readouterr() == ("", "")
 
 
-@pytest.mark.before_merge
 def test_workers_continue_the_log_of_a_venue(tmp_path):
     market = Market(robots=500)
     market.sleep(10)
@@ -138,7 +137,6 @@ def test_an_exception_names_its_parameters(day, count):
     assert set(psutil.Process().children()) <= set(before)
 
 
-@pytest.mark.before_merge
 def test_a_worker_that_dies_names_its_parameters(day):
     def dies(_s, status):
         if status:
@@ -164,7 +162,7 @@ def test_what_cannot_be_pickled_runs_in_this_process(day, monkeypatch):
         assert len(day.sweep(maker_of(10), away=[1, 2], workers=2)["profit"]) == 2
 
 
-@pytest.mark.parametrize("how", ["fork", pytest.param("spawn", marks=pytest.mark.before_merge)])
+@pytest.mark.parametrize("how", ["fork", "spawn"])
 def test_a_script_needs_no_main_guard(tmp_path, how):
     text = """
 def buys(s, qty):
@@ -182,7 +180,6 @@ assert table["profit"].tolist() == [day.backtest(buys, qty=qty).summary.profit f
     assert len(set(out.split()) - {"once"}) == 3
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize("how", ["fork", "spawn"])
 @pytest.mark.parametrize("ending", ["ctrl-c", "kill"])
 def test_no_process_is_left_behind(tmp_path, how, ending):

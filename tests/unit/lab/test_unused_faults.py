@@ -33,9 +33,7 @@ def test_never_meets_its_rate(market):
 """
 
 
-@pytest.mark.parametrize(
-    "options", [(), pytest.param(("-p", "xdist", "-n", "1"), marks=pytest.mark.before_merge)]
-)
+@pytest.mark.parametrize("options", [(), ("-p", "xdist", "-n", "1")])
 def test_the_summary_lists_only_the_faults_that_never_happened(tmp_path, options):
     (tmp_path / "test_mine.py").write_text(TESTS)
     plugins = ["-p", "pytest_quorate.venue", "-p", "pytest_quorate.lab"]

@@ -11,7 +11,6 @@ HERE = Path(__file__).parent
 RULES = HERE.parents[2] / "config" / "monitoring" / "quorate.rules.yml"
 
 
-@pytest.mark.before_merge
 @pytest.mark.parametrize(
     "words",
     [("check", "rules", str(RULES)), ("test", "rules", str(HERE / "alerts.yml"))],

@@ -15,7 +15,6 @@ BEHIND_UTC_MS = 4 * 3_600_000  # New York in June
 SECTIONS = sections("replay.md")
 
 
-@pytest.mark.before_merge
 @pytest.mark.timeout(240)
 @pytest.mark.parametrize("title", SECTIONS)
 def test_the_examples_print_what_the_page_shows(title, tmp_path):

@@ -11,7 +11,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[3]
 INSTALL = "apt-get -q -o DPkg::Lock::Timeout=120 install -y --no-install-recommends faketime"
 REAL_PROGRAMS = ("bash", "dirname", "env", "sed", "sleep", "tail", "true")
-PRESENT = ("curl", "openssl", "ip", "chromedriver", "promtool")
+PRESENT = ("curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark")
 
 
 class Clone:
@@ -39,12 +39,12 @@ class Clone:
         program.write_text(f"#!/bin/sh\n{body}\n")
         program.chmod(0o755)
 
-    def run(self, *options, typed=None):
+    def run(self, *options, typed=None, selection=("tests/integration",)):
         terminal, other_end = pty.openpty()
         try:
             os.write(terminal, typed or b"")
             return subprocess.run(
-                [self.path / "scripts/test", *options],
+                [self.path / "scripts/test", *options, *selection],
                 env={"PATH": str(self.path / "bin")},
                 stdin=other_end if typed else subprocess.DEVNULL,
                 stderr=other_end if typed else subprocess.STDOUT,
@@ -108,7 +108,7 @@ def test_a_strict_run_fails_if_a_package_cannot_be_installed(clone):
 
 @pytest.mark.parametrize("is_strict", [False, True])
 def test_a_fix_engine_that_does_not_build_fails_only_a_strict_run(clone, is_strict):
-    for name in ("faketime", "systemd-nspawn", "tshark", "mvn"):
+    for name in ("faketime", "mvn"):
         clone.add(f"bin/{name}", "")
     clone.add("bin/go", "echo 'main.go:1: syntax error'; exit 1")
     (clone.path / "tests/fix_peers/quickfixgo").mkdir(parents=True)
@@ -117,3 +117,11 @@ def test_a_fix_engine_that_does_not_build_fails_only_a_strict_run(clone, is_stri
     assert "main.go:1: syntax error" in done.stdout
     assert done.returncode == is_strict
     assert clone.has_run_pytest != is_strict
+
+
+def test_the_quick_list_runs_only_its_entries_and_needs_no_package(clone):
+    (clone.path / "tests").mkdir()
+    (clone.path / "tests/quick.txt").write_text("# A comment.\ntests/a.py\n\ntests/b.py::test[1]\n")
+    assert clone.run("--strict", "--install-system-packages", selection=()).returncode == 0
+    assert [call.split()[0] for call in clone.calls] == ["setup", "python"]
+    assert clone.calls[-1].endswith("--strict-skips tests/a.py tests/b.py::test[1]")

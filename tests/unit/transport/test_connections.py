@@ -99,7 +99,6 @@ def test_readers_never_take_the_place_of_others(door: Door, name: str) -> None:
     assert door.said == []
 
 
-@pytest.mark.before_merge
 def test_a_place_that_is_free_is_taken_however_many_were_refused(door: Door) -> None:
     """libzmq keeps a refused connection for seconds: it takes no reader's place."""
     inside = [door.come("feed") for _ in range(READERS_MAX)]

@@ -1,0 +1,98 @@
+"""Assigns test files to pytest-xdist's workers, in the same way in every run.
+
+The plan depends only on the collected files, the number of workers and `tests/durations.txt`. Tests
+with processes mostly wait, so the last worker prefers files that only compute. Each worker begins
+with its part of the quick list.
+"""
+
+import re
+from collections import Counter
+from enum import IntEnum
+from functools import cache
+from pathlib import Path
+from typing import Final
+
+from xdist.scheduler import LoadFileScheduling
+
+ROOT: Final = Path(__file__).parents[2]
+QUICK_LIST: Final = ROOT / "tests/quick.txt"
+DURATIONS: Final = ROOT / "tests/durations.txt"
+PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/portability/")
+RECORDED_FROM_S: Final = 3
+UNRECORDED_S: Final = 0.7
+
+
+class Kind(IntEnum):
+    """What a file's tests do, in the order in which a worker with a venue takes them."""
+
+    SHARE_A_VENUE = 0
+    START_PROCESSES = 1
+    COMPUTE = 2
+
+
+def file_of(test_id):
+    return test_id.partition("::")[0]
+
+
+@cache
+def kind_of(file):
+    if not file.startswith(PROCESSES):
+        return Kind.COMPUTE
+    text = re.sub(r'(?s)""".*?"""', "", (ROOT / file).read_text("utf-8"))
+    takes_it = r"(?m)^(def test_|@pytest\.fixture.*\ndef )\w+\([^)]*\bvenue\b"
+    is_shared = re.search(takes_it, text) and "\ndef venue(" not in text
+    return Kind.SHARE_A_VENUE if is_shared else Kind.START_PROCESSES
+
+
+def entries(path):
+    """Return the lines of a list, without comments and empty lines."""
+    return [line for line in path.read_text("utf-8").splitlines() if line and line[0] != "#"]
+
+
+def plan(files, worker_count):
+    """Return each worker's files in order. The worker with the least work takes the next file."""
+    quick = set(map(file_of, entries(QUICK_LIST)))
+    recorded = {file: int(seconds) for seconds, file in map(str.split, entries(DURATIONS))}
+    left = {file: recorded.get(file, UNRECORDED_S) for file in files}
+    queues, totals_s = [[] for _ in range(worker_count)], [0.0] * worker_count
+    while left:
+        worker = totals_s.index(min(totals_s))
+        sign = -1 if worker == worker_count - 1 else 1
+        *_, file = min((one not in quick, sign * kind_of(one), -left[one], one) for one in left)
+        queues[worker].append(file)
+        totals_s[worker] += left.pop(file)
+    return queues
+
+
+def record_durations(reports):
+    """Rewrite `tests/durations.txt` from the reports of a complete run."""
+    totals = Counter()
+    for report in reports:
+        totals[file_of(report.nodeid)] += report.duration
+    lines = ["# Seconds per file, written by `./scripts/test --all --record-durations`."]
+    lines += [
+        f"{totals[one]:.0f} {one}" for one in sorted(totals) if totals[one] >= RECORDED_FROM_S
+    ]
+    DURATIONS.write_text("\n".join(lines) + "\n", "utf-8")
+
+
+class FixedScheduling(LoadFileScheduling):
+    """Follows `plan`, however long the files really take."""
+
+    _queues = None
+
+    def _files_left_for(self, node):
+        if self._queues is None:
+            workers = sorted(self.nodes, key=lambda one: int(one.gateway.id.removeprefix("gw")))
+            self._queues = dict(zip(workers, plan(self.workqueue, len(workers)), strict=True))
+        if node not in self._queues:  # It replaces a worker that has crashed.
+            crashed = max(self._queues.keys() - self.nodes, key=self._files_left_for)
+            self._queues[node] = self._queues.pop(crashed)
+        return [file for file in self._queues[node] if file in self.workqueue]
+
+    def _assign_work_unit(self, node):
+        if files := self._files_left_for(node):
+            self.workqueue.move_to_end(files[0], last=False)
+            super()._assign_work_unit(node)
+        if len(files) <= 1:
+            node.shutdown()
