@@ -13,7 +13,7 @@ def test_it_buys_what_is_offered(market):
 def test_it_goes_on_with_another_leader(venue, venue_client):
     bot = venue_client("GUEST")
     venue_client("MAKE1").enter(*OFFERED).outcome(timeout=10)
-    venue.kill(venue.leader())
+    assert venue.kill("leader")
     assert buy(bot, "ALDER", 60, "108.00") == 60
 
 

@@ -167,7 +167,7 @@ class HopVenue:
     async def successor(self, leader: str) -> str:
         """The node that accepts orders in the place of this one, which may not know it yet."""
         async with asyncio.timeout(PATIENCE_S):
-            while (found := await self.leader()) in {None, leader}:  # noqa: ASYNC110 - no event exists
+            while (found := await self.leader()) in {None, leader}:  # noqa: ASYNC110
                 await asyncio.sleep(POLL_S)
         return found
 

@@ -1,7 +1,5 @@
 """A long election timeout tolerates stalls, but delays neither a start nor a requested failover."""
 
-from functools import partial
-
 import pytest
 
 from oms.replication.raft_log import RaftLog
@@ -40,7 +38,7 @@ class Cluster:
 
 @pytest.fixture(params=[1, 2, 3])
 def cluster(request, tmp_path, monkeypatch):
-    monkeypatch.setattr(simulated, "RaftLog", partial(RaftLog, election_timeout_s=2.0))
+    monkeypatch.setitem(RaftLog.__init__.__kwdefaults__, "election_timeout_s", 2.0)
     logs = simulated.Logs(request.param, tmp_path)
     with logs.seams.in_place():
         logs.wake(logs.nodes.values())
