@@ -18,6 +18,7 @@ from oms.gateways.api import describe
 from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
+from oms.history.sqlite_library import unmet_requirement
 from oms.history.standings import COLUMNS, standing_of
 from oms.messages import words
 from oms.messages.order import StoredOrder
@@ -174,6 +175,8 @@ class PastDays:
 
     def connect(self) -> sqlite3.Connection:
         """Open the tables for reading. This blocks, so it is called in a thread."""
+        if why := unmet_requirement():
+            raise sqlite3.NotSupportedError(why)
         address = f"{self._tables.absolute().as_uri()}?mode=ro"
         db = sqlite3.connect(address, timeout=_BUSY_S, uri=True)
         db.row_factory = sqlite3.Row
@@ -181,10 +184,17 @@ class PastDays:
 
     async def page(self, query: str, wanted: DayQuery) -> tuple[list[sqlite3.Row], bool]:
         """At most `limit` rows, and whether they are the last. Raises: Refusal."""
+        self._require_sqlite()
         if await asyncio.to_thread(self.start_writer):
             await self._wait_for_writer(self._event_seq())
         rows = await asyncio.to_thread(self._read, query, wanted)
         return rows[: wanted.limit], len(rows) <= wanted.limit
+
+    def _require_sqlite(self) -> None:
+        """Raises: Refusal, so that no request waits for a writer that cannot start."""
+        if why := unmet_requirement():
+            text = f"cannot read the reporting database: {why}"
+            raise Refusal("UNAVAILABLE" if self.exists else "NOT_OFFERED", text)
 
     async def _wait_for_writer(self, event_seq: int) -> None:
         """Wait until the tables contain this event. Raises: Refusal."""
@@ -198,13 +208,14 @@ class PastDays:
     @property
     def is_offered(self) -> bool:
         """Whether the tables exist, or will be written when they are needed."""
-        return self._tables.exists() or self.is_on_demand()
+        return self._tables.exists() or (self.is_on_demand() and not unmet_requirement())
 
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment
         for all other events that the gateway has read. Raises: Refusal.
         """
         wanted = max(min_seq, self._event_seq() if is_fresh else 0)
+        self._require_sqlite()
         if await asyncio.to_thread(self.start_writer):
             await self._wait_for_writer(wanted)
         elif not self._tables.exists():

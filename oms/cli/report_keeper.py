@@ -16,6 +16,7 @@ from typing import Final, NoReturn
 from oms.admin.requests import NoAnswer
 from oms.cli.report.source import VenueLog
 from oms.history.following import Keeper, LogIsBehindError
+from oms.history.sqlite_library import require_sqlite
 from oms.history.store import JOURNAL_BYTES_MAX, tables_of
 from oms.local.processes import HISTORY
 from oms.metrics.companion import Companion, become
@@ -30,6 +31,7 @@ NICENESS: Final = 10  # nodes and gateways have priority
 
 def keep(settings: Path, say: Log) -> NoReturn:
     """Keep the tables up to date until a signal. Raises: SettingsError."""
+    require_sqlite()
     os.nice(NICENESS)
     data = settings.parent
     tables = tables_of(data)

@@ -23,6 +23,7 @@ from oms.config import SettingsError, VenueConfig, load
 from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.fix_config import differing_keys
 from oms.fix_file import read_fix_settings
+from oms.history.sqlite_library import unmet_requirement
 from oms.local import administering, history_on_demand, listening, releases
 from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.local.gateway_kinds import KINDS, new_venues_others
@@ -314,6 +315,8 @@ def _keep_history(venue: LocalVenue, *, is_wanted: bool | None) -> None:
             set_aside.replace(settings)
         set_aside.unlink(missing_ok=True)
         settings.touch()
+        if why := unmet_requirement():
+            print(f"the process `history` cannot run: {why}; turn it off with --no-history")
 
 
 @app.command()

@@ -26,6 +26,7 @@ import msgspec
 
 from oms.config import SettingsError
 from oms.errors import StorageError
+from oms.history.sqlite_library import require_sqlite
 
 LAYOUT: Final = 4  # of the tables
 LAYOUT_OLDEST: Final = 2  # that can be converted (older_tables.py)
@@ -165,6 +166,7 @@ class Store:
 
     def __init__(self, path: Path, *, is_read_only: bool = False) -> None:
         """Open or create it; with `is_read_only` it must exist. Raises: SettingsError."""
+        require_sqlite()
         self.path = path
         if is_read_only and not path.exists():
             raise _unusable(path, "the file does not exist", "create it with `oms report rebuild`")
@@ -315,6 +317,7 @@ def sum_of_rows(rows: Iterable[Row]) -> int:
 
 def layout_of(path: Path) -> int:
     """The version of a file's tables; 0: there is no file, or it has no tables."""
+    require_sqlite()
     if path.exists():
         with contextlib.closing(sqlite3.connect(path)) as db, contextlib.suppress(sqlite3.Error):
             return int(db.execute("PRAGMA user_version").fetchone()[0])
@@ -372,6 +375,7 @@ def _set_aside(path: Path) -> Path:
 
 def _is_unrecognizable(path: Path) -> bool:
     """Whether the file has no readable schema. Raises: SettingsError for a foreign database."""
+    require_sqlite()
     if not path.exists():
         return False
     with contextlib.closing(sqlite3.connect(path, timeout=BUSY_S)) as db:
