@@ -57,8 +57,8 @@ def tools(tmp_path_factory):
     folder = tmp_path_factory.mktemp("go")
     for name in ("go.mod", "go.sum"):
         shutil.copy(PEERS / name, folder)
-    where = ["go", "list", "-mod=mod", "-m", "-f", "{{.Dir}}", "github.com/fullstorydev/grpcurl"]
-    source = Path(fetched(where, folder).strip()) / "cmd/grpcurl"
+    download = ["go", "mod", "download", "-json", "github.com/fullstorydev/grpcurl"]
+    source = Path(json.loads(fetched(download, folder))["Dir"]) / "cmd/grpcurl"
     for name in ("grpcurl", "client", "quorate"):
         (folder / name).mkdir()
     for file in source.glob("*.go"):
