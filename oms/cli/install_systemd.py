@@ -17,14 +17,23 @@ from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import plain_path
 from oms.errors import InvalidConfiguration, StorageError
-from oms.local.processes import HISTORY, TIMETABLE
+from oms.local.processes import HISTORY
 from oms.local.venue import LocalVenue
-from oms.service.units import TARGET, USER, Place, files, operators_files, unit_of
+from oms.service.units import (
+    OPERATORS_COMPANIONS,
+    TARGET,
+    USER,
+    Place,
+    files,
+    operators_files,
+    unit_of,
+    unusable_part,
+)
 
 _TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108  # each service has its own
 _HIDDEN: Final = ("/home", "/root", "/run/user", *_TEMPORARY)  # from services
 _READ: Final = "docs/operating.md, Run as a systemd service"
-_UNWRITABLE: Final = frozenset('"\\$')  # characters that a path in a unit file cannot have
+_SHARED_MEMORY: Final = "/dev/shm"  # noqa: S108  # RemoveIPC= deletes a service's files there.
 
 app = typer.Typer()
 
@@ -51,8 +60,10 @@ def install_systemd(
     is_operators = venue.folder.is_operators
     if not is_printed and root == Path("/"):  # else the files are for another machine
         check_places(data, is_operators=is_operators)
+    else:
+        _check_characters(data)
     if is_operators:
-        made = operators_files(place, data.owner())
+        made = operators_files(place, _owner_of(data))
     else:
         made = files(place, wanted_units(venue))
     if is_printed:
@@ -78,7 +89,7 @@ def install_systemd(
         has_user = users.exists() and f"\n{USER}:" in f"\n{users.read_text('utf-8', 'replace')}"
         steps += [] if has_user else ["systemd-sysusers"]
         steps += [f"chown -R {USER}: {shlex.quote(str(data))}"]
-    started = map(unit_of, (TIMETABLE, HISTORY)) if is_operators else [TARGET]
+    started = map(unit_of, OPERATORS_COMPANIONS) if is_operators else [TARGET]
     steps += ["systemctl daemon-reload", f"systemctl enable --now {' '.join(started)}"]
     print("now run these commands as root:", *steps, sep="\n  ")
 
@@ -100,6 +111,7 @@ def _explaining_errors(path: Path) -> Iterator[None]:
 
 def check_places(data: Path, *, is_operators: bool = False) -> None:
     """Raises: SettingsError unless services can use the venue's folder and this program."""
+    _check_characters(data)
     hidden = _TEMPORARY if is_operators else _HIDDEN
     for folder in (data, data.resolve()):
         _check_visible(
@@ -115,13 +127,40 @@ def check_places(data: Path, *, is_operators: bool = False) -> None:
             _check_enterable(program)
 
 
+def _check_characters(data: Path) -> None:
+    """Raises: SettingsError if systemd would misread one of the paths in the units."""
+    for what, path, is_program in (
+        ("the data directory", str(data), False),
+        ("the program", sys.executable, True),
+    ):
+        if part := unusable_part(path, is_program=is_program):
+            raise InvalidConfiguration(
+                what=f"a systemd service cannot use {what} in {path!r}",
+                why=f"its path contains {part!r}, which is not allowed in a unit file",
+                do=f"choose a path without {part!r}",
+                read=_READ,
+            )
+
+
+def _owner_of(data: Path) -> str:
+    try:
+        return data.owner()
+    except KeyError:
+        raise InvalidConfiguration(
+            what=f"a systemd service cannot run as the owner of {data}",
+            why=f"this host has no user with the ID {data.stat().st_uid}",
+            do="give the directory to a user of this host with `chown -R`",
+            read=_READ,
+        ) from None
+
+
 def _check_visible(path: Path, what: str, do: str, hidden: Sequence[str]) -> None:
     """Raises: SettingsError for a path in a home or temporary folder, which services cannot see."""
     above = [place for place in hidden if path.is_relative_to(place)]
     if above:
         why = f"it is below {above[0]}, which is hidden from services"
-    elif _UNWRITABLE & set(str(path)) or not str(path).isprintable():
-        why = "its path contains a character that is not allowed in a unit file"
+    elif path.is_relative_to(_SHARED_MEMORY):
+        why = f"it is below {_SHARED_MEMORY}, where systemd deletes a service's files when it stops"
     else:
         return
     raise InvalidConfiguration(

@@ -15,7 +15,7 @@ from oms.cli.tables import print_tables, table
 from oms.local import listening, releases
 from oms.local.folder import GatewayAddress
 from oms.local.gateway_kinds import KINDS
-from oms.local.processes import COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
+from oms.local.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 
@@ -98,7 +98,8 @@ def print_status(
         else:
             role, where = "gateway" if pid else "not running", str(pid or "-")
         made.add_row(gateway.name, role, where)
-    for name, does in _OTHERS.items():
+    for name in COMPANIONS:
+        does = _OTHERS.get(name, name)
         if name in pids:
             made.add_row(name, does if pids[name] else "not running", str(pids[name] or "-"))
     print_tables(made)
@@ -159,5 +160,5 @@ def _as_json(
         "accepting": _is_accepting(statuses),
         "nodes": nodes,
         "gateways": gateways,
-        "others": [process(name) for name in _OTHERS if name in pids],
+        "others": [process(name) for name in COMPANIONS if name in pids],
     }

@@ -21,7 +21,7 @@ from oms.config.timeouts import start_timeout_s
 from oms.errors import VenueUnavailable
 from oms.local.folder import is_operators, sync_folder
 from oms.local.last_words import Ending, ending
-from oms.local.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE
+from oms.local.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.venue import LocalVenue
 from oms.local.venue_state import POLL_S
 from oms.output_files import check_replaceable, replaced_file
@@ -96,7 +96,7 @@ def wanted_units(venue: LocalVenue) -> list[str]:
         names += [node.node_id for node in venue.nodes]
         names += [gateway.name for gateway in venue.folder.venue.gateways]
     names += [TIMETABLE] if venue.folder.may_ask else []
-    names += [name for name in (HISTORY, ROBOTS, COUNTERPARTY) if venue.settings_of(name).exists()]
+    names += [name for name in COMPANIONS if name != TIMETABLE and venue.settings_of(name).exists()]
     return [_unit_name(venue, name) for name in names]
 
 

@@ -40,6 +40,7 @@ from oms.local.folder import (
 )
 from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
+from oms.local.processes import COMPANIONS
 from oms.local.site import NODE_NAME, Placed, check_places
 from oms.messages.link import Replaced, Status
 from oms.transport import keys
@@ -206,6 +207,11 @@ def check_new_name(new: str, known: Collection[str]) -> None:
         raise refused(
             f"{new!r} is not a valid node name",
             "use a lowercase letter followed by up to 11 lowercase letters or digits",
+        )
+    if new in COMPANIONS:
+        raise refused(
+            f"the name {new!r} is reserved for another process of the venue",
+            "choose another node name, such as n4",
         )
     if new in known:
         raise refused(

@@ -42,6 +42,7 @@ from oms.local.fix_files import files_of_several_hosts
 from oms.local.folder import sync_folder, to_toml, write_whole
 from oms.local.gateway_kinds import KINDS, Gateway
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
+from oms.local.processes import COMPANIONS
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey
@@ -222,6 +223,9 @@ def check_places(
             "no node was specified", "specify three or five nodes, each with --node NAME=HOST", what
         )
     for node in nodes:
+        if node.node_id in COMPANIONS:
+            why = f"the name {node.node_id!r} is reserved for another process of the venue"
+            raise _refused(why, "choose another node name, such as n1", what)
         if not NODE_NAME.fullmatch(node.node_id) or node.node_id == OPERATOR:
             raise _refused(
                 f"{node.node_id!r} is not a valid node name",

@@ -1,7 +1,7 @@
 """Runs a process of a venue as a service: `python -m oms.service.main --data DIR NAME`.
 
-Called by the units of `oms install-systemd`. It finds out what NAME is (a node, a gateway, the
-timetable, the history), writes the pid file that `oms status` and `oms down` read, and runs the
+Called by the units of `oms install-systemd`. It finds out what NAME is (a node, a gateway or
+one of the companions), writes the pid file that `oms status` and `oms down` read, and runs the
 same command as `oms up`. Exit codes: `exit_codes.py`.
 """
 
@@ -77,7 +77,8 @@ def main() -> None:
     """Become the process, or end with an exit code that tells systemd whether to try again."""
     parser = argparse.ArgumentParser(prog="oms.service.main", description=__doc__)
     parser.add_argument("--data", type=Path, required=True, help="The venue's data directory.")
-    parser.add_argument("name", help="The process to run: a node, a gateway, timetable or history.")
+    others = ", ".join(COMPANIONS)
+    parser.add_argument("name", help=f"The process to run: a node, a gateway, or one of {others}.")
     arguments = parser.parse_args()
     data: Path = arguments.data
     try:

@@ -4,6 +4,8 @@ import re
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from oms.local.processes import COMPANIONS, HISTORY, TIMETABLE
+
 USER: Final = "quorate"
 TARGET: Final = "quorate.target"
 UNIT_FOLDER: Final = "etc/systemd/system"
@@ -16,7 +18,10 @@ def unit_of(name: str, kind: str = "") -> str:
 
 
 NODE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('', 'node')}"  # of all nodes
-TIMETABLE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('timetable')}"
+TIMETABLE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of(TIMETABLE)}"
+OPERATORS_COMPANIONS: Final = (TIMETABLE, HISTORY)  # They can run in an operator's directory.
+# systemd removes double quotes and backslashes, and expands ${NAME} and $$ even within a word.
+_SPECIAL: Final = re.compile(r'["\\]|\$[{$]')
 _SIGNATURE: Final = re.compile(
     r'^Description=Quorate\b| -m oms\.service\.main |"Quorate matching venue"', re.MULTILINE
 )
@@ -39,25 +44,22 @@ def files(place: Place, wanted: Sequence[str]) -> dict[str, str]:
         f"{UNIT_FOLDER}/{unit_of('', 'gateway')}": _service_unit(
             place, "%i", what="gateway %i", more=_WATCHED
         ),
-        TIMETABLE_UNIT: _service_unit(place, "timetable", what="timetable", more=_WATCHED_RARELY),
-        **{
-            f"{UNIT_FOLDER}/{unit_of(one)}": _service_unit(place, one, what=one, more=_UNWATCHED)
-            for one in ("history", "robots")
-        },
+        **{f"{UNIT_FOLDER}/{unit_of(name)}": _companion_unit(place, name) for name in COMPANIONS},
         "etc/sysusers.d/quorate.conf": f'u {USER} - "Quorate matching venue"\n',
     }
-    if unit_of("timetable") not in wanted:
-        del made[TIMETABLE_UNIT], made[f"{UNIT_FOLDER}/{unit_of('history')}"]
+    if unit_of(TIMETABLE) not in wanted:
+        for name in OPERATORS_COMPANIONS:
+            del made[f"{UNIT_FOLDER}/{unit_of(name)}"]
     return made
 
 
 def operators_files(place: Place, owner: str) -> dict[str, str]:
     """The units of an operator's folder, whose processes run as its owner."""
     made = {}
-    for name, more in (("timetable", _WATCHED_RARELY), ("history", _UNWATCHED)):
-        text = _service_unit(place, name, what=name, more=more)
+    for name in OPERATORS_COMPANIONS:
+        text = _companion_unit(place, name)
         for said, instead in (
-            (f"User={USER}\nGroup={USER}\n", f"User={owner}\n"),
+            (f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n"),
             (f"PartOf={TARGET}\n", ""),
             ("ProtectHome=yes\n", "ProtectHome=read-only\n"),
         ):
@@ -69,6 +71,11 @@ def operators_files(place: Place, owner: str) -> dict[str, str]:
 
 def target(wanted: Sequence[str]) -> str:
     return _TARGET.format(wants=" ".join(wanted))
+
+
+def _companion_unit(place: Place, name: str) -> str:
+    more = _WATCHED_RARELY if name == TIMETABLE else _UNWATCHED
+    return _service_unit(place, name, what=name, more=more)
 
 
 def _service_unit(place: Place, name: str, *, what: str, more: str) -> str:
@@ -94,7 +101,16 @@ def data_of(unit: str) -> str | None:
 
 def quoted(path: str) -> str:
     escaped = path.replace("%", "%%")
-    return f'"{escaped}"' if " " in path else escaped
+    return f'"{escaped}"' if " " in path or "'" in path else escaped
+
+
+def unusable_part(path: str, *, is_program: bool) -> str:
+    """Return characters of the path that a unit cannot contain, or "" if there are none."""
+    if found := _SPECIAL.search(path):
+        return found[0]
+    if is_program and "'" in path:  # systemd rejects such an executable even if it is quoted.
+        return "'"
+    return next((character for character in path if not character.isprintable()), "")
 
 
 _TARGET: Final = """\

@@ -9,7 +9,7 @@ from tests.support.procedures import in_text, read_page
 from tests.support.timetables import EXCHANGE as TIMETABLE
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
-DATA = "/srv/a venue"
+DATA = "/srv/a venue $HOME %i"  # systemd must not split or expand the path.
 PAGE = read_page("operating.md")
 UNITS = {
     "quorate-node@n1", "quorate-node@n2", "quorate-node@n3",

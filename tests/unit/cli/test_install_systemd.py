@@ -4,7 +4,9 @@ tests/integration/test_systemd.py has a real one run it.
 """
 
 import os
+import re
 import shutil
+import string
 import subprocess
 import sys
 import threading
@@ -24,10 +26,12 @@ from oms.local.folder import DataFolder
 from oms.local.gateway_kinds import KINDS
 from oms.local.new_venue import format_folder
 from oms.local.ports import free_ports
-from oms.local.processes import Processes
+from oms.local.processes import COMPANIONS, Processes
+from oms.local.replacement import check_new_name
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.service import main as service
+from oms.service.units import unit_of
 from tests.support.file_trees import contents
 
 EXPOSURE_MAX = 15  # tenths: of 10.0, where nothing is restricted
@@ -78,7 +82,7 @@ def test_every_process_has_a_unit_that_systemd_accepts(folder: DataFolder, tmp_p
 
 
 @pytest.mark.parametrize(
-    "unit", ["quorate-node@", "quorate-gateway@", "quorate-timetable", "quorate-history"]
+    "unit", ["quorate-node@", "quorate-gateway@", *(f"quorate-{name}" for name in COMPANIONS)]
 )
 def test_a_service_may_do_little_but_its_work(
     folder: DataFolder, tmp_path: Path, unit: str
@@ -155,7 +159,7 @@ def test_what_is_printed_is_what_is_written(folder: DataFolder, tmp_path: Path) 
     for _ in range(2):  # after a change they are replaced
         install(folder, "--root", str(root))
     written = [path for path in root.rglob("*") if path.is_file()]
-    assert len(written) == 7
+    assert len(written) == 8
     for path in written:
         assert f"# ---- /{path.relative_to(root)}\n{path.read_text()}" in printed
         assert path.stat().st_mode & 0o777 == 0o644
@@ -252,7 +256,7 @@ def test_a_second_start_keeps_the_running_process_stoppable(
     assert processes.pid(name) == os.getpid()
 
 
-@pytest.mark.parametrize("name", ["timetable", "history"])
+@pytest.mark.parametrize("name", COMPANIONS)
 def test_a_service_replaces_a_companion_that_a_command_started(folder, sleeper, name, monkeypatch):
     processes = record_as_running(folder, name, sleeper)
     commands = start_service(folder, name, monkeypatch)
@@ -279,7 +283,9 @@ def test_only_one_of_two_simultaneous_starts_gets_the_pid_file(tmp_path, sleeper
     assert first.result() == second == processes.pid("n1") == sleeper.pid
 
 
-@pytest.mark.parametrize("place", ["/home/anna/venue", "/root/venue", "/tmp/venue", '/srv/"a"'])
+@pytest.mark.parametrize(
+    "place", ["/home/anna/venue", "/root/venue", "/tmp/venue", "/dev/shm/venue", '/srv/"a"']
+)
 def test_a_place_that_no_service_can_use_is_refused(place: str) -> None:
     """Otherwise systemd would say so at each start, in its own words."""
     with pytest.raises(SettingsError, match="service cannot use the data directory"):
@@ -297,3 +303,77 @@ def test_a_venue_is_a_service_where_systemd_runs_with_its_units(
     for way in (folder.path, tmp_path / "link", folder.path / ".." / folder.path.name):
         assert is_service(way, tmp_path)
     assert not is_service(folder.path.with_name("a venue2"), tmp_path)
+
+
+def test_every_companion_is_wanted_and_has_a_unit(folder: DataFolder, tmp_path: Path) -> None:
+    for name in COMPANIONS:
+        (folder.path / f"{name}.toml").touch()
+    install(folder, "--root", str(tmp_path))
+    units = tmp_path / "etc/systemd/system"
+    wanted = re.findall(r"quorate-\w+\.service", (units / "quorate.target").read_text())
+    assert wanted == [unit_of(name) for name in COMPANIONS]
+    for name in COMPANIONS:
+        assert f'--data "{folder.path}" {name}\n' in (units / unit_of(name)).read_text()
+    assert "quorate" not in judge("verify", "--man=no", *(str(units / name) for name in wanted))
+
+
+@pytest.mark.parametrize("name", COMPANIONS)
+def test_a_node_cannot_have_the_name_of_a_companion(tmp_path: Path, name: str) -> None:
+    """The node's unit would start the companion instead."""
+    with pytest.raises(SettingsError, match="is reserved"):
+        make_site(tmp_path / "site", VenueConfig([], [], [], []), [parse(f"{name}=127.0.0.1")], [])
+    with pytest.raises(SettingsError, match="is reserved"):
+        check_new_name(name, ["n1"])
+
+
+@pytest.mark.parametrize(
+    "name", ["o'clock", "'a' ; %i $HOME é ", re.sub(r"""['"/\\]""", "", string.punctuation)]
+)
+def test_systemd_reads_the_data_directory_unchanged(tmp_path: Path, name: str) -> None:
+    data = tmp_path / name
+    install(
+        format_folder(data, VenueConfig([], [], [], []), node_count=1, gateway_count=1),
+        "--root",
+        str(tmp_path),
+    )
+    (tmp_path / "run/systemd/system").mkdir(parents=True)
+    assert is_service(data, tmp_path)
+    verify = "verify", "--man=no", str(tmp_path / "etc/systemd/system/quorate-node@n1.service")
+    assert "quorate" not in judge(*verify)
+    # At this log level, systemd prints the settings as it has parsed them.
+    parsed = subprocess.run(
+        ["systemd-analyze", *verify], env=os.environ | {"SYSTEMD_LOG_LEVEL": "debug"},
+        capture_output=True, text=True, check=True,
+    ).stdout  # fmt: skip
+    assert f"RequiresMountsFor: {data} (" in parsed
+    assert f"ReadWritePaths: {data}\n" in parsed
+    assert re.search(f'--data "?{re.escape(str(data))}"? n1\n', parsed.replace("\\", ""))
+
+
+@pytest.mark.parametrize("options", [[], ["--print"]])
+@pytest.mark.parametrize("part", ['"', "\\", "${", "$$", "\n", "\t"], ids=ascii)
+def test_a_path_that_systemd_would_misread_is_rejected(
+    tmp_path: Path, part: str, options: list[str]
+) -> None:
+    data, root = tmp_path / f"a{part}b", tmp_path / "root"
+    format_folder(data, VenueConfig([], [], [], []), node_count=1, gateway_count=1)
+    words = ["install-systemd", "--data", str(data), "--root", str(root), *options]
+    with pytest.raises(SettingsError, match=re.escape(f"contains {part!r}")):
+        CliRunner().invoke(app, words, catch_exceptions=False)
+    assert not root.exists()
+
+
+def test_a_program_with_an_apostrophe_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "executable", "/opt/o'clock/bin/python")
+    with pytest.raises(SettingsError, match=r"(?s)cannot use the program.*not allowed in a unit"):
+        work.check_places(Path("/srv/venue"))
+
+
+def test_an_operators_directory_requires_a_known_owner(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    make_site(tmp_path / "site", VenueConfig([], [], [], []), [parse("n1=127.0.0.1")], [])
+    monkeypatch.setattr("pwd.getpwuid", {}.__getitem__)
+    words = ["install-systemd", "--data", str(tmp_path / "site/operator"), "--print"]
+    with pytest.raises(SettingsError, match="no user with the ID"):
+        CliRunner().invoke(app, words, catch_exceptions=False)
