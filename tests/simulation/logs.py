@@ -260,6 +260,11 @@ class Logs(Cluster):
         self.wake(self.nodes.values())
         self.expect(plan(self.seed, list(self.kinds)), self.kinds)
         world.run(world.now_ns + DURATION_NS, lambda: bool(world.faults))
+        self.heal()
+
+    def heal(self) -> None:
+        """End all faults, and check that the nodes agree and have lost nothing."""
+        world = self.world
         self.end_faults()
         for node in list(self.nodes.values()):
             node.pieces_lost = 0.0

@@ -11,6 +11,7 @@ import pytest
 from oms.process_log import Log
 from oms.replication.packed_file import PACKED, PIECE_BYTES, read_file
 from tests.simulation.disk import Order
+from tests.simulation.faults import Fault
 from tests.simulation.many import Runner
 from tests.simulation.member import SaidLog
 from tests.simulation.seams import Seams, SteppedOldDays
@@ -141,7 +142,7 @@ def test_a_paused_node_does_not_work_on_old_days(node: Archivist) -> None:
 
 
 def test_a_seed_cuts_the_power_in_the_middle_of_a_compression(runner: Runner) -> None:
-    result = runner.play(2)
+    result = runner.play(2, [Fault(0, SECOND, "power cut in compression")])
     assert not result.faults
     assert result.seen["power cut in compression"]
     assert result.seen["day_packed"]

@@ -6,15 +6,18 @@ More seeds by hand: OMS_LOG_SEEDS=100-400 before `python -m pytest` on this file
 import os
 from collections import Counter
 from pathlib import Path
+from random import Random
 
 import pytest
 
-from tests.simulation.logs import FAULTS, KINDS, KINDS_OF_FIVE, Logs
+from tests.simulation.logs import DURATION_NS, FAULTS, KINDS, KINDS_OF_FIVE, Logs, exchange
+from tests.simulation.rare_states import LastChoice
 
 pytestmark = pytest.mark.property
-RARE = (
-    "accepted on the reserve", "died at an IO", "exchanged", "handed over", "joined", "replaced",
-    "segments archived", "snapshot installed", "steady confirmation", "steady proposal",
+# Most runs reach each of these states. The rarer ones are in CONSTRUCTED.
+COMMON = (
+    "died at an IO", "joined", "replaced", "segments archived", "steady confirmation",
+    "steady proposal",
 )  # fmt: skip
 
 ONCE_FAILED = (
@@ -72,7 +75,7 @@ def test_runs_came_by_what_they_are_for(seen):
     if len(seeds()) < 12:
         pytest.skip("for all seeds together")
     print(dict(seen))
-    for name in (*KINDS, *RARE):
+    for name in (*KINDS, *COMMON):
         assert seen[name], name
     assert seen["acknowledged"] > 100 * len(seeds())
 
@@ -81,5 +84,38 @@ def test_runs_of_five_reached_every_fault_and_replacement(seen_of_five):
     if len(seeds()) < 12:
         pytest.skip("for all seeds together")
     print(dict(seen_of_five))
-    for name in (*KINDS_OF_FIVE, *RARE, "exchanged with a node down"):
+    for name in (*KINDS_OF_FIVE, *COMMON):
         assert seen_of_five[name], name
+
+
+def exchange_with_a_node_down(logs: Logs, draw: Random) -> None:
+    logs.nodes["n1"].kill()
+    exchange(logs, draw, logs.nodes["n2"])
+
+
+# Each state has the fault that leads to it, and the sizes of the clusters that can reach it.
+CONSTRUCTED = {
+    "accepted on the reserve": (KINDS["full disk"], (3, 5)),
+    "exchanged": (KINDS["exchange"], (3, 5)),
+    "exchanged with a node down": (exchange_with_a_node_down, (5,)),
+    "handed over": (KINDS["transfer"], (3, 5)),
+    "snapshot installed": (KINDS["left behind"], (3, 5)),
+}
+
+
+@pytest.mark.parametrize(
+    ("state", "node_count"),
+    [(state, count) for state, (_, counts) in CONSTRUCTED.items() for count in counts],
+)
+def test_a_constructed_rare_state_loses_nothing(
+    state: str, node_count: int, tmp_path: Path
+) -> None:
+    logs = Logs(seeds()[0], tmp_path, node_count=node_count)
+    world, (fault, _) = logs.world, CONSTRUCTED[state]
+    with logs.seams.in_place():
+        logs.wake(logs.nodes.values())
+        assert world.run(world.now_ns + DURATION_NS, lambda: len(logs.acknowledged) > 20)
+        fault(logs, LastChoice())
+        assert world.run(world.now_ns + DURATION_NS, lambda: bool(world.seen[state]))
+        logs.heal()
+    assert not world.faults

@@ -7,15 +7,16 @@ from collections import Counter
 
 import pytest
 
-from tests.simulation.faults import KINDS, OF_SEVERAL
+from tests.simulation.faults import KINDS, OF_SEVERAL, Fault
 from tests.simulation.many import Runner
+from tests.simulation.rare_states import RARE_STATES
+from tests.simulation.world import SECOND
 
 pytestmark = pytest.mark.property
 EVERYDAY = range(1, 17)
 THOROUGH = range(17, 61)
 WITH_FIVE_NODES = range(2, 6)  # The plan of each has a fault that hits several nodes.
 RARE = (
-    "archive_not_tidied",
     "compressed file checked",
     "day_removed",
     "died at an IO",
@@ -25,8 +26,6 @@ RARE = (
     "gateway_lost",
     "message overtaken",
     "message repeated",
-    "power cut in compression",
-    "snapshot installed",
     "snapshot_restored",
 )
 
@@ -69,3 +68,13 @@ def test_runs_came_by_what_they_are_for(seen: Counter[str]) -> None:
         pytest.skip("for all seeds together")
     for name in (*KINDS, *RARE):
         assert seen[name], name
+
+
+@pytest.mark.parametrize("state", RARE_STATES)
+def test_the_promises_hold_in_a_constructed_rare_state(state: str, runner: Runner) -> None:
+    result = runner.play(1, [Fault(0, SECOND, state)], is_checked=True)
+    assert result.seen[state]
+    assert not result.faults
+    assert result.verdict is not None
+    assert not result.verdict.examples
+    assert result.verdict.acknowledged > 100

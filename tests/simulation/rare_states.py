@@ -1,0 +1,80 @@
+"""Faults that lead a healthy cluster into a state that random faults seldom reach.
+
+Each fault is named after the state's counter in `World.seen`. It must reach that state with every
+seed, so that a change of the product's timing never requires a search for a new seed.
+"""
+
+from collections.abc import Callable, Sequence
+from random import Random
+from typing import Final, TypeVar
+
+from oms.replication.packed_file import PACKED
+from tests.simulation import ambushes, troubles
+from tests.simulation.hits import Venue, start_later
+from tests.simulation.member import Member
+from tests.simulation.world import MS, SECOND
+
+_T = TypeVar("_T")
+
+
+class LastChoice(Random):
+    """Gives a random fault its longest duration, its last option and none of its complications."""
+
+    def random(self) -> float:
+        return 0.99
+
+    def randrange(self, *bounds: int) -> int:
+        return range(*bounds)[-1]
+
+    def choice(self, options: Sequence[_T]) -> _T:
+        return options[-1]
+
+    def sample(self, options: Sequence[_T], count: int) -> list[_T]:
+        return list(options[len(options) - count :])
+
+
+def install_snapshot(venue: Venue, _draw: Random) -> None:
+    """A follower returns after the other nodes have archived the entries that it lacks."""
+    ambushes.left_behind(venue, LastChoice())
+
+
+def cut_power_in_compression(venue: Venue, draw: Random) -> None:
+    def strike(node: Member) -> None:
+        node.kill(is_power_lost=True)
+        start_later(node, 100 * MS)
+
+    _during_compression(venue, draw, strike)
+
+
+def fill_disk_in_compression(venue: Venue, draw: Random) -> None:
+    def strike(node: Member) -> None:
+        venue.seams.disk.full[node.name] = None
+        venue.later(SECOND, venue.seams.disk.full.clear)
+
+    _during_compression(venue, draw, strike)
+
+
+def _during_compression(venue: Venue, draw: Random, strike: Callable[[Member], None]) -> None:
+    """End three days, and strike the first node that has a compressed file open for writing."""
+    for node in venue.nodes.values():  # A node that keeps only one day compresses nothing.
+        node.archive_days = 0
+        node.kill()
+        start_later(node, MS)
+    for seconds in (3, 6, 9):
+        venue.later(seconds * SECOND, lambda: troubles.roll_day(venue, draw))
+
+    def watch(name: str) -> bool:
+        node = venue.nodes[name]
+        if not any(path.match(f"*{PACKED}.making") for path in venue.seams.disk.open_files(node)):
+            return False
+        venue.later(0, lambda: strike(node))
+        return True
+
+    venue.seams.on_old_days_step.append(watch)
+
+
+RARE_STATES: Final = {
+    "archive_not_tidied": fill_disk_in_compression,
+    "power cut in compression": cut_power_in_compression,
+    "snapshot installed": install_snapshot,
+}
