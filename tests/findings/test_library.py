@@ -8,6 +8,7 @@ listens on every address of the machine; here it does not.)
 
 import gc
 import os
+import random
 import socket
 import time
 
@@ -75,7 +76,7 @@ def leader_with_a_snapshot(clock, disk):
     """n1, whose log begins behind what n3 has."""
     node = LibraryNode(clock, others=OTHERS, logCompactionBatchSize=64, **disk)
     node.lead()
-    node.put_all(os.urandom(40).hex() for _ in range(20))
+    node.put_all(random.Random(seed).randbytes(40).hex() for seed in range(20))
     confirm(node, "n2")
     node.forceLogCompaction()
     node.doTick()

@@ -32,7 +32,7 @@ async def fuzz(api, token, *selection):
         str(TOOL), "run", f"http://127.0.0.1:{api.server.port}/openapi.json",
         "--header", f"Authorization: Bearer {token}", *selection,
         "--checks", ",".join(CHECKS), "--max-examples", "10",
-        "--seed", seed_of_this_run(), "--no-color",
+        "--seed", seed_of_this_run(), "--generation-database", "none", "--no-color",
         stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
     )  # fmt: skip
     said, _ = await asyncio.wait_for(asked.communicate(), 280)

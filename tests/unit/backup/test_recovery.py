@@ -1,6 +1,6 @@
 """Offline backups, and the directories that a restore writes for several hosts."""
 
-import os
+import random
 import shutil
 
 import pytest
@@ -22,6 +22,7 @@ from oms.replication.journal_reader import no_progress
 from tests.support.backups import archive_a_day, entries_of
 from tests.support.journals import flip
 from tests.support.oms_command import oms_here
+from tests.support.seeds import seed_of_this_run
 
 SECOND_NS = 10**9
 NOW_NS = 1_800_000_000 * SECOND_NS
@@ -49,7 +50,7 @@ def test_two_restores_of_one_backup_share_no_ids_and_no_session_name():
 def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopped, out, tmp_path):
     archive_a_day(stopped, tmp_path / "other")
     with stopped.node().events.open("ab") as events:  # A power cut has left this.
-        events.write(os.urandom(1_000))
+        events.write(random.Random(seed_of_this_run()).randbytes(1_000))
     shutil.rmtree(stopped.node("n2").path)
     printed = run("backup", out, "--offline", "--data", stopped.folder.path)
     assert f"the log of n1 ends in term 1 at index {stopped.last_index:,}" in printed

@@ -8,6 +8,7 @@ from oms.client.orders import Order, Terms
 from oms.client.prices import price_units
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
+from tests.support.seeds import seed_of_this_run
 from tests.unit.client.session_rig import Rig
 
 MARKERS = (
@@ -49,7 +50,7 @@ def test_only_none_makes_a_market_order(rig: Rig, price: int | str) -> None:
 
 def test_every_other_price_goes_out_as_it_was_typed() -> None:
     """To the last one below the bound."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     draw = random.Random(seed)
     for units in (1, 1_999_999_999, *(draw.randrange(1, 2_000_000_000) for _ in range(500))):
         text = f"{units // 10_000}.{units % 10_000:04}"

@@ -16,6 +16,7 @@ from oms.wire import soupbin
 from tests.support import fake_server
 from tests.support.fake_server import FakeServer
 from tests.support.fake_venue import FakeDoor, FakeVenue
+from tests.support.seeds import seed_of_this_run
 from tests.unit.client.session_rig import Rig
 
 
@@ -72,7 +73,7 @@ def test_who_wants_nothing_of_the_past_logs_in_once() -> None:
 
 def test_connections_lost_anywhere_lose_and_double_nothing() -> None:
     """As with a gateway that marks where the past ends."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     draw = random.Random(seed)
     rig = QuietRig(busy_venue())
     rig.connect()

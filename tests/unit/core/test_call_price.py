@@ -14,6 +14,7 @@ from oms.messages.enums import EventKind, OrdType, Phase
 from oms.messages.event_records import Event
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine as Oracle
+from tests.support.seeds import seed_of_this_run
 from tests.unit.core.venue import BUYER, SELLER, TICK, Venue
 
 MIDDLE = 5_000
@@ -55,7 +56,7 @@ def _order(venue: CallVenue, rng: random.Random, spread: int) -> c.NewOrder:
 @pytest.mark.parametrize("entry", [1, 40])
 def test_the_price_of_a_large_call_is_the_oracles(spread: int, entry: int) -> None:
     """Every AUCTION_STATE, while the call grows and shrinks, equals that of the second engine."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     print("seed", seed)
     rng, venue, said = random.Random(seed), CallVenue(), 0
     venue.apply(*[_order(venue, rng, spread) for _ in range(800)])

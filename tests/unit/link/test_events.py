@@ -15,6 +15,7 @@ from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import unpack_events
 from oms.process_log import Log
 from tests.support.link_venue import CLUSTER_ID, NODES, LinkVenue, start_day
+from tests.support.seeds import seed_of_this_run
 
 NEVER_NS = 1 << 62
 
@@ -70,7 +71,7 @@ def add(number: int, client_seq: int) -> AddInstrument:
 
 def test_every_event_comes_once_and_in_order(venue: LinkVenue, reader: Reader) -> None:
     """Whatever frames are lost, the log's bytes are the reader's."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     print(f"seed={seed}")
     draw = random.Random(seed)
     start = len(venue.events)

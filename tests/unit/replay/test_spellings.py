@@ -8,6 +8,7 @@ import pytest
 
 from oms.config import SettingsError
 from oms.replay.recording import Recording, read
+from tests.support.seeds import seed_of_this_run
 from tests.unit.replay.recordings import LINES, RESULT, itch_day, result, written
 from tests.unit.replay.test_databento import HEADER, as_csv, day, dbn
 
@@ -44,7 +45,7 @@ def spelled(text: str, draw: random.Random) -> bytes:
 
 @pytest.mark.parametrize("form", TEXTS)
 def test_however_a_text_is_saved_its_result_is_the_same(tmp_path: Path, form: str) -> None:
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     draw = random.Random(seed)
     for number in range(RUNS):
         data = spelled(TEXTS[form], draw)
@@ -55,7 +56,7 @@ def test_however_a_text_is_saved_its_result_is_the_same(tmp_path: Path, form: st
 @pytest.mark.parametrize("form", TEXTS)
 def test_a_cell_that_says_nothing_is_named(tmp_path: Path, form: str) -> None:
     """The refusal has its line and its column."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     draw = random.Random(seed)
     lines = TEXTS[form].splitlines()
     is_lobster = form.startswith("LOBSTER")
@@ -73,7 +74,7 @@ def test_a_cell_that_says_nothing_is_named(tmp_path: Path, form: str) -> None:
 @pytest.mark.parametrize("form", [*BINARIES, *TEXTS])
 def test_a_damaged_file_is_read_or_refused(tmp_path: Path, form: str) -> None:
     """Cut off, or with bytes that were something else: never another error."""
-    seed = random.randrange(1 << 32)
+    seed = int(seed_of_this_run())
     draw = random.Random(seed)
     whole = BINARIES.get(form) or TEXTS[form].encode()
     for number in range(RUNS):

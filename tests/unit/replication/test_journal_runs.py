@@ -1,7 +1,6 @@
 """Entries are read back many at a time; which ones must not depend on where they lie."""
 
 import random
-import secrets
 from pathlib import Path
 
 import pytest
@@ -9,6 +8,7 @@ import pytest
 from oms.replication import journal_cache
 from oms.replication.journal import Entry
 from tests.support.journals import make, reopen, wait_for_room
+from tests.support.seeds import seed_of_this_run
 
 
 def test_runs_of_any_length_give_what_was_written(
@@ -18,7 +18,7 @@ def test_runs_of_any_length_give_what_was_written(
     past truncated entries, and on into what is still in memory.
     """
     monkeypatch.setattr(journal_cache, "_RUN_BYTES_MAX", 8_000)
-    seed = secrets.randbits(32)
+    seed = int(seed_of_this_run())
     print("seed", seed)
     draw = random.Random(seed)
     make(tmp_path / "j", segment_bytes=1 << 17).close()

@@ -1,12 +1,12 @@
 """A packed file is read like the plain one; a damaged one lacks records, and never has others."""
 
-import os
 import random
 from pathlib import Path
 
 import pytest
 
 from oms.replication.packed_file import PACKED, PIECE_BYTES, PackedFile, pack_in_steps, read_file
+from tests.support.seeds import seed_of_this_run
 
 SIZES = (0, 1, 127, 128, PIECE_BYTES - 1, PIECE_BYTES, PIECE_BYTES + 1, 3 * PIECE_BYTES + 77)
 OTHER_STEPS = 6  # Create, write the end, sync, rename, sync the directory, remove the plain file.
@@ -41,7 +41,7 @@ def test_any_part_is_read_as_from_the_plain_file(tmp_path: Path, size: int, widt
 
 
 def test_a_wrong_bit_makes_records_missing_and_never_others(tmp_path: Path) -> None:
-    seed = random.SystemRandom().randrange(1 << 32)
+    seed = int(seed_of_this_run())
     print("seed", seed)
     chance = random.Random(seed)
     data = bytes(chance.choices(range(40), k=2 * PIECE_BYTES))
@@ -60,7 +60,7 @@ def test_a_wrong_bit_makes_records_missing_and_never_others(tmp_path: Path) -> N
 
 
 def test_a_file_cut_short_is_refused(tmp_path: Path) -> None:
-    path = made(tmp_path, os.urandom(PIECE_BYTES + 5), 128)
+    path = made(tmp_path, random.Random(seed_of_this_run()).randbytes(PIECE_BYTES + 5), 128)
     whole = path.read_bytes()
     for length in (0, 1, 30, len(whole) - 1):
         path.write_bytes(whole[:length])
