@@ -42,6 +42,7 @@ from oms.process_log import Log
 from oms.reference.engine import Engine
 from oms.transport import topics
 from oms.wire import frames
+from tests.support.password_hashes import reused_hashes
 
 NOW_NS = 1_790_000_000_000_000_000
 CLUSTER_ID = 0xC0FFEE
@@ -151,7 +152,9 @@ class LinkVenue:
             call_soon=lambda call: self.soon.append(call),  # noqa: PLW0108 - it is replaced
             log=Log("g1", self.log_text, role="gateway"),
         )
-        for entry in build_genesis(CONFIG, CLUSTER_ID, NOW_NS, gateways=named(["fix"])):
+        for entry in build_genesis(
+            CONFIG, CLUSTER_ID, NOW_NS, gateways=named(["fix"]), hashed=reused_hashes()
+        ):
             self._apply(entry)
 
     def _apply(self, entry: bytes) -> bytes:

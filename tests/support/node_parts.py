@@ -23,6 +23,7 @@ from oms.process_log import Log
 from oms.reference.engine import Engine
 from oms.replication.port import LogStatus, OnCommit, OnSkip
 from oms.transport.sockets import Socket
+from tests.support.password_hashes import reused_hashes
 
 NOW_NS = 1_790_000_000_000_000_000
 CLUSTER_ID = 0xC0FFEE
@@ -55,7 +56,7 @@ GATEWAY = 77
 
 def genesis() -> list[bytes]:
     """Entries of a venue with two instruments, two accounts and one trading session."""
-    return build_genesis(CONFIG, CLUSTER_ID, NOW_NS)
+    return build_genesis(CONFIG, CLUSTER_ID, NOW_NS, hashed=reused_hashes())
 
 
 def started_engine() -> Engine:

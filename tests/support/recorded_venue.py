@@ -27,6 +27,7 @@ from oms.reference.engine import Engine as ReferenceEngine
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
+from tests.support.password_hashes import reused_hashes
 
 START_NS = 1_767_605_400_000_000_000
 CLUSTER_ID = 0xC0FFEE
@@ -159,7 +160,7 @@ class RecordedVenue:
         self.log: list[bytes] = []
         self.config: VenueConfig = replay_config(account_count=firms, session_count=names)
         self.clients: list[RecordedClient] = []
-        for batch in build_genesis(self.config, CLUSTER_ID, START_NS):
+        for batch in build_genesis(self.config, CLUSTER_ID, START_NS, hashed=reused_hashes()):
             self.log.append(batch)
             self.engine.apply(len(self.log), batch)
         self.learn()

@@ -35,6 +35,7 @@ from oms.messages.passwords import hash_password
 from oms.messages.record_fields import batch_commands
 from oms.messages.records import BATCH_HEADER
 from oms.messages.views import AccountView, Directory, Totals
+from tests.support.password_hashes import cached_scrypt, reused_hashes
 
 NOW_NS = 1_790_000_000_123_456_789  # 2026-09-21 UTC
 CLUSTER_ID = 0x1234_5678_9ABC_DEF0 >> 1
@@ -441,3 +442,13 @@ def test_account_has_a_longer_name_that_is_its_own(make_engine: Callable[[], Eng
         bad = small_config(accounts=[msgspec.structs.replace(first, name=name), second])
         with pytest.raises(SettingsError, match=why):
             build_genesis(bad, CLUSTER_ID, NOW_NS)
+
+
+def test_the_hashes_that_tests_reuse_are_those_of_the_product() -> None:
+    hashed = reused_hashes()
+    _admin, first, second = map(hashed, ("0" * 64, "pw", "pw"))
+    assert first[0] != second[0]
+    computed = cached_scrypt.cache_info().misses
+    for salt, key_hash in (first, second):
+        assert hash_password(b"pw", salt) == key_hash
+    assert cached_scrypt.cache_info().misses == computed

@@ -40,6 +40,7 @@ from oms.messages.enums import (
 from oms.messages.event_records import EVENT, Event, unpack_events
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine
+from tests.support.password_hashes import reused_hashes
 
 _T = TypeVar("_T", bound=msgspec.Struct)
 UNSIGNED = (0, 0, 0, 0)
@@ -68,7 +69,7 @@ class EngineVenue:
 
     def __init__(self, config: VenueConfig = CONFIG) -> None:
         now_ns = time.time_ns()
-        commands = genesis_commands(config, 5, now_ns)
+        commands = genesis_commands(config, 5, now_ns, hashed=reused_hashes())
         self.beginning = reset.encode_beginning(commands)
         self.engine = Engine()
         self.submitted: list[object] = []

@@ -18,6 +18,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import EVENT, Event, unpack_events
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine
+from tests.support.password_hashes import reused_hashes
 
 NOW_NS = 1_790_000_000_000_000_000
 
@@ -28,7 +29,7 @@ Fault = Callable[["FakeVenue", bytes], bytes]
 @cache
 def genesis() -> list[bytes]:
     """Entries of the demo's venue; hashing its passwords takes a while."""
-    return build_genesis(demo_config(1), 5, NOW_NS)
+    return build_genesis(demo_config(1), 5, NOW_NS, hashed=reused_hashes())
 
 
 class FakeVenue:

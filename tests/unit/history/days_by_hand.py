@@ -17,6 +17,7 @@ from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
 from oms.messages.packing import pack_batch
 from oms.wire.ouch_messages import PRICE_MARKET
+from tests.support.password_hashes import reused_hashes
 
 MEMBERS: Final = ("NRTH", "STH", "EAST")
 # What users ask by SQL; how these are stored is the tables' own affair.
@@ -67,7 +68,7 @@ class DaysByHand:
                 for firm in MEMBERS
             ],
         )  # fmt: skip
-        self.entries = build_genesis(config, cluster_id, ns(begin))
+        self.entries = build_genesis(config, cluster_id, ns(begin), hashed=reused_hashes())
         self._seqs: dict[int, int] = {}
         self._time_ns = ns(begin)
         self._ref = 0
