@@ -4,6 +4,7 @@ however often the work is broken off.
 
 import random
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -13,11 +14,12 @@ from oms.config import SettingsError
 from oms.history.checks import CHECKS, faults
 from oms.history.following import open_projector
 from oms.history.store import Store
+from oms.messages.commands import Login, Logout
 from oms.reference.engine import Engine
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.days_by_hand import told
+from tests.unit.history.days_by_hand import DaysByHand, told
 
 ENTRIES = 700
 TRIES = 4
@@ -91,3 +93,19 @@ def test_tables_are_those_of_the_log(number: int | str, tmp_path: Path) -> None:
     assert {(order, left // 10 ** (4 - scales[of])) for order, left, of in kept} == live
     whole.close()
     broken.close()
+
+
+def test_a_login_that_is_repeated_after_its_end_stays_ended(tmp_path: Path) -> None:
+    """ANSWERED_TWICE once reached this state, but a seed's log changes with the generator."""
+    days, rows = DaysByHand("2026-03-02 14:00:00"), []
+    with closing(Store(tmp_path / "tables")) as store:
+        projector = open_projector(store, "1", days.read)
+        for command in (Logout(2, 1), Login(2, 1, 2)):
+            days.say(command)
+            for log_index, entry in days.read(projector.next_index):
+                projector.apply(log_index, entry)
+            projector.commit()
+            rows += store.db.execute("SELECT in_ns, out_ns FROM logins WHERE session_id = 2")
+    before, after = rows
+    assert before[1] is not None
+    assert after == before

@@ -27,6 +27,7 @@ from oms.wire.itch_stream import ItchStream
 from oms.wire.soupbin import FrameSplitter
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
+from tests.scenarios.play import Player
 from tests.support.itch_book import ItchBook, messages
 from tests.support.seeds import seed_of_this_run
 
@@ -36,7 +37,26 @@ FRESH_SEED = seed_of_this_run()
 COMMANDS = 2_000
 VENUES = 6
 SYMBOL = b"SYM%-5d".__mod__
-KNOWN_SEEDS = ("kinds.2", "kinds.6", 1)  # Together they produce every kind of message.
+CONSTRUCTED = "constructed"  # In place of a seed, it selects EVERY_KIND.
+KNOWN_SEEDS = ("kinds.2", "kinds.6", 1, CONSTRUCTED)
+EVERY_KIND = """
+venue trades_max=8
+alice sell 100 AAPL @ 10.00 #1
+bob buy 10 AAPL @ 10.00 #1
+admin busts 1
+alice reduce #1 to 50
+alice replace #1 by #2 80 @ 10.01
+alice cancel #2
+alice sell 10 AAPL @ 10.00 #3 hidden=1
+bob buy 10 AAPL @ 10.00 #2
+admin phase AAPL HALTED
+admin phase AAPL OPENING_AUCTION
+alice sell 30 AAPL @ 10.00 #4
+bob buy 20 AAPL @ 10.00 #3
+tick 1100
+admin phase AAPL CONTINUOUS
+tick 3
+"""
 MUST_HAPPEN = set("SRHAECXDUPQBI")
 
 
@@ -113,8 +133,25 @@ def check(days, venue):
     assert found == shown, f"entry {len(days.entries)}"
 
 
+def play_scenario(text: str) -> Days:
+    days = Days()
+
+    class Compared(Engine):
+        def apply(self, log_index: int, entry: bytes) -> int:
+            count = super().apply(log_index, entry)
+            days.take(self.events())
+            check(days, self._venue)
+            return count
+
+    Player(Compared()).play(text)
+    days.end()
+    return days
+
+
 def play(seed):
     """Compares behind every entry."""
+    if seed == CONSTRUCTED:
+        return play_scenario(EVERY_KIND)
     generator, oracle, days = Generator(random.Random(seed)), Engine(), Days()
     commands = log_index = 0
     while commands < COMMANDS:
@@ -223,7 +260,7 @@ def test_every_kind_of_message_and_the_same_bytes_wherever_events_are_cut(monkey
         kinds += days.kinds
         said = [bytes(day.said) for day in days.days[: days.present + 1]]
         assert heard(days.entries, rng) == said
-    assert set(kinds) == MUST_HAPPEN
+    assert set(kinds) == set(play(CONSTRUCTED).kinds) == MUST_HAPPEN
 
 
 def test_instruments_for_which_itch_has_no_number_are_passed_over():
