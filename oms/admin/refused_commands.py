@@ -1,5 +1,6 @@
 """Explains in words why the venue refused an administrator's command. Pure."""
 
+import functools
 from collections.abc import Iterator
 from typing import Final
 
@@ -135,15 +136,22 @@ def field_of(command_field: str) -> str:
 
 def unfit(command: ac.AdminCommand) -> str:
     """The first field whose value the command's format has no room for; empty: all fit."""
-    info = msgspec.inspect.type_info(type(command))
-    assert isinstance(info, msgspec.inspect.StructType)
-    for field in info.fields:
-        value, kind = getattr(command, field.name), field.type
-        if isinstance(kind, msgspec.inspect.IntType):
-            least, most = kind.ge or 0, _U64_MAX if kind.le is None else kind.le
-            if not least <= value <= most:
-                return field.name
+    for name, (least, most) in _integer_ranges(type(command)):
+        if not least <= getattr(command, name) <= most:
+            return name
     return ""
+
+
+@functools.cache
+def _integer_ranges(kind: type) -> list[tuple[str, tuple[int, int]]]:
+    """The lowest and highest value of each integer field. Inspecting a type is slow."""
+    info = msgspec.inspect.type_info(kind)
+    assert isinstance(info, msgspec.inspect.StructType)
+    return [
+        (field.name, (field.type.ge or 0, _U64_MAX if field.type.le is None else field.type.le))
+        for field in info.fields
+        if isinstance(field.type, msgspec.inspect.IntType)
+    ]
 
 
 # ---- the other codes
