@@ -26,18 +26,27 @@ GENESIS = build_genesis(CONFIG, CLUSTER_ID, NOW_NS)
 LET_GO_TRIES_MAX = 30
 
 
+def _apply_genesis() -> tuple[bytes, bytes]:
+    engine, events = Engine(), b""
+    for log_index, entry in enumerate(GENESIS, 1):
+        engine.apply(log_index, entry)
+        events += engine.events()
+    return engine.snapshot(), events
+
+
+_SNAPSHOT, _GENESIS_EVENTS = _apply_genesis()  # Each of thousands of walks starts from a copy.
+
+
 class Mirror:
     """See the module's header."""
 
     def __init__(self, rules: Rules, rng: Random) -> None:
         self._rules = rules
         self._rng = rng
-        self._engine = Engine()
-        self._events = b""
-        self._log_index = 0
-        self._log_time_ns = NOW_NS
-        for entry in GENESIS:
-            self._apply(entry)
+        self._engine, self._events = Engine(), _GENESIS_EVENTS
+        self._engine.restore(_SNAPSHOT)
+        self._log_index = len(GENESIS)
+        self._log_time_ns = NOW_NS + len(GENESIS)
         self._noted_seqs: list[int] = []  # events that matter to the session's gateway
         self._likeness = Likeness(rules.items, first_out_seq=self.session.out_seq)
         self._term = 1

@@ -12,6 +12,7 @@ from tests.model.reduction import settled
 from tests.model.state import (
     Broken,
     Copy,
+    CopyKind,
     Engine,
     Gateway,
     Label,
@@ -77,7 +78,8 @@ def free_nonce(state: State) -> int:
 
 def commit(rules: Rules, state: State, copy: Copy) -> State:
     """The leader's next command is committed, applied and published."""
-    engine, note = apply(rules, state.engine, copy, free_epoch(state))
+    epoch = free_epoch(state) if copy.kind == CopyKind.LOGIN else 0  # Only a login uses it.
+    engine, note = apply(rules, state.engine, copy, epoch)
     _check_connection(state, engine, copy, note)
     return publish(rules, state._replace(engine=engine), note)
 

@@ -86,6 +86,7 @@ class Truth:
 
     def __init__(self, stage):
         self.stage = stage
+        self._reference = reference.Engine()  # It catches up with the log only on demand.
         self.lives = {}  # by every order ID that the order has had
         self.events = []
         self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
@@ -183,8 +184,8 @@ class Truth:
         The engine's view lacks the stop price that its limit belongs to, so the reference engine
         replays the log.
         """
-        engine = reference.Engine()
-        for log_index, entry in self.stage.entries():
+        engine = self._reference
+        for log_index, entry in self.stage.entries(engine.applied_index + 1):
             engine.apply(log_index, entry)
         venue = engine._venue
         order = next(one for one in venue.live.values() if one.known_id == order_id)

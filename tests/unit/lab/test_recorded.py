@@ -80,7 +80,7 @@ def best_of_others(engine, instrument_id, own):
 def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form):
     """Behind each message, while somebody buys and sells; the messages say what was left."""
     market = Market.day(written(tmp_path, form, monkeypatch), symbol=None)
-    name_of, left, taken = {}, {}, 0
+    name_of, left, taken, named_bytes = {}, {}, 0, 0
     messages = iter(MESSAGES)
     draw = random.Random(5)
     program = trade(market, draw, market.report().symbol)
@@ -98,7 +98,8 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
         assert market._tape.at % STEP.itemsize == 0
         for order in market._venue.engine.session_orders(SESSION_ID):
             if order.user_ref_num not in name_of:
-                name_of.update(names(market))
+                name_of.update(names(market, named_bytes))
+                named_bytes = len(market._venue.events.open())
             assert order.leaves_qty <= left[name_of[order.user_ref_num]]
         if market._tape.at > before:
             assert market.best == best_of_others(market._venue.engine, 1, [3])
@@ -112,11 +113,11 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
     assert taken > 50
 
 
-def names(market):
+def names(market, start):
     """The recorded ids, which are client order ids, by the orders' numbers."""
     events = market._venue.events.open()
     found = {}
-    for offset in range(0, len(events), EVENT_BYTES):
+    for offset in range(start, len(events), EVENT_BYTES):
         event = unpack_event(events, offset)
         if event.kind == EventKind.ORDER_ACCEPTED and event.session_id == SESSION_ID:
             name = event.cl_ord_id[:14].strip(b"\0 ")
