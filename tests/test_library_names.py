@@ -1,6 +1,7 @@
 """Libraries pass over an option that they do not know without a word: each name is looked up."""
 
 import ast
+import functools
 import logging
 import re
 import sqlite3
@@ -25,9 +26,14 @@ def texts() -> Iterator[str]:
                     yield node.value
 
 
+@functools.cache
+def distinct_texts() -> frozenset[str]:
+    return frozenset(texts())
+
+
 def found(pattern: str) -> set[str]:
     """What in those has that form."""
-    names = {name for text in texts() for name in re.findall(pattern, text)}
+    names = {name for text in distinct_texts() for name in re.findall(pattern, text)}
     assert names
     return names
 
