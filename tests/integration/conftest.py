@@ -23,6 +23,7 @@ from tests.support.crash_evidence import assert_log_explains_everything
 from tests.support.crash_load import new_seed
 from tests.support.days import roll
 from tests.support.fault_clients import Person
+from tests.support.fix_engine import build_quickfixj
 
 GUARD = """
 import os, sys
@@ -139,3 +140,9 @@ def witnessed(venue, explained):  # noqa: ARG001 - its end is asked for
 def binary_only(monkeypatch):
     """`oms up`, typed here, makes no gateways of other protocols: each takes a second to start."""
     monkeypatch.setattr(gateway_kinds, "is_installed", lambda _kind: False)
+
+
+@pytest.fixture(scope="session")
+def java_peer(tmp_path_factory):
+    """The command that runs QuickFIX/J, without its settings file."""
+    return build_quickfixj(tmp_path_factory.mktemp("quickfixj"))

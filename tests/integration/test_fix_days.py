@@ -6,7 +6,7 @@ import pytest
 
 from tests.integration.test_fix_engines import STRICT
 from tests.support.days import roll
-from tests.support.fix_engine import PEERS, Engine, fetched, settings
+from tests.support.fix_engine import Engine, settings
 from tests.support.shared_venue import PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]
@@ -15,17 +15,7 @@ PRICE = PRICES["ALDER"]
 BEGIN = "FIX.4.4"
 
 
-@pytest.fixture
-def classes(tmp_path):
-    """QuickFIX/J and its peer, compiled once: it is started three times."""
-    project, jars, own = PEERS / "quickfixj", tmp_path / "jars", tmp_path / "classes"
-    words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}"]
-    fetched(["mvn", "-f", str(project / "pom.xml"), *words], tmp_path)
-    fetched(["javac", "-cp", f"{jars}/*", "-d", str(own), str(project / "Peer.java")], tmp_path)
-    return f"{jars}/*:{own}"
-
-
-def engine_with_store(venue, login, classes, folder, begins_at):
+def engine_with_store(venue, login, java_peer, folder, begins_at):
     """QuickFIX/J; its own numbers begin at 1 each day at that time."""
     host, port = venue.addresses_of("fix")[0]
     door = {"SocketConnectHost": host, "SocketConnectPort": str(port)}
@@ -34,15 +24,15 @@ def engine_with_store(venue, login, classes, folder, begins_at):
                "LogonTag": f"554={login.password}"}  # fmt: skip
     store = {"FileStorePath": str(folder / "store")}
     file = settings(folder / "quickfixj.cfg", STRICT | door | times | store, [session])
-    return Engine(["java", "-cp", classes, "Peer", str(file)], folder / "quickfixj.log")
+    return Engine([*java_peer, str(file)], folder / "quickfixj.log")
 
 
 def test_an_engine_that_was_away_gets_what_the_new_day_has_brought(
-    venue, new_user, venue_client, classes, tmp_path
+    venue, new_user, venue_client, java_peer, tmp_path
 ):
     """An engine that counts on learns where to begin; once it does, it asks for the rest itself."""
     login = new_user()
-    engine = engine_with_store(venue, login, classes, tmp_path, "00:00:00")
+    engine = engine_with_store(venue, login, java_peer, tmp_path, "00:00:00")
     try:
         engine.until(BEGIN, "on")
         for name, price in (("lasting", PRICE), ("other", "1.00")):
@@ -58,14 +48,14 @@ def test_an_engine_that_was_away_gets_what_the_new_day_has_brought(
     with venue_client("TAKE1") as other:
         other.enter("ALDER", "SELL", 40, PRICE)
         other.settle()
-    engine = engine_with_store(venue, login, classes, tmp_path, "00:00:00")
+    engine = engine_with_store(venue, login, java_peer, tmp_path, "00:00:00")
     try:
         refused = engine.until(BEGIN, "35=5")
         assert refused["58"].startswith("MsgSeqNum too high, expecting 1 but received")
         assert not [one for _, _, one in engine.messages if one.get("35") == "2"]
     finally:
         engine.close()
-    engine = engine_with_store(venue, login, classes, tmp_path, f"{datetime.now(UTC):%H:%M:%S}")
+    engine = engine_with_store(venue, login, java_peer, tmp_path, f"{datetime.now(UTC):%H:%M:%S}")
     try:
         engine.until(BEGIN, "on")
         fill = engine.until(BEGIN, "11=lasting", "150=F", "43=Y")

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from tests.support.fix_engine import PEERS, Engine, fetched, settings
-from tests.support.foreign_dictionary import JARS
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PRICES, with_two_gateways
 
@@ -153,13 +152,9 @@ def lose_the_gateway(engine, venue, begins):
 
 
 @pytest.fixture
-def quickfixj(venue, new_user, tmp_path):
+def quickfixj(venue, java_peer, new_user, tmp_path):
     """An engine with a session in each version. Its dictionaries check every message of ours."""
     first, second, third = new_user(), new_user(), new_user()
-    project = PEERS / "quickfixj"
-    jars = tmp_path / "jars"
-    words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}"]
-    fetched(["mvn", "-f", str(project / "pom.xml"), *words], tmp_path)
     secret = second.password
     file = settings(
         tmp_path / "quickfixj.cfg",
@@ -174,7 +169,7 @@ def quickfixj(venue, new_user, tmp_path):
              "AppDataDictionary": "FIX50SP2.xml", "LogonTag": f"554={third.password}"},
         ],
     )  # fmt: skip
-    command = ["java", "-cp", f"{jars}/*", str(project / "Peer.java"), str(file)]
+    command = [*java_peer, str(file)]
     engine = Engine(command, tmp_path / "quickfixj.log")
     yield engine
     engine.close()
@@ -291,14 +286,12 @@ def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path, begin)
 
 @pytest.mark.parametrize("begin", ["FIX.4.4", "FIX.4.2", "FIXT.1.1"])
 def test_an_engine_checks_what_it_hears_by_the_fixtures_settings(
-    venue_fix, new_user, tmp_path, begin
+    venue_fix, java_peer, new_user, tmp_path, begin
 ):
     """Nothing is refused; without one of its fields in the dictionary a report is."""
-    if not list(JARS.glob("*.jar")):
-        pytest.skip(f"no QuickFIX/J in {JARS}: scripts/test --all puts it there")
     file = venue_fix(new_user().user, begin).settings
     dictionary = file.with_name("dictionary.xml")
-    command = ["java", "-cp", f"{JARS}/*", str(PEERS / "quickfixj" / "Peer.java"), str(file)]
+    command = [*java_peer, str(file)]
     here = Instrument("CEDAR")
     for is_whole in (True, False):
         if not is_whole:

@@ -13,8 +13,7 @@ from oms.admin.samples import GUEST
 from tests.integration.test_fix_engines import STRICT
 from tests.support.crash_load import Load, new_seed
 from tests.support.fix_books import FixBooks, fields_of
-from tests.support.fix_engine import PEERS, Engine, fetched, settings
-from tests.support.foreign_dictionary import JARS
+from tests.support.fix_engine import Engine, settings
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PASSWORD, SAMPLE, more_gateways
@@ -22,20 +21,14 @@ from tests.support.shared_venue import PASSWORD, SAMPLE, more_gateways
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(400)]
 
 BEGINS = ("FIX.4.2", "FIX.4.4", "FIXT.1.1")
-JAVA = ("java", "-XX:TieredStopAtLevel=1")  # A short run does not repay the optimizing compiler.
 DEPTHS = (0, 2)
 TRADED = [one.symbol for one in SAMPLE.instruments]
 SYMBOLS = [*TRADED[:3], "GOLD"]  # GOLD has fractional quantities.
 
 
 @pytest.fixture
-def quickfixj(venue, tmp_path):
+def quickfixj(venue, java_peer, tmp_path):
     """An engine that is logged on to a new market data gateway in each version."""
-    project, jars = PEERS / "quickfixj", JARS
-    if not any(jars.glob("*fix50sp2*")):
-        jars = tmp_path / "jars"
-        words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}"]
-        fetched(["mvn", "-f", str(project / "pom.xml"), *words], tmp_path)
     with more_gateways(venue, "itch", 1), more_gateways(venue, "fix-md", 1) as addresses:
         host, port = addresses[-1]
         common = {
@@ -51,7 +44,7 @@ def quickfixj(venue, tmp_path):
              "AppDataDictionary": "FIX50SP2.xml"},
         ]  # fmt: skip
         file = settings(tmp_path / "quickfixj.cfg", STRICT | common, sessions)
-        command = [*JAVA, "-cp", f"{jars}/*", str(project / "Peer.java"), str(file)]
+        command = [*java_peer, str(file)]
         engine = Engine(command, tmp_path / "quickfixj.log")
         try:
             for begin in BEGINS:

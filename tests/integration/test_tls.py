@@ -16,7 +16,7 @@ from oms.client import AsyncClient, Client, ClientError
 from tests.integration.test_fix_engines import STRICT
 from tests.support.certificates import make_certificate
 from tests.support.fault_clients import CLIENTS, Person
-from tests.support.fix_engine import PEERS, Engine, fetched, settings
+from tests.support.fix_engine import Engine, fetched, settings
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, PRICES
 
@@ -142,13 +142,10 @@ def test_health_reports_an_expired_or_missing_certificate(venue, encrypted, prot
     assert venue.pids()[gateway.name] == pid
 
 
-def test_quickfixj_by_tls(encrypted, new_user, tmp_path):
+def test_quickfixj_by_tls(encrypted, java_peer, new_user, tmp_path):
     gateway, login, trusted = encrypted("fix"), new_user(), tmp_path / "trusted.p12"
     words = ["-importcert", "-noprompt", "-alias", "venue", "-storepass", "changeit"]
     fetched(["keytool", *words, "-file", str(gateway.file), "-keystore", str(trusted)], tmp_path)
-    project, jars = PEERS / "quickfixj", tmp_path / "jars"
-    words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}"]
-    fetched(["mvn", "-f", str(project / "pom.xml"), *words], tmp_path)
     door = {
         "SocketConnectHost": gateway.at[0], "SocketConnectPort": str(gateway.at[1]),
         "SocketUseSSL": "Y", "SocketTrustStore": str(trusted),
@@ -157,7 +154,7 @@ def test_quickfixj_by_tls(encrypted, new_user, tmp_path):
     session = {"BeginString": "FIX.4.4", "SenderCompID": login.user,
                "LogonTag": f"554={login.password}"}  # fmt: skip
     file = settings(tmp_path / "quickfixj.cfg", STRICT | door, [session])
-    command = ["java", "-cp", f"{jars}/*", str(project / "Peer.java"), str(file)]
+    command = [*java_peer, str(file)]
     engine = Engine(command, tmp_path / "quickfixj.log")
     try:
         engine.until("FIX.4.4", "on")

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 PEERS = Path(__file__).resolve().parents[1] / "fix_peers"
-PATIENCE_S = 110.0  # Java compiles first
+PATIENCE_S = 110.0
 
 Message = dict[str, str]
 
@@ -31,6 +31,17 @@ def fetched(command: Sequence[str], cwd: Path) -> str:
         said = (done.stdout + done.stderr).strip().splitlines() or ["without a word"]
         pytest.skip(f"{' '.join(command[:3])} failed: {said[0]}")
     return done.stdout
+
+
+def build_quickfixj(directory: Path) -> list[str]:
+    """Fetch QuickFIX/J, compile its peer, and return the command that runs the peer."""
+    project = PEERS / "quickfixj"
+    words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={directory}"]
+    fetched(["mvn", "-f", str(project / "pom.xml"), *words], directory)
+    fetched(["javac", "-cp", f"{directory}/*", "-d", ".", str(project / "Peer.java")], directory)
+    # A short run does not repay the optimizing compiler or the parallel garbage collector.
+    options = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+    return ["java", *options, "-cp", f"{directory}/*:{directory}", "Peer"]
 
 
 def settings(path: Path, common: Mapping[str, str], sessions: Sequence[Mapping[str, str]]) -> Path:
