@@ -1,7 +1,7 @@
 """The messages of FIX in another engine's dictionary: QuickFIX/J's, from its published jars.
 
-Used by tests for whatever the FIX gateway sends. `scripts/test` puts the jars there; without them,
-and without quickfixgo's, which has the same tables, there is no such dictionary.
+Used by tests for whatever the FIX gateway sends. `scripts/test --all` fetches the jars into the
+clone. Without them, there is no such dictionary.
 """
 
 import functools
@@ -14,7 +14,6 @@ from xml.etree import ElementTree as ET
 from oms.wire.fix import Field
 
 JARS = Path(__file__).parents[2] / "build" / "quickfixj"
-GO_MODULES = Path.home() / "go" / "pkg" / "mod" / "github.com" / "quickfixgo"
 _NUMBER = re.compile(rb"-?\d+(\.\d*)?")
 _FORMATS = {
     "CHAR": re.compile(rb"[^\x01]"),
@@ -85,8 +84,6 @@ def _texts(name: str) -> Iterator[bytes]:
     for jar in sorted(JARS.glob(f"quickfixj-messages-{name.lower()}-*.jar")):
         with zipfile.ZipFile(jar) as archive:
             yield archive.read(f"{name}.xml")
-    for spec in sorted(GO_MODULES.glob(f"quickfix@*/spec/{name}.xml")):
-        yield spec.read_bytes()
 
 
 @functools.cache
