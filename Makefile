@@ -32,10 +32,10 @@ lint: build ## Run ruff, cython-lint and scripts/tidy.py
 	$(PY) scripts/tidy.py
 
 types: build ## Run mypy in strict mode, for Linux and macOS
-	$(BIN)/mypy --platform linux
-	$(BIN)/mypy --platform darwin --cache-dir .mypy_cache/darwin oms pytest_quorate
+	$(PY) scripts/build_cache mypy .mypy_cache/linux --platform linux
+	$(PY) scripts/build_cache mypy .mypy_cache/darwin --platform darwin oms pytest_quorate
 
-test: ## Run the tests (TESTS=--all as in CI, TESTS="tests/unit -k replace" for a selection)
+test: ## Run the quick list (TESTS=--all for all tests, TESTS="tests/unit -k replace" for a selection)
 	@scripts/test $(TESTS)
 
 check: lint types test ## Run lint, types and test, which every change must pass
@@ -71,7 +71,7 @@ lock: build ## Write the installed versions to requirements.lock
 release: build ## Build the source distribution and a wheel for each CPython found, in dist/
 	@scripts/release
 
-clean: ## Remove build output and caches, but keep .venv
+clean: ## Remove build output and caches, but keep .venv and the build cache
 	rm -rf build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis
 	find oms gateways pytest_quorate tests scripts perf -name __pycache__ -type d -prune -exec rm -rf {} +
 	find oms gateways -name '*.so' -delete

@@ -1,0 +1,85 @@
+"""Runs a C compiler, and caches the object files that it produces.
+
+The key contains the preprocessor's output, and so covers every header, including those that define
+Python's ABI. Warnings are stored with the object file and printed again. Linking and failed
+compilations are never cached.
+"""
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+from typing import Final
+
+from scripts.build_cache.store import Entry, Store, key_of
+
+# These options depend on the processor, or use files that the preprocessor's output does not show.
+_UNCACHEABLE: Final = re.compile(
+    r"@|-B|-M|-Wp,-M|-m\w+=native|--?(coverage|specs|config|save-temps)|-gsplit-dwarf"
+    r"|-f(auto-profile|profile|test-coverage|plugin|dump|stack-usage|sanitize-\w+list)"
+)
+_ENVIRONMENT: Final = (
+    "CCC_OVERRIDE_OPTIONS", "COMPILER_PATH", "GCC_EXEC_PREFIX", "MACOSX_DEPLOYMENT_TARGET",
+    "SDKROOT",
+)  # fmt: skip
+# The absolute paths in line markers differ between clones, and do not affect the machine code.
+_MARKED_PATH: Final = re.compile(rb'(\n# \d+) "(?:/|\.\./)[^\n]*"')
+
+
+def configured_compiler() -> str:
+    """Return the compiler command that setuptools would use."""
+    return os.environ.get("CC") or str(sysconfig.get_config_var("CC"))
+
+
+def through_cache(compiler: str) -> str:
+    """Return a value for CC that runs the given compiler command through the cache."""
+    launcher = [sys.executable, "-I", "-S", str(Path(__file__).resolve().parent), "cc"]
+    return f"{shlex.join(launcher)} {compiler}"
+
+
+def run_compiler(store: Store | None, command: list[str]) -> int:
+    """Run a compiler command, or reproduce its result. Return the exit status."""
+    if store is None or (key := _key(command)) is None:
+        return subprocess.call(command)  # noqa: S603
+    output = Path(command[command.index("-o") + 1])
+    if entry := store.read(key):
+        output.write_bytes(entry.content)
+        sys.stderr.buffer.write(entry.diagnostics)
+        return 0
+    done = subprocess.run(command, stderr=subprocess.PIPE, check=False)  # noqa: S603
+    sys.stderr.buffer.write(done.stderr)
+    if done.returncode == 0 and _key(command) == key:  # A file may have been edited meanwhile.
+        store.write(key, Entry(output.read_bytes(), done.stderr))
+    return done.returncode
+
+
+def _key(command: list[str]) -> str | None:
+    """Return None unless the command has the form `CC ... -c SOURCE -o OBJECT ...`."""
+    program = shutil.which(command[0])
+    if program is None or "-c" not in command[:-3] or any(map(_UNCACHEABLE.match, command)):
+        return None
+    at = command.index("-c")
+    source, option, _, *last_options = command[at + 1 :]
+    if option != "-o" or Path(source).is_absolute():  # Only temporary probes have absolute paths.
+        return None
+    version = _output([*command[:at], "--version"])
+    preprocessed = _output([*command[:at], "-E", source, *last_options])
+    if not version or not preprocessed:
+        return None
+    return key_of(
+        "object",
+        Path(program).read_bytes(),  # A wrapper script may add options.
+        re.sub(rb"InstalledDir: .*", b"", version),
+        _MARKED_PATH.sub(rb"\1", preprocessed),
+        *(os.environ.get(name, "") for name in _ENVIRONMENT),
+        *(word for word in (*command[1:at], source, *last_options) if not word.startswith("-I")),
+    )
+
+
+def _output(command: list[str]) -> bytes:
+    done = subprocess.run(command, capture_output=True, check=False)  # noqa: S603
+    return b"" if done.returncode else done.stdout
