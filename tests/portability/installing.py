@@ -2,6 +2,8 @@
 
 Dependencies come from the package registry in pip's settings. The code is not optimized, because
 these tests are about what the package contains, and compiling then takes a fraction of the time.
+scripts/release has no cache, so Cython translates the source distribution every time. The tests
+supply a compiler that caches object files. That compiler still reads every header and links.
 """
 
 import os
@@ -11,6 +13,9 @@ import sys
 from pathlib import Path
 
 import pytest
+
+from scripts.build_cache.compiler import through_cache
+from tests.support.building import unoptimized_compiler
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -37,10 +42,8 @@ def run(folder, *command, **environment):
 
 
 def build_wheel(folder, python):
-    compiler = folder / "cc"
-    compiler.write_text('#!/bin/sh\nexec gcc "$@" -O0\n')  # The last option applies.
-    compiler.chmod(0o755)
-    run(folder, ROOT / "scripts/release", "--into", folder / "the dist", python, CC=str(compiler))
+    compiler = through_cache(unoptimized_compiler(folder))
+    run(folder, ROOT / "scripts/release", "--into", folder / "the dist", python, CC=compiler)
     assert len(list(folder.glob("the dist/quorate_venue-*.tar.gz"))) == 1
     [wheel] = folder.glob("the dist/quorate_venue-*.whl")
     assert "manylinux" in wheel.name

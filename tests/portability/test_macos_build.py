@@ -14,15 +14,18 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.building import BUILD_IN_PLACE
+
 ROOT = Path(__file__).resolve().parents[2]
 MACH_O_MAGIC = 0xFEEDFACF
 CPU_TYPES = {"aarch64": 0x0100000C, "x86_64": 0x01000007}
 LC_SYMTAB = 2
 UNDEFINED_EXTERNAL = 1
 NO_LIBRARY = (0, 0xFE)  # The library numbers of symbols that are looked up at load time.
-# The last -O applies. Without optimization, zig would add its sanitizer.
+# The last -O applies. Without optimization, zig would add its sanitizer. The script's text is part
+# of the build cache's key, so it must not contain the path of the clone.
 COMPILER = """#!/bin/sh
-exec {python} -m ziglang cc -target {processor}-macos "$@" -O0 -fno-sanitize=undefined \\
+exec "$ZIG_PYTHON" -m ziglang cc -target {processor}-macos "$@" -O0 -fno-sanitize=undefined \\
   -Werror=implicit-function-declaration -Werror=incompatible-pointer-types -Werror=int-conversion
 """
 
@@ -62,9 +65,9 @@ def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
     for name in ("setup.py", "pyproject.toml", "README.md", "LICENSE"):
         shutil.copy2(ROOT / name, tree)
     temporary.mkdir()
-    (temporary / "kind").write_text("release")  # setup.py then reuses C files that are up to date.
+    (temporary / "kind").write_text("release")  # Without the cache, current C files are reused.
     compiler = tmp_path / "cc"
-    compiler.write_text(COMPILER.format(python=shlex.quote(sys.executable), processor=processor))
+    compiler.write_text(COMPILER.format(processor=processor))
     compiler.chmod(0o755)
     environment = os.environ | {
         "CC": shlex.quote(str(compiler)),
@@ -72,12 +75,12 @@ def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
         "CFLAGS": "-fwrapv",
         "QUORATE_DEBUG": "0",
         "QUORATE_SANITIZE": "0",
+        "ZIG_PYTHON": sys.executable,
         "ZIG_GLOBAL_CACHE_DIR": str(tmp_path.parent / "zig-cache"),
         "ZIG_LOCAL_CACHE_DIR": str(tmp_path.parent / "zig-cache"),
     }
-    build = ("setup.py", "-q", "build_ext", "--inplace", "--build-temp", temporary)
 
-    output = run(sys.executable, *build, cwd=tree, env=environment)
+    output = run(*BUILD_IN_PLACE, "--build-temp", temporary, cwd=tree, env=environment)
 
     assert "argument unused" not in output
     sources = list(tree.glob("oms/*/*.pyx"))

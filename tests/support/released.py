@@ -1,17 +1,21 @@
 """Builds and runs earlier releases, which users have before they upgrade.
 
-A build takes minutes, so it is kept in `build/releases` for later test runs.
+Each test process extracts its own copy, and compiles it without optimization through the build
+cache. The copy is deleted when the process exits.
 """
 
-import fcntl
+import atexit
+import functools
 import os
 import shutil
 import subprocess
 import sys
-import sysconfig
+import tempfile
 from pathlib import Path
 
 import pytest
+
+from tests.support.building import BUILD_IN_PLACE, unoptimized_compiler
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASES = {
@@ -19,23 +23,16 @@ RELEASES = {
     "0.28.0": "d0890ce7",  # The last without the compiled data plane.
 }
 BUILD_S = 1_200
-_CACHE = ROOT / "build" / "releases"
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
 
 
+@functools.cache
 def tree_of(release: str) -> Path:
     """Return the source tree of a release, compiled for this interpreter."""
-    commit = RELEASES[release]
-    name = f"{commit}-{sysconfig.get_config_var('SOABI')}"
-    tree, complete = _CACHE / name, _CACHE / f"{name}.complete"
-    _CACHE.mkdir(parents=True, exist_ok=True)
-    with (_CACHE / f"{name}.lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (complete.exists() and tree.exists()):
-            complete.unlink(missing_ok=True)
-            shutil.rmtree(tree, ignore_errors=True)  # An earlier build was interrupted.
-            _build(tree, commit)
-            complete.touch()
+    directory = Path(tempfile.mkdtemp(prefix="quorate-released-"))
+    atexit.register(shutil.rmtree, directory, ignore_errors=True)
+    tree = directory / "tree"
+    _build(tree, RELEASES[release])
     return tree
 
 
@@ -46,10 +43,12 @@ def _build(tree: Path, commit: str) -> None:
     if archive.returncode:
         pytest.skip(f"this clone has no commit {commit}: {archive.stderr.decode().strip()}")
     subprocess.run(["tar", "-x"], cwd=tree, input=archive.stdout, check=True)
-    subprocess.run(
-        [sys.executable, "setup.py", "-q", "egg_info", "build_ext", "--inplace"],
-        cwd=tree, capture_output=True, check=True, timeout=BUILD_S,
+    done = subprocess.run(
+        [*BUILD_IN_PLACE, "egg_info"],
+        cwd=tree, env=os.environ | {"CC": unoptimized_compiler(tree.parent)},
+        capture_output=True, text=True, check=False, timeout=BUILD_S,
     )  # fmt: skip
+    assert done.returncode == 0, done.stderr[-4000:]
 
 
 def oms(tree: Path, folder: Path, *words: str, code: int = 0) -> str:

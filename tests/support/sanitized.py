@@ -16,10 +16,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from tests.support.building import BUILD_IN_PLACE
+
 ROOT: Final = Path(__file__).parents[2]
 COPIED: Final = (
     "oms", "gateways", "pytest_quorate", "tests", "config", "docs", "setup.py", "pyproject.toml",
-    "README.md", "LICENSE",
+    "README.md", "LICENSE", "scripts",
 )  # fmt: skip
 BUILT: Final = ("*.so", "*.c", "__pycache__")
 BUILD_SECONDS: Final = 1_500
@@ -84,7 +86,7 @@ def copied() -> Iterator[Path]:
 def build(tree: Path) -> None:
     """Raises: RuntimeError with the compiler's words."""
     done = subprocess.run(
-        [sys.executable, "setup.py", "-q", "build_ext", "--inplace"],
+        BUILD_IN_PLACE,
         cwd=tree, env=os.environ | {"QUORATE_SANITIZE": "1"}, capture_output=True, text=True,
         check=False, timeout=BUILD_SECONDS,
     )  # fmt: skip
