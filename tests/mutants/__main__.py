@@ -3,7 +3,7 @@
     python -m tests.mutants [--group NAME] [--sample N --seed S] [--only NAME] [--json]
 
 Prints a table (fault, what it is, what caught it, seconds). Exit status 1 when one survives. A
-sample is the same for the same seed: CI passes the commit's, so that all of them have their turn.
+sample is the same for the same seed: CI passes the version number, so each release has its own.
 """
 
 import argparse

@@ -3,26 +3,25 @@
 One copy of the tree gets one build with every fault in it, each behind its number; without a number
 it is the sound engine. The compiler's sanitizers watch it (tests/support/sanitized.py). A hunt is a
 process of its own there (`tests.mutants.hunt_engine`), so that an INVARIANT that aborts, or a loop
-that does not end, is caught like anything else.
+that does not end, is caught like anything else. checks.py defines what counts as caught.
 """
 
 import contextlib
-import subprocess
-import sys
 from collections.abc import Iterator
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Final
 
 from tests.mutants import plane
+from tests.mutants.checks import PYTEST, Checks
 from tests.mutants.engine_faults import CHANGES
 from tests.mutants.groups import Fault, Hunt
 from tests.mutants.planting import FAULT_VARIABLE, plant
 from tests.support import sanitized
 
-HUNT_SECONDS: Final = 300
+HUNT_SECONDS: Final = 1_200
 HUNTER: Final = "tests.mutants.hunt_engine"
-PYTEST_OPTIONS: Final = ("-x", "-k", "not reference", "-rf")
+PYTEST_OPTIONS: Final = ("-k", "not reference")
 UNIT_TESTS: Final = (
     "tests/unit/core",
     "tests/properties/test_bounds.py",
@@ -62,54 +61,23 @@ def planted() -> Iterator[Path]:
 def hunting() -> Iterator[Hunt]:
     """Raises: NoSanitizers, RuntimeError, StaleFault."""
     with planted() as tree:
-        without = _hunt(tree, 0)
-        if without:
-            raise RuntimeError(f"without any fault the suite fails: {without}")
+        for checks in _checks(tree):
+            checks.require_control()
         yield partial(hunt, tree)
 
 
 def hunt(tree: Path, fault: str) -> str:
-    """What catches a fault in a tree that has it; empty: nothing."""
-    names = [change.name for change in CHANGES]
-    return _hunt(tree, 1 + names.index(fault))
+    """Return the check that catches a fault, or "" if none does. Raises: RuntimeError."""
+    number = 1 + [change.name for change in CHANGES].index(fault)
+    mutant = {FAULT_VARIABLE: str(number)}
+    scenarios, unit_tests = _checks(tree)
+    return scenarios.catch(mutant) or unit_tests.catch(mutant)
 
 
-def _hunt(tree: Path, number: int) -> str:
-    environment = sanitized.environment(tree) | {FAULT_VARIABLE: str(number)}
-    unit_tests = (*sanitized.PYTEST, *PYTEST_OPTIONS, *UNIT_TESTS)
-    for arguments in (("-m", HUNTER), unit_tests):
-        process = subprocess.Popen(
-            [sys.executable, *arguments], cwd=tree, env=environment, text=True,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-        )  # fmt: skip
-        try:
-            said, complaints = process.communicate(timeout=HUNT_SECONDS)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            said, _ = process.communicate()
-            return f"{_place(said)}: it does not end"
-        if process.returncode:
-            return _caught(process.returncode, said, complaints)
-    return ""
-
-
-def _caught(status: int, said: str, complaints: str) -> str:
-    """In words. Raises: RuntimeError when it was the hunt that failed."""
-    aborted = [
-        line for line in complaints.splitlines() if line.startswith(("INVARIANT", "SUMMARY: "))
-    ]
-    if aborted:
-        return f"{_place(said)}: {aborted[0].partition(' (')[0]}"
-    if status < 0:
-        return f"{_place(said)}: signal {-status}"
-    if status == 1:
-        return _place(said)
-    raise RuntimeError(f"the hunt itself failed:\n{said[-2000:]}\n{complaints[-2000:]}")
-
-
-def _place(said: str) -> str:
-    """The test, scenario or random venue that failed, from the suite's output."""
-    lines = said.splitlines()
-    failed = [line.split()[1] for line in lines if line.startswith("FAILED ")]
-    named = [line for line in lines if line.startswith(("scenario ", "random venue "))]
-    return failed[0] if failed else named[-1] if named else "unit tests"
+@cache
+def _checks(tree: Path) -> tuple[Checks, Checks]:
+    environment = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
+    return (
+        Checks(tree, ("-m", HUNTER), environment, HUNT_SECONDS),
+        Checks(tree, (*PYTEST, *PYTEST_OPTIONS, *UNIT_TESTS), environment, HUNT_SECONDS),
+    )

@@ -1,7 +1,7 @@
 """Play scenarios and random venues on this tree's engine until one fails; the last line names it.
 
 Called in a process of its own by the group `engine`, whose tree has the fault. Exit status: 0 when
-all passed, 1 when something failed, 2 when the hunt itself broke.
+all passed, and otherwise not 0. Only a failure recorded through progress.py catches a mutant.
 """
 
 import importlib
@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from tests.mutants import progress
 from tests.properties.compare import compare_one_venue, engine_factory
 from tests.properties.comparison import EngineDisagreement
 from tests.properties.generator import Generator, LinkGenerator
@@ -57,15 +58,20 @@ def main() -> int:
         return 2
     for what, passes in steps():
         print(what, flush=True)
-        if not passes():
+        progress.start(what)
+        try:
+            is_passed = passes()
+        except Exception:  # noqa: BLE001  # A mutant may return data that cannot be decoded.
+            traceback.print_exc()
+            is_passed = False
+        progress.record("passed" if is_passed else "failed", what)
+        progress.finish(what)
+        if not is_passed:
             return 1
+        if progress.is_last(what):
+            break
     return 0
 
 
 if __name__ == "__main__":
-    try:
-        status = main()
-    except Exception:  # noqa: BLE001  a broken engine answers what no test expects: that is caught
-        traceback.print_exc()
-        status = 1
-    sys.exit(status)
+    sys.exit(main())

@@ -15,7 +15,6 @@ import msgspec
 
 from tests.mutants.groups import Fault, Hunt
 from tests.mutants.log_hunt import FAULTS, Finding
-from tests.simulation.simulation import play
 
 ROOT: Final = Path(__file__).parents[2]
 HUNT_SECONDS: Final = 900
@@ -29,10 +28,7 @@ def faults() -> list[Fault]:
 
 @contextlib.contextmanager
 def hunting() -> Iterator[Hunt]:
-    """Nothing is shared. Raises: RuntimeError when a run without faults fails."""
-    without = play(1, is_checked=True)
-    if without.faults or without.verdict is None or without.verdict.examples:
-        raise RuntimeError(f"without any fault a run fails: {without.faults}")
+    """Nothing is shared, because each hunt runs its own control."""
     yield _hunt
 
 
@@ -44,10 +40,10 @@ def _hunt(name: str) -> str:
     )  # fmt: skip
     try:
         said, complaints = process.communicate(timeout=HUNT_SECONDS)
-    except subprocess.TimeoutExpired:
+    except subprocess.TimeoutExpired as error:
         process.kill()
         process.communicate()
-        return "a run that does not end"
+        raise RuntimeError(f"The hunt for {name!r} timed out.") from error
     if process.returncode not in {0, 1} or not said:
         raise RuntimeError(f"the hunt for {name!r} itself failed:\n{complaints[-2000:]}")
     return msgspec.json.decode(said, type=Finding).text

@@ -4,13 +4,14 @@
 
 Called by the group, a process for each fault. A run is judged twice: by the simulation's judge and
 by `oms check`, which is given what the clients wrote down and what the nodes were handed. A fault
-that names a test is hunted with that test alone, unless a seed is given.
+that names a test is hunted with that test alone, unless a seed is given. A finding counts only
+if the same test or seed passes without the fault. An exception that escapes the simulation is not a
+finding, because an outdated patch would also raise one.
 """
 
 import argparse
 import contextlib
 import os
-import subprocess
 import sys
 from pathlib import Path
 from typing import Final
@@ -18,6 +19,7 @@ from unittest import mock
 
 import msgspec
 
+from tests.mutants.checks import PYTEST, Checks
 from tests.mutants.log_engine_faults import ENGINE_FAULTS
 from tests.mutants.log_faults import LOG_FAULTS, LogFault
 from tests.mutants.plant_log import VARIABLE
@@ -26,6 +28,7 @@ from tests.simulation.simulation import DURATION_NS, play
 
 FAULTS: Final = {fault.name: fault for fault in (*LOG_FAULTS, *ENGINE_FAULTS)}
 SEEDS: Final = 40
+TEST_SECONDS: Final = 400
 ROOT: Final = Path(__file__).parents[2]
 
 
@@ -58,11 +61,15 @@ def hunt(name: str, *, start: int = 0, seeds: int = SEEDS, is_both_wanted: bool 
     fault = FAULTS[name]
     finding = Finding(name)
     if fault.test and not start:
-        finding.test = fault.test if _is_failing(fault) else ""
+        finding.test = _failing_test(fault)
         return finding
     for number in range(1, seeds + 1):
         finding.tried = number
-        judged, checked = _one(fault, (start or fault.seed) + number - 1)
+        seed = (start or fault.seed) + number - 1
+        judged, checked = _one(fault, seed)
+        is_new = (judged and not finding.judge_seeds) or (checked and not finding.checker_seeds)
+        if is_new and any(control := _one(fault._replace(patches=()), seed)):
+            raise RuntimeError(f"Seed {seed} does not pass without a mutant: {control}")
         if judged and not finding.judge_seeds:
             finding.judge_seeds, finding.judge = number, judged
         if checked and not finding.checker_seeds:
@@ -74,19 +81,11 @@ def hunt(name: str, *, start: int = 0, seeds: int = SEEDS, is_both_wanted: bool 
     return finding
 
 
-def _is_failing(fault: LogFault) -> bool:
-    """Whether the fault's test fails with it. Raises: RuntimeError when nothing was tested."""
-    done = subprocess.run(
-        [
-            sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider",
-            "-p", "tests.mutants.plant_log", fault.test,
-        ],
-        cwd=ROOT, env=os.environ | {VARIABLE: fault.name}, capture_output=True, text=True,
-        check=False,
-    )  # fmt: skip
-    if done.returncode not in {0, 1}:
-        raise RuntimeError(done.stdout[-2000:] + done.stderr[-2000:])
-    return done.returncode == 1
+def _failing_test(fault: LogFault) -> str:
+    """Return the test that catches the fault, or "" if none does. Raises: RuntimeError."""
+    arguments = (*PYTEST, "-p", "tests.mutants.plant_log", fault.test)
+    checks = Checks(ROOT, arguments, os.environ | {VARIABLE: ""}, TEST_SECONDS)
+    return checks.catch({VARIABLE: fault.name})
 
 
 def _one(fault: LogFault, seed: int) -> tuple[str, str]:
@@ -97,10 +96,12 @@ def _one(fault: LogFault, seed: int) -> tuple[str, str]:
         try:
             planned = plan(seed, DURATION_NS, fault.kinds)
             result = play(seed, planned=planned, is_checked=True)
-        except Exception as error:  # noqa: BLE001  # whatever a broken product makes of us
-            return f"raised {error!r}"[:200], ""
+        except Exception as error:
+            raise RuntimeError(f"The simulation of seed {seed} gave no result.") from error
     judged = result.faults[0].partition(": ")[2].splitlines()[0] if result.faults else ""
     verdict = result.verdict
+    if verdict is None and not judged:
+        raise RuntimeError(f"`oms check` gave no result for seed {seed}.")
     return judged, verdict.examples[0] if verdict is not None and verdict.examples else ""
 
 

@@ -4,14 +4,13 @@ As for the engine, one sanitized build contains every fault. An environment vari
 """
 
 import contextlib
-import subprocess
-import sys
 from collections.abc import Iterator
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Final
 
 from tests.mutants import planting
+from tests.mutants.checks import PYTEST, Checks
 from tests.mutants.groups import Fault, Hunt
 from tests.mutants.planting import FAULT_VARIABLE, Change
 from tests.support import sanitized
@@ -92,24 +91,18 @@ def hunting() -> Iterator[Hunt]:
     with sanitized.copied() as tree:
         plant(tree / "oms" / "plane")
         sanitized.build(tree)
-        if failed := _run(tree, 0, sorted({tests for tests, _ in HUNTS})):
-            raise RuntimeError(f"{failed} fails without any fault")
+        for tests in sorted({tests for tests, _ in HUNTS}):
+            _checks(tree, tests).require_control()
         yield partial(hunt, tree)
 
 
 def hunt(tree: Path, name: str) -> str:
     """Return the test that catches a fault in a tree that has it, or "" if none does."""
     place = [change.name for _, change in HUNTS].index(name)
-    return _run(tree, FIRST_NUMBER + place, [HUNTS[place][0]])
+    return _checks(tree, HUNTS[place][0]).catch({FAULT_VARIABLE: str(FIRST_NUMBER + place)})
 
 
-def _run(tree: Path, number: int, tests: list[str]) -> str:
-    done = subprocess.run(
-        [sys.executable, *sanitized.PYTEST, "-x", "-rfE", *tests],
-        cwd=tree, env=sanitized.environment(tree) | {FAULT_VARIABLE: str(number)},
-        capture_output=True, text=True, check=False, timeout=HUNT_SECONDS,
-    )  # fmt: skip
-    if done.returncode not in {0, 1}:
-        raise RuntimeError(f"the tests did not run:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
-    failed = (line for line in done.stdout.splitlines() if line.startswith(("FAILED ", "ERROR ")))
-    return next((line.split()[1] for line in failed), "")
+@cache
+def _checks(tree: Path, tests: str) -> Checks:
+    environment = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
+    return Checks(tree, (*PYTEST, tests), environment, HUNT_SECONDS)

@@ -16,5 +16,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     del session
     from tests.mutants.log_hunt import FAULTS  # noqa: PLC0415  # not before pytest has collected
 
+    if not os.environ[VARIABLE]:  # This is a control run.
+        return
     for owner, name, value in FAULTS[os.environ[VARIABLE]].patches:
         setattr(owner, name, value)

@@ -1,12 +1,13 @@
 """Deliberate faults in CI: all of them can be planted, and a sample of them is caught; and the
 sound engine passes under the compiler's sanitizers, in the same build.
 
-The sample is another one for every commit; `python -m tests.mutants` hunts them all.
+The sample depends only on the version number; `python -m tests.mutants` hunts them all.
 """
 
 import shutil
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -28,12 +29,8 @@ LOG_SAMPLE: Final = 2
 FAULTS_MIN: Final = 30
 
 
-def _commit() -> str:
-    """The tree's commit; where there is none (a copy without git), nothing."""
-    done = subprocess.run(
-        ["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False
-    )
-    return done.stdout.strip()
+def _version() -> str:
+    return str(tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"])
 
 
 def _assert_passes(tree: Path, *arguments: str) -> None:
@@ -97,7 +94,7 @@ def test_scenarios_pass_under_the_sanitizers(planted: Path) -> None:
 @pytest.mark.timeout(1_800)
 def test_a_sample_of_the_engines_faults_is_caught(planted: Path) -> None:
     """A suite that lets a planted fault through proves little about the engine."""
-    seed = _commit()
+    seed = _version()
     print(f"seed {seed!r}")
     faults = chosen(["engine"], only=[], sample=SAMPLE, seed=seed)["engine"]
     with ThreadPoolExecutor(AT_A_TIME) as pool:
@@ -121,7 +118,7 @@ def test_each_fault_of_the_data_plane_is_caught(planted: Path, name: str) -> Non
 @pytest.mark.property
 def test_a_sample_of_the_logs_faults_is_caught() -> None:
     """A simulation and a checker that let a planted fault through prove little about the log."""
-    seed = _commit()
+    seed = _version()
     print(f"seed {seed!r}")
     faults = chosen(["log"], only=[], sample=LOG_SAMPLE, seed=seed)["log"]
     survived = [done.fault.name for done in hunt_group("log", faults) if not done.caught_by]
