@@ -1,5 +1,5 @@
 name: Full environment
-description: Installs the toolchains that the long list of tests needs and scripts/test does not get.
+description: Installs the toolchains that are required to run all tests and that scripts/test does not get.
 
 runs:
   using: composite
