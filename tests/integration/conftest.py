@@ -105,13 +105,6 @@ def person(venue_admin, known_person):
     return known_person
 
 
-@pytest.fixture(scope="module")
-def added_gateways_removed(venue):
-    """Remove the gateways that the file's tests add to the shared venue."""
-    with shared_venue.more_gateways(venue, "binary", 0):
-        yield
-
-
 @pytest.fixture(autouse=True)
 def fresh(request):
     """No test sees the one before."""

@@ -26,8 +26,8 @@ def cash(venue):
 def test_a_broken_trade_reaches_both_clients_and_everything_goes_back(venue):
     """The fee is the configuration's; after the bust all three accounts have what they had."""
     with (
-        Client.connect(venue.gateway_addresses, "ANNA", "A") as buyer,
-        Client.connect(venue.gateway_addresses, "SVEN", "S") as seller,
+        Client.connect(venue.gateway_addresses, "ANNA", "A", from_seq=0) as buyer,
+        Client.connect(venue.gateway_addresses, "SVEN", "S", from_seq=0) as seller,
     ):
         resting = seller.enter("FIG", "SELL", 100, "10.00")
         resting.outcome(20)

@@ -24,7 +24,7 @@ from tests.support.controlled import Caller, add_user, until
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 
-pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("added_gateways_removed")]
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("venue_restored")]
 
 PRICE = f"{float(PRICES['ALDER']) * 0.9:.2f}"
 ORDER = {"symbol": "ALDER", "side": "BUY", "price": PRICE, "order_qty": "10"}

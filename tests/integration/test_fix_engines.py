@@ -15,7 +15,7 @@ from tests.support.shared_venue import PRICES, with_two_gateways
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(240),
-    pytest.mark.usefixtures("added_gateways_removed"),
+    pytest.mark.usefixtures("venue_restored"),
 ]
 
 TIME = f"60={datetime.now(UTC):%Y%m%d-%H:%M:%S}"

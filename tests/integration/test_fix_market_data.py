@@ -24,7 +24,7 @@ from tests.support.shared_venue import more_gateways
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(240),
-    pytest.mark.usefixtures("added_gateways_removed"),
+    pytest.mark.usefixtures("venue_restored"),
 ]
 
 

@@ -38,7 +38,7 @@ OPEN_ORDERS = "/v1/orders?account=GST&open=true"
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(110),
-    pytest.mark.usefixtures("added_gateways_removed"),
+    pytest.mark.usefixtures("venue_restored"),
 ]
 
 

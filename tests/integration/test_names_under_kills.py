@@ -19,7 +19,7 @@ from tests.support.shared_venue import with_two_gateways
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(150),
-    pytest.mark.usefixtures("added_gateways_removed"),
+    pytest.mark.usefixtures("venue_restored"),
 ]
 
 KILLS = 6

@@ -21,6 +21,7 @@ pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(110),
     pytest.mark.usefixtures("binary_only"),
+    pytest.mark.usefixtures("venue_restored"),
 ]
 
 NODES = ("n1", "n2", "n3")

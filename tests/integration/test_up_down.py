@@ -23,7 +23,11 @@ from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here
 
-pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(240),
+    pytest.mark.usefixtures("venue_restored"),
+]
 
 ROOT = Path(__file__).resolve().parents[2]
 

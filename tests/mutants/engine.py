@@ -70,14 +70,21 @@ def hunt(tree: Path, fault: str) -> str:
     """Return the check that catches a fault, or "" if none does. Raises: RuntimeError."""
     number = 1 + [change.name for change in CHANGES].index(fault)
     mutant = {FAULT_VARIABLE: str(number)}
-    scenarios, unit_tests = _checks(tree)
-    return scenarios.catch(mutant) or unit_tests.catch(mutant)
+    return next(filter(None, (checks.catch(mutant) for checks in _checks(tree))), "")
 
 
 @cache
-def _checks(tree: Path) -> tuple[Checks, Checks]:
-    environment = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
-    return (
-        Checks(tree, ("-m", HUNTER), environment, HUNT_SECONDS),
-        Checks(tree, (*PYTEST, *PYTEST_OPTIONS, *UNIT_TESTS), environment, HUNT_SECONDS),
-    )
+def _checks(tree: Path) -> list[Checks]:
+    """Return the checks in the order in which they are tried.
+
+    Marking the heap takes most of the time, and few mutants need it. It is therefore turned on
+    only in a second pass, for the mutants that survive the first.
+    """
+    thorough = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
+    options = f"{thorough['ASAN_OPTIONS']}:poison_heap=0"
+    quick = thorough | {"ASAN_OPTIONS": options, "PYTHONMALLOC": "pymalloc"}
+    return [
+        Checks(tree, arguments, environment, HUNT_SECONDS)
+        for environment in (quick, thorough)
+        for arguments in (("-m", HUNTER), (*PYTEST, *PYTEST_OPTIONS, *UNIT_TESTS))
+    ]

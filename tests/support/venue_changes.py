@@ -6,7 +6,7 @@ place. The reset before each test restores the replicated state.
 
 import pytest
 
-from oms.local.folder import open_unchecked
+from oms.local.folder import open_unchecked, write_whole
 from pytest_quorate.venue import _RUNNING
 
 _ORIGINAL = pytest.StashKey()
@@ -33,6 +33,14 @@ def _shared_venue_is_unchanged(request):
             )
 
 
+@pytest.fixture(scope="module")
+def venue_restored(request):
+    """Let a file change the shared venue on purpose, and undo its changes afterwards."""
+    yield
+    if request.config.stash.get(_RUNNING, None) is not None:
+        request.config.stash[_ORIGINAL].restore()
+
+
 class OriginalVenue:
     """The settings files of a venue, which also determine its processes."""
 
@@ -49,20 +57,28 @@ class OriginalVenue:
         ]
         return {path: path.read_text("utf-8") for path in paths if path.exists()}
 
+    def _changed_files(self):
+        now, before = self._read_settings(), self._settings
+        return sorted(path for path in now | before if now.get(path) != before.get(path))
+
     def changes(self):
         """Return the settings that differ, and the processes that are not running."""
-        now, before = self._read_settings(), self._settings
-        paths = [path for path in now | before if now.get(path) != before.get(path)]
-        found = [f"{path.relative_to(self.venue.folder.path)} differs" for path in sorted(paths)]
+        root = self.venue.folder.path
+        found = [f"{path.relative_to(root)} differs" for path in self._changed_files()]
         stopped = [name for name, pid in self.venue.pids().items() if pid is None]
         return found + [f"{name} is not running" for name in stopped]
 
     def restore(self):
+        """Write the original settings, and restart or remove the processes that they concern."""
+        changed = self._changed_files()
+        owners = {name for path in changed for name in (path.stem, path.parent.name)}
         self.venue.reopen()
-        self.venue.stop()
-        for path in self._read_settings().keys() - self._settings.keys():
-            path.unlink()
-        for path, text in self._settings.items():
-            path.write_text(text, "utf-8")
+        if names := [name for name in self.venue.names if name in owners]:
+            self.venue.stop(names=names)
+        for path in changed:
+            if path in self._settings:
+                write_whole(path, self._settings[path])
+            else:
+                path.unlink()
         self.venue.reopen()
         self.venue.start()
