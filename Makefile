@@ -1,6 +1,6 @@
 # The commands to learn. Each is a line or two over scripts/ and the tools of .venv.
 .DEFAULT_GOAL := help
-.PHONY: help build debug annotate fmt lint types test check bench mutants sanitize replay docs reference lock release clean
+.PHONY: help build debug annotate fmt lint linters types test check bench mutants sanitize replay docs reference lock release clean
 
 PY := .venv/bin/python
 BIN := .venv/bin
@@ -25,11 +25,13 @@ fmt: build ## Format the code and apply safe lint fixes
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
-lint: build ## Run ruff, cython-lint and scripts/tidy.py
+lint: linters ## Run ruff, cython-lint and scripts/tidy.py
+	$(PY) scripts/tidy.py
+
+linters: build
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	@if [ -n "$(CYTHON_FILES)" ]; then PATH="$(BIN):$$PATH" $(BIN)/cython-lint $(CYTHON_FILES); fi
-	$(PY) scripts/tidy.py
 
 types: build ## Run mypy in strict mode, for Linux and macOS
 	$(PY) scripts/build_cache mypy .mypy_cache/linux --platform linux

@@ -81,8 +81,7 @@ def _checks(tree: Path) -> list[Checks]:
     only in a second pass, for the mutants that survive the first.
     """
     thorough = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
-    options = f"{thorough['ASAN_OPTIONS']}:poison_heap=0"
-    quick = thorough | {"ASAN_OPTIONS": options, "PYTHONMALLOC": "pymalloc"}
+    quick = sanitized.without_heap_checks(thorough)
     return [
         Checks(tree, arguments, environment, HUNT_SECONDS)
         for environment in (quick, thorough)

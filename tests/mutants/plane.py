@@ -105,4 +105,4 @@ def hunt(tree: Path, name: str) -> str:
 @cache
 def _checks(tree: Path, tests: str) -> Checks:
     environment = sanitized.environment(tree) | {FAULT_VARIABLE: "0"}
-    return Checks(tree, (*PYTEST, tests), environment, HUNT_SECONDS)
+    return Checks(tree, (*PYTEST, tests), sanitized.without_heap_checks(environment), HUNT_SECONDS)

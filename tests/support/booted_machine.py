@@ -107,7 +107,7 @@ class Machine:
         end_s = time.monotonic() + PATIENCE_S
         while not is_so():
             assert time.monotonic() < end_s, f"{what}: not in time\n{self.words()}"
-            time.sleep(0.2)
+            time.sleep(1)  # Most conditions start `oms`, which competes with the services.
 
     def words(self) -> str:
         """Its log and the end of its journal, for a failure's reader."""

@@ -107,6 +107,12 @@ def environment(tree: Path) -> dict[str, str]:
     }
 
 
+def without_heap_checks(variables: dict[str, str]) -> dict[str, str]:
+    """Return an environment that is several times faster, but misses errors in heap memory."""
+    options = f"{variables['ASAN_OPTIONS']}:poison_heap=0"
+    return variables | {"ASAN_OPTIONS": options, "PYTHONMALLOC": "pymalloc"}
+
+
 def main() -> int:
     """The exit status: pytest's, or 128 and the signal that a sanitizer ended it with."""
     try:

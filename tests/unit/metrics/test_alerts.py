@@ -9,15 +9,15 @@ from tests.support.prometheus import program
 
 HERE = Path(__file__).parent
 RULES = HERE.parents[2] / "config" / "monitoring" / "quorate.rules.yml"
+CASES = (HERE / "alerts.yml", HERE / "daily_alerts.yml")
 
 
 @pytest.mark.parametrize(
     "words",
-    [("check", "rules", str(RULES)), ("test", "rules", str(HERE / "alerts.yml"))],
+    [("check", "rules", str(RULES)), ("test", "rules", *map(str, CASES))],
     ids=["they are rules", "each fires when it should, and only then"],
 )
 def test_alerts(words: tuple[str, ...]) -> None:
-    """`alerts.yml` has the cases."""
     done = subprocess.run(
         [program("promtool"), *words], capture_output=True, check=False, text=True
     )
