@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.replication.raft_log import RaftLog
 from tests.simulation import logs as simulated
+from tests.simulation.member import WatchedLog
 from tests.simulation.world import MS, SECOND
 
 TIMEOUT_NS = 2 * SECOND
@@ -38,7 +38,7 @@ class Cluster:
 
 @pytest.fixture(params=[1, 2, 3])
 def cluster(request, tmp_path, monkeypatch):
-    monkeypatch.setitem(RaftLog.__init__.__kwdefaults__, "election_timeout_s", 2.0)
+    monkeypatch.setitem(WatchedLog.__init__.__kwdefaults__, "election_timeout_s", 2.0)
     logs = simulated.Logs(request.param, tmp_path)
     with logs.seams.in_place():
         logs.wake(logs.nodes.values())
@@ -69,6 +69,17 @@ def test_a_signaled_leader_is_replaced_as_quickly_as_in_production(cluster):
     cluster.signal(cluster.leader)
     cluster.nodes[cluster.leader].pause(FOREVER_NS)
     assert cluster.within(PRODUCTION_FAILOVER_NS, lambda: cluster.leaders(cluster.leader))
+
+
+@pytest.mark.parametrize("first", [0, 1])
+def test_one_election_is_enough_whichever_follower_misses_a_signaled_leader_first(cluster, first):
+    [term] = cluster.terms()
+    cluster.signal(cluster.leader)
+    cluster.nodes[cluster.leader].pause(FOREVER_NS)
+    cluster.world.run(cluster.world.now_ns + 350 * MS)
+    cluster.nodes[cluster.followers[first]].wake()
+    assert cluster.world.run(cluster.world.now_ns + SECOND, lambda: cluster.leaders(cluster.leader))
+    assert max(cluster.terms()) == term + 1
 
 
 def test_the_other_nodes_keep_their_timeout_while_one_is_signaled(cluster):
