@@ -283,6 +283,7 @@ class FeedReader:
         if self._watchdog.expire(now_ns) and not any(one.poll(0) for one in self._subscribers):
             self._unsubscribe()
             self._subscribe()
+            self._requests.reconnect()  # These connections probably took the same path.
 
     def _find_present_numbers(self) -> None:
         if not self._asks_nodes:
@@ -296,7 +297,8 @@ class FeedReader:
 
     def _read_once(self, deadline: float | None) -> bool:
         """Send due requests, wait, and read once. False: nothing came before the deadline."""
-        self._replace_silent_subscribers()
+        if self._subscribers:
+            self._replace_silent_subscribers()
         wait_s = self._requests.run(self._streams.values())
         if deadline is not None:
             left_s = deadline - time.monotonic()

@@ -97,6 +97,11 @@ class TopicRequests:
             self._poller.unregister(dealer)
             dealer.close(0)
 
+    def reconnect(self) -> None:
+        """Replace the sockets to all nodes. Open requests are sent again."""
+        for number in range(len(self._dealers)):
+            self._dial_anew(number)
+
     def run(self, streams: Iterable[TopicStream]) -> float:
         """Send the requests that are due. Returns how long nothing else is due, in seconds."""
         wait_s = LOOK_S if self._follows else ANSWER_S
@@ -120,6 +125,8 @@ class TopicRequests:
     @property
     def is_heard(self) -> bool:
         """Whether each topic's request is open at a connected node, or will be sent at once."""
+        if not self._follows:  # A subscriber needs requests only while it is behind.
+            return True
         return all(
             not self._has_lost_node(one) if one.request_id else not one.give_up_at
             for one in self._requests.values()

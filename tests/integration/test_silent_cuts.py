@@ -28,16 +28,21 @@ def hops(venue):
         yield made
 
 
-@pytest.mark.parametrize("kind", ["push", "pub", "router"])
-def test_a_gateway_replaces_only_the_connection_that_was_cut(hops, kind):
+@pytest.mark.parametrize(
+    ("kind", "replaced"), [("push", {"push"}), ("pub", {"pub"}), ("router", {"router", "push"})]
+)
+def test_a_gateway_replaces_only_the_connections_in_doubt(hops, kind, replaced):
     async def story(trader):
         await trader.settled(trader.enter(5))
         leader = await hops.leader()
         links = {name: getattr(hops, name)["g1", leader] for name in ("push", "pub", "router")}
-        expected = {name: link.connections + (name == kind) for name, link in links.items()}
+        expected = {name: link.connections + (name in replaced) for name, link in links.items()}
         links[kind].cut_silently()
         trader.enter(5)
-        await hops.until(lambda: links[kind].connections == expected[kind], "a new connection")
+        await hops.until(
+            lambda: all(links[name].connections == expected[name] for name in replaced),
+            "the new connections",
+        )
         await trader.settled()
         await asyncio.sleep(0.5)
         assert {name: link.connections for name, link in links.items()} == expected
@@ -101,6 +106,7 @@ def test_a_feed_reader_with_a_full_queue_survives_a_failover(venue, venue_client
         time.sleep(7)  # Every timer of the connection expires.
         venue.restart(venue.leader())
         assert read_trades(feed, len(quantities)) == quantities
+        wait_for(lambda: feed.next(timeout=0.05) is None and feed.is_current)
 
 
 def test_an_administrator_reaches_the_nodes_again(venue, relayed):
