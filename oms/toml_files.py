@@ -14,6 +14,7 @@ from typing import Final, TypeVar
 import msgspec
 import msgspec.inspect
 
+MISPLACED_KEY = "this key belongs at the top level"
 _T = TypeVar("_T")
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"  # Windows Notepad writes it; it means UTF-8
@@ -78,6 +79,8 @@ def convert(data: object, kind: type[_T]) -> _T:
         if unknown := re.fullmatch(r"Object contains unknown field `(.*)`", text):
             similar = get_close_matches(unknown[1], _keys_at(kind, path), n=1)
             text += "".join(f"; did you mean `{key}`?" for key in similar)
+            if not similar and unknown[1] in _keys_at(kind, ""):
+                text += f"; {MISPLACED_KEY}"
         text = text.replace("Object contains unknown field", "unknown key")
         text = text.replace("Object missing required field", "missing required key")
         raise ValueError(f"{place}: {text}" if place else text) from None

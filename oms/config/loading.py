@@ -8,7 +8,7 @@ import msgspec
 
 from oms.config.venue import VenueConfig
 from oms.errors import InvalidConfiguration
-from oms.toml_files import convert, parse_toml, read_utf8
+from oms.toml_files import MISPLACED_KEY, convert, parse_toml, read_utf8
 
 _T = TypeVar("_T")
 
@@ -21,7 +21,9 @@ def load(path: Path, kind: type[_T]) -> _T:
     except (OSError, ValueError) as error:
         cause, why = error, getattr(error, "strerror", None) or str(error)
     is_venue = kind is VenueConfig
-    if is_venue:
+    if MISPLACED_KEY in why:
+        do = "move the key above the first line that begins with `[`"
+    elif is_venue:
         do = "correct the file and run the command again"
     elif isinstance(cause, PermissionError):
         do = as_its_owner(path)

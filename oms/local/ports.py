@@ -22,6 +22,10 @@ _ANSWER_S: Final = 1.0
 _TRIES: Final = 2_000
 
 
+class NoFreePorts(InvalidConfiguration, OSError):
+    """The range has too few free ports. Released programs catch this error as an OSError."""
+
+
 def free_ports(count: int, *, besides: Collection[int] = (), in_a_row: int = 1) -> list[int]:
     """Return the first ports of `count` rows of free ports, none of which is in `besides`.
 
@@ -50,9 +54,11 @@ def free_rows(lengths: Sequence[int], *, besides: Collection[int] = ()) -> list[
         if len(chosen) == len(lengths):
             return chosen
     share = ", which is this pytest worker's share" if _shares() else ""
-    raise OSError(
-        f"cannot find {sum(lengths)} free ports from {allowed.start} to {allowed.stop - 1} on"
-        f" 127.0.0.1{share}; set {RANGE_VARIABLE} to a wider range"
+    raise NoFreePorts(
+        what=f"cannot find {sum(lengths)} free ports on 127.0.0.1",
+        why=f"too few are free from {allowed.start} to {allowed.stop - 1}{share}",
+        do=f"set {RANGE_VARIABLE} to a wider range",
+        read="docs/testing.md, Run several venues on one host",
     )
 
 

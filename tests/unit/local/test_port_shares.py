@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from oms.errors import QuorateError
 from oms.local import ports
 
 RECORD_RANGE = """
@@ -60,3 +61,10 @@ def test_a_venue_fits_into_a_range_without_a_spare_port(monkeypatch):
     rows = zip(ports.free_rows(lengths), lengths, strict=True)
     used = [first + offset for first, length in rows for offset in range(length)]
     assert sorted(used) == list(range(20_000, 20_018))
+
+
+def test_a_share_that_is_too_small_is_named_in_an_ordinary_error(monkeypatch):
+    monkeypatch.setenv("OMS_PORTS", "20000-20007")
+    monkeypatch.setenv(ports.SHARE_VARIABLE, "20000-20007: 1/2")
+    with pytest.raises(QuorateError, match="20004 to 20007, which is this pytest worker's share"):
+        ports.free_rows([5])

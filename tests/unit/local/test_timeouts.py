@@ -74,3 +74,11 @@ def test_the_limits_are_those_of_the_manual(timeout_ms, lease_s, start_s, leader
     assert timeouts.gateway_lease_ns(timeout_ms) == lease_s * 10**9
     assert timeouts.start_timeout_s(timeout_ms) == start_s
     assert timeouts.leader_timeout_s(timeout_ms) == leader_s
+
+
+def test_a_key_that_was_appended_to_the_file_is_explained(tmp_path):
+    venue = LocalVenue.format(tmp_path, venue_config(SMALL))
+    with venue.folder.node_settings("n1").open("a") as file:
+        file.write(f"{KEY} = 1000\n")
+    with pytest.raises(QuorateError, match="move the key above the first line"):
+        load_node(venue.folder, "n1")
