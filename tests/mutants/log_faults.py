@@ -52,15 +52,13 @@ Patch = tuple[object, str, object]  # owner, attribute, what stands there
 
 
 class LogFault(NamedTuple):
-    """One fault. Shape: name; what it is; what is put where; a seed that is known to show it, where
-    a hunt begins; kinds of faults that show it (none: any mix); the test that shows it, if the
-    simulation seldom or never comes by it.
+    """One fault. Shape: name; what it is; what is put where; kinds of faults that show it (none:
+    any mix); the test that shows it, if the simulation seldom or never comes by it.
     """
 
     name: str
     what: str
     patches: Sequence[Patch]
-    seed: int = 1
     kinds: tuple[str, ...] = ()
     test: str = ""
 
@@ -304,7 +302,9 @@ LOG_FAULTS: Final = [
     LogFault(
         "early confirmation", "a follower confirms before its sync",
         [(RaftRules, "_on_append", confirm_early)],
-        seed=16, kinds=("short majority", "power cut", "slow disk"),
+        kinds=("short majority", "power cut", "slow disk"),
+        test="tests/unit/replication/test_findings.py::"
+        "test_finding_05_reply_for_a_term_that_ended_before_the_sync_is_not_sent",
     ),
     LogFault(
         "confirms all", "a follower confirms all it has, not only what agrees",
@@ -362,7 +362,8 @@ LOG_FAULTS: Final = [
     LogFault(
         "second vote", "two votes in one term",
         [(RaftCore, "_library_vote", vote_again)],
-        seed=28,
+        test="tests/unit/replication/test_findings.py::"
+        "test_a_node_votes_for_only_one_candidate_in_a_term",
     ),
     LogFault(
         "vote for shorter", "a vote for a log that lacks entries",
@@ -411,7 +412,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "events as they come", "a gateway hands events on as they arrive",
         [(EventOrder, "offer", hand_on_at_once)],
-        seed=8,
+        test="tests/unit/link/test_events.py::test_every_event_comes_once_and_in_order",
     ),
     LogFault(
         "replay published", "a node publishes while it replays, and numbers are not looked at",
@@ -421,12 +422,12 @@ LOG_FAULTS: Final = [
     LogFault(
         "read unproven", "a linearizable read is answered by a leader that may be deposed",
         [(Reads, "take", read_unproven)],
-        seed=70,
+        test="tests/unit/node/test_reads.py",
     ),
     LogFault(
         "seam", "what came while a replay was fetched is left out",
         [(Joiner, "replayed", join_late)],
-        seed=16,
+        test="tests/model/test_streams.py",
         kinds=("links break", "client flap", "slow way", "double login"),
     ),
     LogFault(

@@ -65,7 +65,7 @@ def hunt(name: str, *, start: int = 0, seeds: int = SEEDS, is_both_wanted: bool 
         return finding
     for number in range(1, seeds + 1):
         finding.tried = number
-        seed = (start or fault.seed) + number - 1
+        seed = (start or 1) + number - 1
         judged, checked = _one(fault, seed)
         is_new = (judged and not finding.judge_seeds) or (checked and not finding.checker_seeds)
         if is_new and any(control := _one(fault._replace(patches=()), seed)):

@@ -256,3 +256,10 @@ def test_deposed_leader_hears_of_the_new_term(follower: RaftLog) -> None:
     receive(follower, N3, AppendEntries(4, 5, 9, 1, []))
     receive(follower, N2, AppendEntries(1, 5, 9, 1, []))
     assert outbox.sent[-1] == ("n2", AppendReply(4, matched=False, index=0, prev_index=9))
+
+
+def test_a_node_votes_for_only_one_candidate_in_a_term(follower: RaftLog) -> None:
+    outbox = Outbox(follower)
+    for candidate in (N3, N2):
+        receive(follower, candidate, raft_messages.RequestVote(2, 9, 1))
+    assert outbox.sent == [("n3", {"type": "response_vote", "term": 2})]
