@@ -18,7 +18,6 @@ pytestmark = [
     pytest.mark.integration,
     pytest.mark.timeout(120),
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not there (chromium-driver)"),
-    pytest.mark.usefixtures("venue_restored"),
 ]
 
 # Triangles at the candles, in the color of what is one's own.

@@ -28,6 +28,8 @@ def _shared_venue_is_unchanged(request):
         original = request.config.stash[_ORIGINAL]
         if changes := original.changes():
             original.restore()
+        # The venue itself starts this process when a query needs a past trading day.
+        if changes and changes != ["history.toml differs"]:
             pytest.fail(
                 f"{request.path.name} changed the shared venue: {', '.join(changes)}", pytrace=False
             )
@@ -52,6 +54,7 @@ class OriginalVenue:
         folder = open_unchecked(self.venue.folder.path)
         paths = [
             *folder.path.glob("*.toml"),
+            *folder.keys.glob("*.secret"),
             *(folder.node_settings(node.node_id) for node in folder.venue.nodes),
             *(folder.gateway_settings(gateway.name) for gateway in folder.venue.gateways),
         ]
@@ -71,7 +74,8 @@ class OriginalVenue:
     def restore(self):
         """Write the original settings, and restart or remove the processes that they concern."""
         changed = self._changed_files()
-        owners = {name for path in changed for name in (path.stem, path.parent.name)}
+        # The files have names such as g1/gateway.toml, history.toml and gateway-admin-h1.secret.
+        owners = {name for path in changed for name in (path.parent.name, *path.stem.split("-"))}
         self.venue.reopen()
         if names := [name for name in self.venue.names if name in owners]:
             self.venue.stop(names=names)
