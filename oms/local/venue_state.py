@@ -70,6 +70,8 @@ class VenueState(VenueLayout):
     def leader(self, timeout_s: float | None = None) -> str | None:
         """Find the leader, and wait for an election while a majority of the nodes is running.
 
+        Suspended nodes, and nodes on other hosts, count as running.
+
         Args:
             timeout_s: The maximum time to wait, in seconds. With 0, the nodes are queried once.
                 The default is five election timeouts, but at least 10 seconds.
@@ -80,15 +82,12 @@ class VenueState(VenueLayout):
         """
         began = time.monotonic()
         while True:
-            statuses = self.statuses()
-            if found := leader_of(statuses.values()):
+            if found := leader_of(self.statuses().values()):
                 return found.node_id
             if timeout_s is None:
                 timeout_s = leader_timeout_s(self.folder.election_timeout_ms)
-            running = self.asked()
-            if self.folder.is_operators:  # Only a response shows that a remote node is running.
-                running = [name for name in running if statuses[name] is not None]
-            if 2 * len(running) <= len(self.nodes) or time.monotonic() - began >= timeout_s:
+            has_majority = 2 * len(self.asked()) > len(self.nodes)
+            if not has_majority or time.monotonic() - began >= timeout_s:
                 return None
             time.sleep(POLL_S)
 

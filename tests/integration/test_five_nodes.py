@@ -100,11 +100,12 @@ def test_five_nodes_tolerate_two_failures_and_replace_a_node(site: Site) -> None
 
         site.kill(third)
         waiting = client.enter(SYMBOL, "BUY", 1, "10.00")
-        wait_for(lambda: venue.leader() is None)
+        wait_for(lambda: venue.leader(timeout_s=0) is None)
         with pytest.raises(OrderStatusUnknown):
             waiting.outcome(timeout=0.5)
         site.start(third)
-        venue.leader()
+        # A node may lead only after it has compared its clock, and the replacement requires that.
+        wait_for(lambda: (status := venue.statuses()[third]) is not None and status.may_lead)
         trade(client)
 
         # The former leader misses the replacement, and its settings never name the new node.

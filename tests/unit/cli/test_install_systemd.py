@@ -139,7 +139,9 @@ def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(tmp_path: 
     assert f"User={site.owner()}\n" in text
     assert f"--data {site / 'operator'} timetable\n" in text
     assert "WantedBy=multi-user.target" in text
-    assert str(unit) not in judge("verify", "--man=no", str(unit))
+    findings = judge("verify", "--man=no", str(unit)).splitlines()
+    # systemd warns about the owner if the tests themselves run as `nobody`.
+    assert not [line for line in findings if str(unit) in line and "user nobody" not in line]
     threshold = f"--threshold={EXPOSURE_MAX + 3}"  # the folder may be root's here, and homes seen
     assert judge("security", "--offline=yes", "--no-pager", threshold, str(unit)) == ""
     (root / "run/systemd/system").mkdir(parents=True)
