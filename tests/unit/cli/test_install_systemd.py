@@ -120,8 +120,14 @@ def test_only_its_own_files_are_replaced(folder: DataFolder, tmp_path: Path, kin
     assert contents(root) == before
 
 
-def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(tmp_path: Path) -> None:
+def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(
+    tmp_path: Path, monkeypatch
+) -> None:
     """It runs as the folder's owner, and gateways that come to the machine later leave it alone."""
+    owner = tmp_path.owner()
+    if owner == "nobody":  # systemd warns about any service that runs as this user.
+        owner = "operator"
+        monkeypatch.setattr("oms.cli.install_systemd._owner_of", lambda _data: owner)
     site, root = tmp_path / "site", tmp_path / "root"
     nodes = [parse(f"n{at}=10.0.0.{at}") for at in (1, 2, 3)]
     make_site(site, VenueConfig([], [], [], []), nodes, [parse("g1=127.0.0.1:9000")])
@@ -136,12 +142,10 @@ def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(tmp_path: 
     assert said.partition("as root:\n")[2].split("\n  ") == [f"  {steps[0]}", f"{steps[1]}\n"]
     unit = root / "etc/systemd/system/quorate-timetable.service"
     text = unit.read_text()
-    assert f"User={site.owner()}\n" in text
+    assert f"User={owner}\n" in text
     assert f"--data {site / 'operator'} timetable\n" in text
     assert "WantedBy=multi-user.target" in text
-    findings = judge("verify", "--man=no", str(unit)).splitlines()
-    # systemd warns about the owner if the tests themselves run as `nobody`.
-    assert not [line for line in findings if str(unit) in line and "user nobody" not in line]
+    assert str(unit) not in judge("verify", "--man=no", str(unit))
     threshold = f"--threshold={EXPOSURE_MAX + 3}"  # the folder may be root's here, and homes seen
     assert judge("security", "--offline=yes", "--no-pager", threshold, str(unit)) == ""
     (root / "run/systemd/system").mkdir(parents=True)
