@@ -36,8 +36,9 @@ def pytest_configure_node(node: _Worker) -> None:
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_testnodedown(node: _Worker) -> None:
-    node.config.stash.get(_OWNERS, {}).pop(str(node.workerinput["workerid"]), None)
+def pytest_testnodedown(node: _Worker, error: object) -> None:
+    if error is not None:
+        node.config.stash.get(_OWNERS, {}).pop(str(node.workerinput["workerid"]), None)
 
 
 def pytest_configure(config: pytest.Config) -> None:
