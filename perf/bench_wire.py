@@ -12,7 +12,7 @@ nodes' disk is measured beside it: alone, before the load, and 20 times a second
 another checkout too, in turn with this one, and prints how they compare. `--floor` does so with the
 least that an order has to wait for on this machine (floor.py), also for one lone order at a time.
 `--floor --recording FILE` sends recorded flow with cancels over ten connections instead.
-`--floor --full` measures a venue with all the processes that `oms up` starts.
+`bench_full.py` measures a venue with all the processes that `oms up` starts.
 """
 
 import argparse
@@ -142,12 +142,11 @@ def main() -> int:
     )
     parser.add_argument("--floor", action="store_true", help="the same way in C beside it")
     parser.add_argument("--recording", type=Path, help="with --floor: send this LOBSTER file")
-    parser.add_argument("--full", action="store_true", help="with --floor: start every process")
     parser.add_argument("--rounds", type=int, default=5, help="of both")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
-    if (options.recording is not None or options.full) and not options.floor:
-        parser.error("--recording and --full require --floor")
+    if options.recording is not None and not options.floor:
+        parser.error("--recording requires --floor")
     if options.beside is not None:
         wanted = ["--rate", str(options.rate), "--seconds", str(options.seconds)]
         try:
@@ -161,9 +160,7 @@ def main() -> int:
         show(compared_figures, as_json=options.json)
         return 0
     if options.floor:
-        figures = floor.in_turn(
-            options.rate, options.seconds, options.rounds, options.recording, is_full=options.full
-        )
+        figures = floor.in_turn(options.rate, options.seconds, options.rounds, options.recording)
         show(figures, as_json=options.json)
         return 0
     figures = measure(options.rate, options.seconds)

@@ -22,11 +22,8 @@ import zmq
 
 from oms.admin.samples import replay_config
 from oms.bounds import ELECTION_TIMEOUT_MS
-from oms.cli import up_metrics
-from oms.local.gateway_kinds import new_venues_others
-from oms.local.guardian import guarded_folder
+from oms.config import UserConfig
 from oms.local.ports import free_ports
-from oms.local.processes import HISTORY
 from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL, OuchLine, Side
 from perf.bench_rest import processor_s
@@ -41,38 +38,26 @@ _CONFIG: Final = replay_config(symbol=SYMBOL.decode(), session_count=CONNECTIONS
 
 
 class Measured(NamedTuple):
-    """Shape: where it is reached, the processor time that it has taken so far."""
+    """The address of a system's gateway, and the IDs of all its processes."""
 
     address: tuple[str, int]
-    used_s: Callable[[], float]
+    pids: list[int]
+
+    def used_s(self) -> float:
+        return sum(map(processor_s, self.pids))
 
 
 @contextlib.contextmanager
-def venue(*, has_reader: bool, is_full: bool) -> Iterator[Measured]:
-    """Three nodes and an OUCH gateway as `oms up` configures them, or all that `oms up` starts."""
+def venue(*, has_reader: bool) -> Iterator[Measured]:
+    """Three nodes and an OUCH gateway, as `oms up` configures them."""
     with (
-        full_venue()
-        if is_full
-        else LocalVenue.temporary(
+        LocalVenue.temporary(
             _CONFIG, is_test=False, election_timeout_ms=ELECTION_TIMEOUT_MS
         ) as made,
         feed_reader(made.folder.path) if has_reader else contextlib.nullcontext(),
     ):
         pids = [pid for pid in made.pids().values() if pid is not None]
-        yield Measured(made.gateway_addresses[0], lambda: sum(map(processor_s, pids)))
-
-
-@contextlib.contextmanager
-def full_venue() -> Iterator[LocalVenue]:
-    """Every gateway, the process that keeps the reporting database, and the metrics endpoints."""
-    with (
-        guarded_folder() as path,
-        LocalVenue.format(path / "venue", _CONFIG, others=new_venues_others()) as made,
-    ):
-        made.settings_of(HISTORY).touch()
-        up_metrics.keep(made)
-        made.start()
-        yield made
+        yield Measured(made.gateway_addresses[0], pids)
 
 
 @contextlib.contextmanager
@@ -101,15 +86,15 @@ def floor() -> Iterator[Measured]:
             ends.callback(process.wait)
             ends.callback(process.kill)
             pids.append(process.pid)
-        yield Measured(("127.0.0.1", client), lambda: sum(map(processor_s, pids)))
+        yield Measured(("127.0.0.1", client), pids)
 
 
-def connected(address: tuple[str, int], user: int = 0) -> OuchLine:
+def connected(address: tuple[str, int], user: UserConfig) -> OuchLine:
     """Logged in. Raises: ConnectionRefusedError when no process listens in time."""
     deadline = time.monotonic() + LISTENS_S
     while True:
         try:
-            return OuchLine(address, _CONFIG.users[user])
+            return OuchLine(address, user)
         except ConnectionRefusedError:
             if time.monotonic() > deadline:
                 raise
@@ -118,7 +103,7 @@ def connected(address: tuple[str, int], user: int = 0) -> OuchLine:
 
 def measure(measured: Measured, rate: int, seconds: int) -> Run:
     """One round of one of the two."""
-    line = connected(measured.address)
+    line = connected(measured.address, _CONFIG.users[0])
     side = Side([line], os.getpid())
     side.one_by_one(WARM_UP)
     lone_us = side.one_by_one(LONE)
@@ -137,7 +122,7 @@ def measure(measured: Measured, rate: int, seconds: int) -> Run:
 
 def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> Run:
     """One round with recorded flow. The first WARM_UP requests are not counted."""
-    lines = [connected(measured.address, user) for user in range(CONNECTIONS)]
+    lines = [connected(measured.address, user) for user in _CONFIG.users]
     drive(lines, requests[:WARM_UP], rate)
     before_s = measured.used_s()
     took_us = drive(lines, requests[WARM_UP:], rate)
@@ -151,15 +136,13 @@ def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> 
     }
 
 
-def in_turn(
-    rate: int, seconds: int, rounds: int, recording: Path | None, *, is_full: bool
-) -> dict[str, object]:
+def in_turn(rate: int, seconds: int, rounds: int, recording: Path | None) -> dict[str, object]:
     """Measure both in each round, alternating which goes first."""
     firms = [account.firm for account in _CONFIG.accounts]
     requests = read_requests(recording, WARM_UP + rate * seconds, firms) if recording else []
     systems: dict[str, Callable[[], contextlib.AbstractContextManager[Measured]]] = {
         "floor": floor,
-        "venue": partial(venue, has_reader=bool(requests), is_full=is_full),
+        "venue": partial(venue, has_reader=bool(requests)),
     }
     pairs: list[tuple[Run, Run]] = []
     for number in range(rounds):

@@ -1,0 +1,66 @@
+"""A venue that the command `oms up` of any checkout has started, with all its default processes."""
+
+import contextlib
+import json
+import math
+import os
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from oms.admin.samples import new_login, replay_config
+from oms.config import VenueConfig
+from oms.local.folder import to_toml
+from oms.local.guardian import guarded_folder
+from oms.local.venue import LocalVenue
+from perf.bench_fix import SYMBOL
+
+SESSIONS_PER_GATEWAY: Final = 500
+
+
+def load_config(sessions: int) -> VenueConfig:
+    """Return a configuration with this many traders, followed by a user who does not trade."""
+    config = replay_config(symbol=SYMBOL.decode())
+    *firms, idle_firm = (account.firm for account in config.accounts)
+    users = [new_login(f"T{number}", "REPLAY", firms) for number in range(sessions)]
+    users.append(new_login("IDLE", "REPLAY", [idle_firm]))
+    capacity = replace(config.capacity, users_max=sessions + 16, sessions_max=4 * sessions + 64)
+    return replace(config, users=users, capacity=capacity)
+
+
+@contextlib.contextmanager
+def started_venue(build: Path, config: VenueConfig) -> Iterator[LocalVenue]:
+    """Run `oms up`, and add OUCH gateways if the traders need more than one."""
+    with guarded_folder() as folder:
+        data, config_file = folder / "venue", folder / "config.toml"
+        config_file.write_text(_as_toml(config))
+
+        def run(*words: str) -> None:
+            command = [str(build / ".venv/bin/oms"), *words, "--data", str(data)]
+            environment = {**os.environ, "PYTHONPATH": str(build)}
+            subprocess.run(
+                command, cwd=build, env=environment, check=True, stdout=subprocess.DEVNULL
+            )
+
+        run("up", "--config", str(config_file))
+        try:
+            for _ in range(1, math.ceil((len(config.users) - 1) / SESSIONS_PER_GATEWAY)):
+                run("gateway", "add", "binary")
+            yield LocalVenue.open(data)
+        finally:
+            run("down", "--now")
+
+
+def _as_toml(config: VenueConfig) -> str:
+    """Write only the keys that `load_config` sets, so that older releases accept the file."""
+    parts = [f"participants = {json.dumps(config.participants)}\n"]
+    parts.append(f"[capacity]\n{to_toml(config.capacity)}")
+    for name in ("instruments", "accounts", "users"):
+        for table in msgspec.to_builtins(getattr(config, name)):
+            parts.append(f"[[{name}]]")
+            parts += [f"{key} = {json.dumps(value)}" for key, value in table.items() if value]
+    return "\n".join(parts)
