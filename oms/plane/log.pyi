@@ -68,6 +68,7 @@ class CacheBase:
     def put(self, entry: _Entry) -> None:
         """Cache the newest entry, and evict the oldest ones if the cache is too large."""
 
+    def _cached(self, log_index: int) -> _Entry: ...
     def _drop_from_memory(self, log_index: int) -> None: ...
 
 class JournalBase:

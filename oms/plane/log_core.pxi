@@ -105,7 +105,7 @@ cdef class CoreBase:
         stop_s = seconds_of(self._clock) + apply_slice_s
         while True:
             if self.applied_index + 1 >= cache._low:
-                entries = (cache._memory[self.applied_index + 1],)
+                entries = (cache._cached(self.applied_index + 1),)
             else:
                 count = min(<int64_t> APPLY_ENTRIES, self.commit_index - self.applied_index)
                 entries = self._journal.entries(self.applied_index + 1, count, MESSAGE_BYTES)

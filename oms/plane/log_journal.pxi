@@ -117,18 +117,27 @@ cdef class MapBase:
 
 
 cdef class CacheBase:
-    cdef public dict _memory
-    cdef public int64_t _bytes, _low, _memory_bytes_max
+    cdef public list _ring  # A dictionary would pause the node whenever it is resized.
+    cdef public int64_t _bytes, _count, _low, _memory_bytes_max
 
     cpdef object put(self, tuple entry):
-        self._memory[entry[1]] = entry
         self._bytes += len(<bytes?> entry[0]) + entry_overhead_bytes
-        while self._bytes > self._memory_bytes_max and len(self._memory) > 1:
+        while self._bytes > self._memory_bytes_max and self._count:
             self._drop_from_memory(self._low)
             self._low += 1
+        self._ring[<int64_t> entry[1] % len(self._ring)] = entry
+        self._count += 1
 
-    cpdef object _drop_from_memory(self, log_index):
-        self._bytes -= len(self._memory.pop(log_index)[0]) + entry_overhead_bytes
+    cpdef tuple _cached(self, int64_t log_index):
+        if not self._low <= log_index < self._low + self._count:
+            raise KeyError(log_index)
+        return self._ring[log_index % len(self._ring)]
+
+    cpdef object _drop_from_memory(self, int64_t log_index):
+        cdef Py_ssize_t slot = log_index % len(self._ring)
+        self._bytes -= len(self._ring[slot][0]) + entry_overhead_bytes
+        self._ring[slot] = None
+        self._count -= 1
 
 
 cdef class JournalBase:

@@ -12,6 +12,7 @@ other error is kept in `broken` and not tried again, and the journal ends the pr
 import errno
 import os
 import threading
+import time
 from collections import deque
 from pathlib import Path
 from typing import Final
@@ -23,8 +24,12 @@ from oms.replication.errors import NO_SPACE, SCARCE
 from oms.replication.journal_index import SegmentIndex, index_path
 from oms.replication.patient_open import open_patiently
 
-_CHUNK: Final = bytes(256 << 10)
+_CHUNK_BYTES: Final = 256 << 10  # between two syncs
+# Linux caches a file in pieces (folios) as large as the writes that filled it. Every later append
+# and sync takes time for each block of its piece.
+_ZEROS: Final = bytes(16 << 10)
 _PACE_S: Final = 0.002  # between chunks: the disk belongs to the hot path
+_PACE_MAX_S: Final = 0.05
 _RETRY_S: Final = 1.0  # after a full disk
 _MAKING: Final = ".making"
 
@@ -65,6 +70,14 @@ def write_aside(path: Path, data: bytes) -> None:
     making.rename(path)
 
 
+def pace_for(size: int, filled_in_s: float) -> float:
+    """The pause between two chunks, if the log has recently filled a segment in this time.
+
+    The work should end before another quarter is filled, because it is then finished in a hurry.
+    """
+    return min(max(filled_in_s / 6 * _CHUNK_BYTES / size, _PACE_S), _PACE_MAX_S)
+
+
 def make_segment(
     folder: Path,
     number: int,
@@ -72,6 +85,7 @@ def make_segment(
     *,
     hurry: threading.Event | None = None,
     stop: threading.Event | None = None,
+    pace_s: float = _PACE_S,
 ) -> bool:
     """Make one segment; False when `stop` was set before the end. Raises: OSError.
 
@@ -82,13 +96,14 @@ def make_segment(
     fd = os.open(making, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
     try:
         _allocate(fd, size)
-        for offset in range(0, size, len(_CHUNK)):
+        for offset in range(0, size, _CHUNK_BYTES):
             if stop is not None and stop.is_set():
                 return False
-            os.pwrite(fd, _CHUNK[: min(len(_CHUNK), size - offset)], offset)
+            for at in range(offset, min(offset + _CHUNK_BYTES, size), len(_ZEROS)):
+                os.pwrite(fd, _ZEROS[: size - at], at)
             if hurry is not None and not hurry.is_set():
                 system.sync_data(fd)
-                hurry.wait(_PACE_S)
+                hurry.wait(pace_s)
         os.fsync(fd)
     finally:
         os.close(fd)
@@ -150,6 +165,8 @@ class SegmentMaker(MakerBase):
         self._ready = 0  # the segment that may be used
         self._indexes: deque[SegmentIndex] = deque()
         self._may_use_reserve = False
+        self._requested_s = time.monotonic()
+        self._pace_s = _PACE_S
         self.has_reserve = reserve_path(folder).exists()
         self.fault: str | None = None  # why there is no room, e.g. a full disk
         self.broken: str | None = None  # an error that is not a lack of space: the process must end
@@ -160,6 +177,8 @@ class SegmentMaker(MakerBase):
         """Start making segment `number`; a segment that exists already is ready at once."""
         with self._changed:
             self._hurry.clear()
+            before_s, self._requested_s = self._requested_s, time.monotonic()
+            self._pace_s = pace_for(self._segment_bytes, self._requested_s - before_s)
             if segment_path(self._folder, number).exists():
                 self._ready = number
             self._wanted = number
@@ -241,7 +260,12 @@ class SegmentMaker(MakerBase):
             return
         try:
             is_made = make_segment(
-                self._folder, number, self._segment_bytes, hurry=self._hurry, stop=self._stop
+                self._folder,
+                number,
+                self._segment_bytes,
+                hurry=self._hurry,
+                stop=self._stop,
+                pace_s=self._pace_s,
             )
         except OSError as error:
             if error.errno in NO_SPACE and self._may_use_reserve:

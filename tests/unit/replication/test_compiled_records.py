@@ -13,7 +13,7 @@ from oms.plane.log_constants import CHAIN, RECORD_HEAD, RECORD_MARKER
 U64 = st.integers(0, (1 << 64) - 1)
 
 
-@given(U64, st.integers(0, 900), U64, U64, U64, st.integers(1, 3))
+@given(U64, st.integers(0, 1_500), U64, U64, U64, st.integers(1, 3))
 def test_a_record_has_the_documented_bytes(previous, length, log_index, term, synced, kind):
     """The lengths cover both the compiled checksum and the library's."""
     payload = Random(previous).randbytes(length)

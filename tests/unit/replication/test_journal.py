@@ -186,7 +186,7 @@ def test_evicted_entries_are_read_back(tmp_path: Path) -> None:
         while not journal.has_room(100):
             pass
         journal.add(*entry(index))
-    assert len(journal._cache._memory) < 20
+    assert len(list(filter(None, journal._cache._ring))) < 20
     assert journal.entries(1, 400, 1 << 30) == [entry(index) for index in range(1, 301)]
     assert journal.entries(100, 400, 100) == [entry(index) for index in range(100, 105)]
     assert journal.entries(300, 5, 1) == [entry(300)]
