@@ -1,6 +1,7 @@
 """`oms demo`: prints addresses and a live line, and hears keys and Ctrl-C (`oms.robots.demo`)."""
 
 import asyncio
+import gc
 import json
 import os
 import signal
@@ -78,6 +79,7 @@ def demo(
             with_trader(config), is_canceled=interrupts.is_set, **options
         ) as venue:
             _print_addresses(venue, config)
+            gc.freeze()  # A collection of all modules would be part of the measured latency.
             with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
                 run, ending = runner.run(_run_demo(venue, config, plan, interrupts))
     except (ClientError, AuditError) as error:

@@ -26,6 +26,8 @@ from oms.robots.traders import DEPTH, Maker, Taker
 
 MAKER_SHARE: Final = 0.5  # of all orders
 SETTLE_POLL_S: Final = 0.05
+TIMER_S: Final = 0.001  # uvloop rounds a shorter sleep to zero, and would then spin.
+BACKLOG_S: Final = 0.1  # Orders that are overdue by more than this are not sent.
 QUIET_S: Final = 0.5  # without any event: everything has its outcome
 
 
@@ -44,6 +46,7 @@ class Crowd:
         draw = random.Random(seed)  # noqa: S311 - repeatable decisions, not a secret
         self.tally = tally or Tally()
         self._rate = rate
+        self._draw = draw
         self.maker_share = MAKER_SHARE
         self._turn = 0
         self._passwords = {user.name: user.password for user in config.users}
@@ -136,6 +139,21 @@ class Crowd:
                 group.create_task(maker.trade(per_maker, stop))
             for taker in self.takers:
                 group.create_task(taker.trade(per_taker, stop))
+
+    async def trade_singly(self, stop: asyncio.Event) -> None:
+        """Like `trade`, but each order has its own random time (a Poisson process).
+
+        In a burst, an order's latency is mostly the time that this process spends on the others.
+        """
+        due_s = time.monotonic()
+        while not stop.is_set():
+            now_s = time.monotonic()
+            due_s = max(due_s, now_s - BACKLOG_S)
+            while due_s <= now_s:
+                group = self.makers if self._draw.random() < self.maker_share else self.takers
+                self._draw.choice(group).burst(1)
+                due_s += self._draw.expovariate(self._rate)
+            await asyncio.sleep(min(max(due_s - now_s, TIMER_S), SETTLE_POLL_S))
 
     async def read(self) -> None:
         """Record the events until all robots are logged out."""

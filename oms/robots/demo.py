@@ -108,7 +108,7 @@ class Demo:
         self._has_begun.set()
         reading = asyncio.create_task(self.crowd.read())
         stop_trading = asyncio.Event()
-        trading = asyncio.create_task(self.crowd.trade(stop_trading))
+        trading = asyncio.create_task(self.crowd.trade_singly(stop_trading))
         looking = [
             asyncio.create_task(self._look()),
             asyncio.create_task(self._glance()),
@@ -146,12 +146,13 @@ class Demo:
         tally = self.crowd.tally
         known = [item for item in self._statuses.values() if item is not None]
         leader = leader_of(known)
+        p50_us, p99_us = tally.recent_us(0.5, 0.99)
         return Line(
             seconds=time.monotonic() - self._started,
             orders=tally.acknowledged,
             trades=tally.trades,
-            p50_us=tally.recent_us(0.5),
-            p99_us=tally.recent_us(0.99),
+            p50_us=p50_us,
+            p99_us=p99_us,
             leader=None if leader is None else leader.node_id,
             log_index=max((item.applied_index for item in known), default=0),
             kills=self.killer.kills.count,
@@ -196,6 +197,8 @@ class Demo:
                 {"id": item.node_id, "log_index": item.applied_index, "digest": item.digest}
                 for item in ending.nodes
             ],
+            "rate": self._plan.rate,
+            "traders": len(self.crowd.robots),
             "sent": tally.sent,
             "rejected": tally.rejected,
             "replaces_too_late": tally.ignored,

@@ -9,6 +9,8 @@ class _Figures(msgspec.Struct, frozen=True):
     """The keys of `Demo.report` that the summary uses."""
 
     seconds: float
+    rate: float
+    traders: int
     acknowledged: int
     rejected: int
     trades: int
@@ -42,6 +44,7 @@ def summarize(report: Mapping[str, object], *, is_clean: bool) -> str:
         f"  orders     {run.acknowledged:,} acknowledged, {run.rejected:,} rejected",
         f"  trades     {run.trades:,}",
         f"  latency    {median_ms:.2f} ms median, {p99_ms:.2f} ms p99 (order to acknowledgment)",
+        f"  load       {run.rate:,.0f} requests/s from {run.traders} traders on this host",
         f"  failovers  {failovers}",
         f"  audit      {run.facts_compared:,} events compared with the nodes' logs",
     ]

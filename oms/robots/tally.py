@@ -9,6 +9,7 @@ import math
 import time
 from collections import deque
 from collections.abc import Sequence
+from operator import itemgetter
 from typing import Final
 
 from oms.client.latency import LatencyHistogram
@@ -51,9 +52,10 @@ class Tally:
         self.latency.record(elapsed_ns)
         self.recent_ns.append((time.perf_counter_ns(), elapsed_ns))
 
-    def recent_us(self, share: float) -> float:
-        """A percentile of the latest acceptances."""
-        return percentile([float(took) for _, took in self.recent_ns], share) / _MICROSECOND_NS
+    def recent_us(self, *shares: float) -> list[float]:
+        """Percentiles of the latest acceptances. Responses wait while they are computed."""
+        ranked = sorted(map(itemgetter(1), self.recent_ns))
+        return [percentile(ranked, share) / _MICROSECOND_NS for share in shares]
 
     def longest_ms(self, since_ns: int) -> float:
         """The longest of the answers since then; 0 without any."""

@@ -419,7 +419,7 @@ def test_live_line_looks_at_recent_acknowledgements_only() -> None:
         tally.acknowledge(9_000_000)
     for _ in range(4_096):
         tally.acknowledge(2_000_000)
-    assert tally.recent_us(0.99) == 2_000
+    assert tally.recent_us(0.99) == [2_000]
     assert tally.acknowledged == 9_096
 
 

@@ -17,6 +17,7 @@ REPORT = dict.fromkeys(COUNTS, 0) | {
     "seconds": 15.2, "acknowledged": 7_012, "rejected": 3, "trades": 1_200, "leader_kills": 2,
     "ack_us": {"p50": 1_500, "p99": 3_000}, "failover_ms": {"p50": 28.0, "max": 31.0},
     "facts_compared": 20_000, "conserved": True, "digests_equal": True, "examples": [],
+    "rate": 800.0, "traders": 8,
 }  # fmt: skip
 
 
@@ -26,6 +27,7 @@ def test_a_clean_run():
         "  orders     7,012 acknowledged, 3 rejected",
         "  trades     1,200",
         "  latency    1.50 ms median, 3.00 ms p99 (order to acknowledgment)",
+        "  load       800 requests/s from 8 traders on this host",
         "  failovers  2 (28 ms median, 31 ms max)",
         "  audit      20,000 events compared with the nodes' logs",
         "PASSED: nothing lost, nothing duplicated, and all nodes have the same state",
