@@ -131,7 +131,7 @@ HAND_OVER_NS: Final = 1_000_000_000  # a stopping leader waits so long for anoth
 EVENTS_AHEAD_BYTES: Final = 16 << 20  # room of the event log taken ahead; without it: low
 SNAPSHOT_EVERY_ENTRIES: Final = 50_000
 SNAPSHOTS_KEPT: Final = 3
-SNAPSHOT_COPY_BYTES_MAX: Final = 1 << 20  # copied by the loop; beyond, by a process beside it
+SNAPSHOT_COPY_BYTES_MAX: Final = 1 << 19  # copied by the loop; beyond, by a process beside it
 SCRUB_EVERY_ENTRIES: Final = 1_024  # a slice of the state is hashed at multiples of this index
 PULL_FRAMES_PER_TURN: Final = 256  # PUSH frames read in one turn of the loop
 REQUESTS_PER_TURN: Final = 32  # requests answered in one turn of the loop
@@ -142,6 +142,7 @@ FEED_SUBSCRIPTIONS_MAX: Final = 65_536  # distinct; beyond, every event is publi
 FEED_FRAMES_PER_TURN: Final = 512  # published in one turn of the loop, some 10 ms; the rest waits
 FEED_UNSENT_BYTES_MAX: Final = 64 << 20  # events that wait; beyond, dropped: readers fetch them
 ENGINE_FRAME_BYTES_MAX: Final = 1 << 18  # entries are joined into one frame up to this, or cut
+HELD_BYTES_MAX: Final = 24 << 10  # Events for a gateway on standby are published at this size.
 GATEWAYS_MAX: Final = 256  # leases; pushes of further gateways are refused and logged
 
 # --- replication

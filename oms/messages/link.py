@@ -10,7 +10,7 @@ import msgspec
 
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login, NewOrder
-from oms.messages.signed import U64
+from oms.messages.signed import U32, U64
 from oms.messages.views import OrderView, SessionView
 
 # The kind of a reply; it follows the request's number.
@@ -252,6 +252,7 @@ class ReplayLog(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=15):
     """
 
     from_index: int
+    is_short: bool = False  # The response is limited so that it does not delay the node's orders.
 
 
 class ReplaceNode(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=16):
@@ -286,6 +287,34 @@ class SubmitOrder(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=22
     event_seq: int
 
 
+class Interests(msgspec.Struct, frozen=True, array_like=True):
+    """The sessions, accounts and instruments whose events a gateway's clients are waiting for."""
+
+    session_ids: tuple[U32, ...] = ()
+    account_ids: tuple[U32, ...] = ()
+    instrument_ids: tuple[U32, ...] = ()
+
+    @property
+    def count(self) -> int:
+        return len(self.session_ids) + len(self.account_ids) + len(self.instrument_ids)
+
+
+class HoldEvents(msgspec.Struct, frozen=True, array_like=True, tag=23):
+    """-> LastEvent, or NotLeader. Only for gateways.
+
+    The leader publishes all later events in batches on the gateway's own topic.
+    """
+
+    gateway_id: U64
+    interests: Interests
+
+
+class ReleaseEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=24):
+    """-> LastEvent, or NotLeader. Only for gateways. The leader publishes what it holds."""
+
+    gateway_id: U64
+
+
 Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
 
 Request = (
@@ -308,6 +337,8 @@ Request = (
     | AnnounceGateway
     | GetGateways
     | SubmitOrder
+    | HoldEvents
+    | ReleaseEvents
 )
 
 
@@ -322,6 +353,12 @@ class Records(msgspec.Struct, frozen=True, array_like=True):
     event_seq: int  # the node's last event, which shows a reader how far behind it is
     is_end: bool
     day_seq: int = 0  # of a topic: event_seq of the day's DAY_STARTED; 0: not known
+
+
+class LastEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """The leader's last event at the time of a request."""
+
+    event_seq: int
 
 
 class Frames(msgspec.Struct, frozen=True, array_like=True):
@@ -353,6 +390,7 @@ class Entries(msgspec.Struct, frozen=True, array_like=True):
     entries: list[Entry]
     first_index: int  # the first that this node has
     applied_index: int  # no entry between the last one here and this index is missing
+    is_end: bool = False  # The node has applied no later entry. Older releases do not report this.
 
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True):

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from oms import system
-from oms.bounds import ELECTION_TIMEOUT_MS
+from oms.bounds import ELECTION_TIMEOUT_MS, STATUS_PERIOD_NS
 from oms.config import NodeSettings, SettingsError, load
 from oms.config.signaled import SignaledProcesses
 from oms.config.timeouts import gateway_lease_ns
@@ -44,6 +44,7 @@ from oms.node.replica import Replica
 from oms.node.requests import Requests
 from oms.node.sequencer import Sequencer
 from oms.node.snapshots import Snapshots
+from oms.node.standby_gateways import StandbyGateways
 from oms.node.status import StatusReader
 from oms.node.symbols import Symbols
 from oms.node.trading_days import TradingDays
@@ -172,6 +173,7 @@ class Node:
             queries=queries,
             sequencer=sequencer,
             leases=leases,
+            standby=StandbyGateways(egress, leases, clock),
             not_leader=status.not_leader,
             say=say,
             is_test_venue=Path(settings.genesis).with_name("reset.bin").exists(),
@@ -190,6 +192,7 @@ class Node:
             on_submits_applied=requests.on_submits_applied,
         )
         queries.log = log = self._raft_log(replica, snapshots)
+        place = self._node_ids.index(settings.node_id)
         return NodeParts(
             log=log,
             replica=replica,
@@ -217,6 +220,7 @@ class Node:
             say=say,
             genesis_entries=len(self._genesis),
             signaled=self._signaled,
+            status_phase_ns=STATUS_PERIOD_NS * place // len(self._node_ids),
         )
 
     def _signaled(self) -> frozenset[str]:

@@ -27,6 +27,7 @@ from oms.node.queries import Queries
 from oms.node.reads import Reads
 from oms.node.replies import Asker, Replies
 from oms.node.sequencer import Sequencer
+from oms.node.standby_gateways import StandbyGateways
 from oms.node.transfers import Transfers
 from oms.process_log import Log
 from oms.transport.keys import Role, key_of, role_of
@@ -69,6 +70,7 @@ class Requests:
         queries: Queries,
         sequencer: Sequencer,
         leases: Leases,
+        standby: StandbyGateways,
         not_leader: Callable[[], link.NotLeader],
         say: Log,
         is_test_venue: bool = False,
@@ -79,6 +81,7 @@ class Requests:
         self._replies = Replies(socket, queries)
         self._sequencer = sequencer
         self._leases = leases
+        self.standby = standby
         self.gateways = GatewayList(leases)
         self._not_leader = not_leader
         self._say = say
@@ -137,6 +140,8 @@ class Requests:
                 self.transfers.take(asker, request)
         elif isinstance(request, link.AnnounceGateway | link.GetGateways):
             self._serve_gateway_list(asker, request, now_ns)
+        elif isinstance(request, link.HoldEvents | link.ReleaseEvents):
+            self._serve_standby(asker, request, now_ns)
         elif isinstance(request, link.Read) and self._reads.must_wait(request):
             if self._has_place(asker):
                 self._reads.take(asker, request, now_ns, is_accepting=self.is_accepting)
@@ -156,6 +161,21 @@ class Requests:
             self._replies.answer(asker, link.Announced(lacks_pushes))
         else:
             self._replies.refuse(asker, f"role {asker.role} may not announce a gateway")
+
+    def _serve_standby(
+        self, asker: Asker, request: link.HoldEvents | link.ReleaseEvents, now_ns: int
+    ) -> None:
+        if asker.role is not Role.GATEWAY:
+            self._replies.refuse(asker, f"role {asker.role} may not send {type(request).__name__}")
+        elif not self.is_accepting:
+            self._replies.not_leader(asker, self._not_leader())
+        elif isinstance(request, link.ReleaseEvents):
+            self.standby.release(request.gateway_id, now_ns)
+            self._replies.answer(asker, link.LastEvent(self._queries.event_seq))
+        elif self.standby.hold(request, now_ns):
+            self._replies.answer(asker, link.LastEvent(self._queries.event_seq))
+        else:
+            self._replies.refuse(asker, "the leader receives no heartbeats from this gateway")
 
     def _is_admin(self, asker: Asker, wish: str) -> bool:
         """Whether the asker is an administrator; anybody else is refused."""

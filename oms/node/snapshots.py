@@ -26,6 +26,7 @@ from oms.replication import snapshot_file
 from oms.replication.port import SnapshotOffer
 from oms.replication.snapshot_file import Snapshot
 
+GROWTH_BYTES_PER_EVENT: Final = 64  # Trades, outcomes and names enlarge the state, as orders do.
 SPARE_AGAIN_ENTRIES: Final = 1_024  # a copy makes clients wait: not in every turn
 
 
@@ -43,6 +44,12 @@ class Taken:
             self.snapshot = replace(self.snapshot, state=copy.wait())
         return self.snapshot
 
+    def release_state(self) -> None:
+        """Free the written state on this thread, because that can take milliseconds."""
+        state, self.snapshot = self.snapshot.state, replace(self.snapshot, state=b"")
+        if isinstance(state, memoryview):
+            state.release()
+
     def drop(self) -> None:
         """End the copy of a snapshot that is not wanted after all."""
         if self.copy is not None:
@@ -57,6 +64,7 @@ class _Work:
     taken: Taken
     outputs: EventFile | OSError  # or why they cannot be read now
     started_ns: int
+    state_bytes: int = 0
     error: str = ""
     done: bool = False
 
@@ -93,7 +101,7 @@ class Snapshots:
         self._wakeup_fd = -1
         self._events_base = events_base
         self._day_end: Taken | None = None  # waits to be written
-        self._state_bytes = 0  # of the last one
+        self._state_bytes = self._state_seq = 0  # The size and the last event of the last one.
         self.day_end_index = day_end_index  # of the end-of-day snapshot, once it is durable; else 0
         event_log.day_crc = events_crc
         self._newest: SnapshotOffer | None = None
@@ -180,7 +188,8 @@ class Snapshots:
             events_base=self._events_base,
             events_crc=self._event_log.day_crc,
         )
-        return Taken(snapshot, copy_state(engine, self._state_bytes))
+        growth_bytes = (engine.event_seq - self._state_seq) * GROWTH_BYTES_PER_EVENT
+        return Taken(snapshot, copy_state(engine, self._state_bytes + growth_bytes))
 
     def start_day(self, day_end: Taken) -> None:
         """A trading day began; `day_end` is the state before. It is written first, and kept."""
@@ -200,6 +209,7 @@ class Snapshots:
         """Put the outputs on disk that the snapshot needs, then the snapshot."""
         try:
             snapshot = work.taken.complete()
+            work.state_bytes = len(snapshot.state)
             outputs = work.outputs
             if isinstance(outputs, OSError):
                 raise outputs
@@ -209,6 +219,7 @@ class Snapshots:
                 is_day_end = snapshot.event_seq == snapshot.events_base
                 spared = snapshot.log_index if is_day_end else self.day_end_index
                 snapshot_file.prune(self._folder, SNAPSHOTS_KEPT, spared)
+                work.taken.release_state()
             else:
                 work.error = f"the event log ends before event {snapshot.event_seq}"
         except OSError as error:
@@ -230,7 +241,7 @@ class Snapshots:
             self._thread.join()
         self._work = self._thread = None
         snapshot = work.taken.snapshot
-        self._state_bytes = len(snapshot.state)
+        self._state_bytes, self._state_seq = work.state_bytes, snapshot.event_seq
         is_day_end = 0 < snapshot.events_base == snapshot.event_seq == self._events_base
         if work.error:
             self._say.error("snapshot_failed", reason=work.error)
@@ -245,14 +256,14 @@ class Snapshots:
         self._say.info(
             "snapshot_written",
             log_index=snapshot.log_index,
-            bytes=len(snapshot.state),
+            bytes=work.state_bytes,
             took_ms=(time.monotonic_ns() - work.started_ns) // 1_000_000,
         )
         return link.SnapshotMade(
             log_index=snapshot.log_index,
             event_seq=snapshot.event_seq,
             digest=f"{snapshot.digest:016x}",
-            state_bytes=len(snapshot.state),
+            state_bytes=work.state_bytes,
             file=snapshot_file.path_of(self._folder, snapshot.log_index).name,
         )
 

@@ -83,9 +83,9 @@ class ForkingEngine(Protocol):
         """Join the memory pages that the fork has split, once that process has ended."""
 
 
-def copy_state(engine: Engine, last_bytes: int) -> StateCopy:
-    """The state now; `last_bytes` is how large it was when it was last copied, 0: not known."""
-    size = max(engine.open_orders * ORDER_BYTES, last_bytes)
+def copy_state(engine: Engine, estimated_bytes: int) -> StateCopy:
+    """Copy the present state, or begin to."""
+    size = max(engine.open_orders * ORDER_BYTES, estimated_bytes)
     if size > SNAPSHOT_COPY_BYTES_MAX and isinstance(engine, ForkingEngine):
         try:
             return CopiedBeside(engine)

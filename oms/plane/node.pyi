@@ -10,6 +10,7 @@ from typing import Final, TypeAlias, final
 import zmq
 
 from oms.messages.commands import Command
+from oms.messages.link import Interests
 from oms.plane.histogram import Histogram
 
 _Source: TypeAlias = zmq.Socket[bytes] | int
@@ -42,11 +43,25 @@ class EventLogBase:
 class FeedBase:
     has_readers: bool
 
+@final
+class HeldEvents:
+    """The events that the leader holds back for one gateway on standby."""
+
+    ends_ns: int  # It is 0 until the gateway is released. From then on, no event is held.
+
+    def __init__(self, topic: bytes, interests: Interests) -> None: ...
+    @property
+    def topic(self) -> bytes: ...
+
 class EgressBase:
+    held: dict[int, HeldEvents]  # By gateway ID.
     term: int
     is_leading: bool
     def add(self, data: bytes, timestamp_ns: int) -> None:
         """Queue the events of one entry for publication, if this node leads."""
+
+    def publish_held(self, held: HeldEvents, timestamp_ns: int) -> None:
+        """Publish the events that are held for one gateway, if there are any."""
 
     def publish_events(self, timestamp_ns: int) -> None:
         """Publish the queued events to the gateways, and pass them to the feed.

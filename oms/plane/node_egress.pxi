@@ -56,6 +56,7 @@ cdef class EgressBase:
     cdef public ZmqSocket _publisher
     cdef public FeedBase _feed
     cdef public list _pending
+    cdef public dict held
     cdef public Py_ssize_t _pending_bytes
     cdef public uint32_t term
     cdef public bint is_leading
@@ -69,21 +70,31 @@ cdef class EgressBase:
         self._pending_bytes += len(data)
 
     cpdef object publish_events(self, int64_t timestamp_ns):
-        cdef Py_ssize_t start = 0, end
+        cdef HeldEvents held
         if not self._pending:
             return
         cdef bytes data = self._pending[0] if len(self._pending) == 1 else b"".join(self._pending)
         del self._pending[:]
         self._pending_bytes = 0
-        while start < len(data):
-            end = start + <Py_ssize_t> ENGINE_FRAME_BYTES_MAX
-            end = len(data) if end >= len(data) else whole_end(data, end)
-            self.send_frame(part(data, start, end), timestamp_ns)
-            start = end
+        self.send_frames(engine_topic, data, timestamp_ns)
+        for held in self.held.values():
+            if held.add(data):
+                self.publish_held(held, timestamp_ns)
         if self._feed.has_readers:
             self._feed.publish(data)
 
-    cdef object send_frame(self, bytes events, int64_t timestamp_ns):
+    cpdef object publish_held(self, HeldEvents held, int64_t timestamp_ns):
+        self.send_frames(held.topic, held.take(), timestamp_ns)
+
+    cdef object send_frames(self, bytes topic, bytes data, int64_t timestamp_ns):
+        cdef Py_ssize_t start = 0, end
+        while start < len(data):
+            end = start + <Py_ssize_t> ENGINE_FRAME_BYTES_MAX
+            end = len(data) if end >= len(data) else whole_end(data, end)
+            self.send_frame(topic, part(data, start, end), timestamp_ns)
+            start = end
+
+    cdef object send_frame(self, bytes topic, bytes events, int64_t timestamp_ns):
         cdef bytes frame = PyBytes_FromStringAndSize(NULL, sizeof(FrameHeader) + len(events))
         cdef FrameHeader* header = <FrameHeader*> PyBytes_AS_STRING(frame)
         header[0] = FrameHeader(
@@ -91,5 +102,5 @@ cdef class EgressBase:
         )
         memcpy(header + 1, <const char*> events, len(events))
         # A PUB socket never blocks: it drops frames for a subscriber that is too slow.
-        self._publisher.send(engine_topic, True)
+        self._publisher.send(topic, True)
         self._publisher.send(frame, False)

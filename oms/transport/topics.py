@@ -6,6 +6,7 @@ publication is two ZeroMQ frames: the topic, then header and body (`oms/wire/fra
 
     status|            every node, on `pub` and `feed`
     engine|            the leader, on `pub`: raw event records
+    held.<gateway_id>| the leader, on `pub`: the same, in batches, for one gateway on standby
     exec.<account_id>| the leader, on `feed`
     md.<symbol>|       the leader, on `feed`
 
@@ -41,6 +42,10 @@ class MarketData:
     """The topic of one instrument's market data."""
 
     symbol: str
+
+
+def held(gateway_id: int) -> bytes:
+    return b"held.%d|" % gateway_id
 
 
 def executions(account_id: int) -> bytes:

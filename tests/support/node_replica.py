@@ -23,6 +23,7 @@ from oms.node.replica import Replica
 from oms.node.requests import Requests
 from oms.node.sequencer import Sequencer
 from oms.node.snapshots import Snapshots
+from oms.node.standby_gateways import StandbyGateways
 from oms.node.status import StatusReader
 from oms.node.symbols import Symbols
 from oms.node.trading_days import TradingDays
@@ -97,6 +98,7 @@ class OneReplica:
             queries=self.queries,
             sequencer=self.sequencer,
             leases=self.leases,
+            standby=StandbyGateways(self.egress, self.leases, Clock()),
             not_leader=self.status.not_leader,
             say=silent_log(),
             is_test_venue=True,

@@ -1,7 +1,9 @@
 """The index: a session's day, an account's topic, an instrument's."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -12,6 +14,7 @@ from oms.node.event_file import EventFile
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from tests.support.node_parts import NOW_NS, event
+from tests.support.seeds import seed_of_this_run
 
 K = EventKind
 
@@ -145,3 +148,34 @@ def test_terms_come_with_their_order_also_from_the_day_before(
     index.catch_up()
     assert numbers(index.accounts.read(7, 1, 10)) == [2, 3, 5, 6]
     assert numbers(index.accounts.read(7, 1, 1)) == [2, 3], "the count is of numbered records"
+
+
+def test_random_streams_and_topics_match_a_naive_model(log, index):
+    seed = seed_of_this_run()
+    print(f"seed {seed}")
+    draw = Random(seed)
+    streams, accounts, instruments = (defaultdict(list) for _ in range(3))
+    for number in range(1, 5_001):
+        session_id, owner, chance = draw.randint(1, 300), draw.randint(1, 20), draw.random()
+        if chance < 0.05:
+            streams[session_id].clear()
+            kind = draw.choice([K.SEQUENCE_RESET, K.SESSION_LOGGED_IN])
+            fields = {"session_id": session_id}
+        elif chance < 0.3:
+            instruments[owner].append(number)
+            kind, fields = K.TRADE, {"topic_seq": len(instruments[owner])}
+        else:
+            streams[session_id].append(number)
+            accounts[owner].append(number)
+            kind, fields = K.ORDER_ACCEPTED, {"topic_seq": len(accounts[owner])}
+            fields |= {"session_id": session_id, "out_seq": len(streams[session_id])}
+        log.append(event(kind, number, account_id=owner, instrument_id=owner, **fields))
+        if draw.random() < 0.002:
+            index.catch_up()
+    index.catch_up()
+    for session_id, expected in streams.items():
+        assert session(index, session_id, 1, 9_999) == (expected, True)
+    for found, model in ((index.accounts, accounts), (index.instruments, instruments)):
+        for owner, expected in model.items():
+            first, count = draw.randrange(len(expected)), draw.randint(1, 99)
+            assert numbers(found.read(owner, first + 1, count)) == expected[first : first + count]

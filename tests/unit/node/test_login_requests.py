@@ -205,6 +205,8 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.ReplayLog(1),
         link.AnnounceGateway(1, "g1", "0.31.0", 9),
         link.GetGateways(),
+        link.HoldEvents(1, link.Interests()),
+        link.ReleaseEvents(1),
     ],
 )
 def test_nothing_but_topics_and_status_is_answered(

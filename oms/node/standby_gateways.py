@@ -1,0 +1,48 @@
+"""The gateways for which this leader holds events back. oms/link/README.md explains the protocol.
+
+The list is not replicated. A gateway leaves standby when the leader changes.
+"""
+
+from typing import Final
+
+from oms.messages.link import HoldEvents
+from oms.node.clock import Clock
+from oms.node.egress import Egress
+from oms.node.leases import Leases
+from oms.plane.node import HeldEvents
+from oms.transport import topics
+
+# After a release, the gateway's own topic carries every event until its subscription has arrived.
+OVERLAP_NS: Final = 200_000_000
+
+
+class StandbyGateways:
+    """Adds gateways to `Egress.held`, and removes them."""
+
+    def __init__(self, egress: Egress, leases: Leases, clock: Clock) -> None:
+        self._egress = egress
+        self._leases = leases
+        self._clock = clock
+
+    def hold(self, request: HoldEvents, now_ns: int) -> bool:
+        """Return False if the gateway has no current lease, which also limits their number."""
+        gateway_id = request.gateway_id
+        if self._leases.is_silent(gateway_id, now_ns):
+            return False
+        self.release(gateway_id, now_ns)
+        self._egress.held[gateway_id] = HeldEvents(topics.held(gateway_id), request.interests)
+        return True
+
+    def release(self, gateway_id: int, now_ns: int) -> None:
+        held = self._egress.held.get(gateway_id)
+        if held is not None:
+            held.ends_ns = now_ns + OVERLAP_NS
+            self._egress.publish_held(held, self._clock.now_ns())
+
+    def expire(self, now_ns: int) -> None:
+        """Release the gateways that have become silent, and remove those whose overlap is over."""
+        for gateway_id, held in list(self._egress.held.items()):
+            if 0 < held.ends_ns <= now_ns:
+                del self._egress.held[gateway_id]
+            elif not held.ends_ns and self._leases.is_silent(gateway_id, now_ns):
+                self.release(gateway_id, now_ns)
