@@ -32,8 +32,11 @@ from oms.history.store import (
 )
 
 PIECE_S: Final = 0.2  # a commit at least so often while there is more to read
-WHOLE_S: Final = 1.0  # least time between two whole commits (see Projector.commit)
+WHOLE_S: Final = 1.0  # least time between two commits of all balances (see Projector.commit)
 WHOLE_SHARE: Final = 20.0  # and at least so many times the duration of one
+# A checkpoint syncs SQLite's journal. The default of 1,000 pages delays the nodes' own syncs by
+# 5 to 10 ms if they share the disk.
+CHECKPOINT_PAGES: Final = 150
 
 Entry = tuple[int, bytes]  # log index and batch; an empty batch was skipped
 Entries = Callable[[int], Iterator[Entry]]  # reads the present entries from an index on
@@ -131,23 +134,31 @@ def follow(projector: Projector, entries: Entries, on_index: OnIndex) -> None:
 class Keeper:
     """Keeps tables up to date, piece by piece; other processes may write them in between."""
 
-    def __init__(self, path: Path, cluster_id: str, entries: Entries) -> None:
+    def __init__(
+        self, path: Path, cluster_id: str, entries: Entries, rest: Callable[[], None] = lambda: None
+    ) -> None:
+        self._rest = rest
         self._path = path
         self._cluster_id = cluster_id
         self._entries = entries
         self._store: Store | None = None
         self._projector: Projector | None = None
         self._more: Iterator[Entry] | None = None  # entries that the last turn has left
+        self._balanced_index = 0  # The next entry when all balances were last written.
         self._whole_due = 0.0  # monotonic
 
     def turn(self, now_s: Callable[[], float]) -> Progress | None:
-        """Apply one piece; the progress after a whole commit, else None. Raises: SettingsError."""
+        """Apply one piece. Return the progress if all balances were written.
+
+        Raises: SettingsError.
+        """
         with exclusive(self._path.parent):
             projector = self._open_projector()
             entries, self._more = self._more or self._entries(projector.next_index), None
             ends_s = now_s() + PIECE_S
             for log_index, batch in entries:
                 projector.apply(log_index, batch)
+                self._rest()
                 if projector.is_full or now_s() > ends_s:
                     projector.commit()
                     self._more = entries
@@ -156,9 +167,13 @@ class Keeper:
                 return None
             began_s = now_s()
             is_due = began_s >= self._whole_due
-            projector.commit(is_whole=is_due)
             if not is_due:
+                if projector.has_uncommitted:
+                    projector.commit()
                 return None
+            is_quiet = projector.next_index == self._balanced_index
+            projector.commit(is_whole=is_quiet or projector.is_state_due, has_balances=True)
+            self._balanced_index = projector.next_index
             self._whole_due = now_s() + max(WHOLE_S, WHOLE_SHARE * (now_s() - began_s))
             return projector.progress
 
@@ -192,6 +207,8 @@ class Keeper:
             self.close()
         if self._store is None:
             self._store = open_store(self._path)
+            self._store.rest = self._rest
+            self._store.db.execute(f"PRAGMA wal_autocheckpoint = {CHECKPOINT_PAGES}")
         projector = self._projector
         if projector is None or projector.progress != self._store.progress():
             self._projector = self._more = None  # another process has written the tables

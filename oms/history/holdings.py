@@ -37,6 +37,7 @@ class Holdings:
         self._factors: dict[int, tuple[int, int]] = {}  # of each instrument: see Names
         self._engine = engine
         self._rows = rows
+        self._store = store
         self._cash, self._cash_before = _read_amounts(
             store, "SELECT account_id, currency_id, cash_e4, opening_e4 FROM balances"
         )
@@ -198,6 +199,7 @@ class Holdings:
                     read="docs/reports.md",
                 )
             self.write_balances(account_id, 0)
+            self._store.rest()
         self._touched.clear()
         if self._is_issued_new:
             self._write_issued()

@@ -4,17 +4,18 @@ import mmap
 import struct
 from collections.abc import Iterator
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import Final
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.messages.record_fields import command_fields
-from oms.messages.records import BATCH_HEADER, BATCH_MARKER
+from oms.messages.records import BATCH_MARKER
 
 _INDEX: Final = struct.Struct("<Q")
 _INDEX_AT: Final = 16
+_COUNT_AND_INDEX: Final = struct.Struct("<2xH12xQ8x")  # Two fields of BATCH_HEADER.
 _FOR_EVER_NS: Final = (1 << 63) - 1
 
 
@@ -37,9 +38,17 @@ class LogFile:
         try:
             with self._path.open("rb") as file:
                 size, ends_at = self._path.stat().st_size, 0
-                for place, found in enumerate(self._read_batches(file), 1):
-                    log_index = _INDEX.unpack_from(found, _INDEX_AT)[0] or place
-                    batch = numbered(0, found)
+                place = 0
+                while head := file.read(BATCH_HEADER_BYTES):
+                    place += 1
+                    if len(head) < BATCH_HEADER_BYTES or head[0] != BATCH_MARKER:
+                        raise self._no_log(f"entry {place:,} is not a valid log entry")
+                    count, log_index = _COUNT_AND_INDEX.unpack(head)
+                    body = file.read(count * COMMAND_BYTES)
+                    if len(body) < count * COMMAND_BYTES:
+                        raise self._no_log(f"the file ends in the middle of entry {place:,}")
+                    batch = (numbered(0, head) if log_index else head) + body
+                    log_index = log_index or place
                     ends_at += len(batch)
                     self.last_index = log_index * size // ends_at
                     if log_index >= from_index:
@@ -72,18 +81,6 @@ class LogFile:
                 pass
             raise
         return data[start - offset : tape.at]
-
-    def _read_batches(self, file: BinaryIO) -> Iterator[bytes]:
-        count = 0
-        while head := file.read(BATCH_HEADER_BYTES):
-            count += 1
-            if len(head) < BATCH_HEADER_BYTES or BATCH_HEADER.unpack(head)[0] != BATCH_MARKER:
-                raise self._no_log(f"entry {count:,} is not a valid log entry")
-            size = BATCH_HEADER.unpack(head)[2] * COMMAND_BYTES
-            body = file.read(size)
-            if len(body) < size:
-                raise self._no_log(f"the file ends in the middle of entry {count:,}")
-            yield head + body
 
     def compare(self, log_index: int, digest: str) -> None:
         """There is no other copy to compare the digest with."""

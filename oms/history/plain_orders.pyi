@@ -35,6 +35,12 @@ class PlainOrders:
     def use(self, names: Names, fee_accounts: FeeAccounts, day: int) -> None:
         """Call this before the first event, and whenever one of the three may have changed."""
 
+    def take_entry(self, batch: bytes, data: bytes, entry_row: tuple[int, int, int]) -> int:
+        """Like `take` from offset 0, but write the entry's row too if no event is left.
+
+        An entry with an administrative command or a change of the directory is left whole.
+        """
+
     def take(self, data: bytes, offset: int, entry_seq: int) -> int:
         """Apply an entry's events from `offset` on, up to the first one for the general path.
 

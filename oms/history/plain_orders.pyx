@@ -12,9 +12,11 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.string cimport memcmp
 
 from oms._core.layout.event_records cimport EventRecord, OrderNameEvent, TermsRecord
-from oms._core.layout.types cimport EVENT_BYTES
+from oms._core.layout.types cimport (
+    BATCH_HEADER_BYTES, COMMAND_BYTES, COMMAND_GENESIS, EVENT_BYTES, EVENT_DIRECTORY_CHANGED,
+)
 
-from oms.history.order_rows import EVENT, FILL, KIND_COLUMN, OrderRow
+from oms.history.order_rows import ENTRY, EVENT, FILL, KIND_COLUMN, OrderRow
 from oms.messages import kept_terms, words
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
 from oms.messages.order import EXPIRED, OVER, OrderState
@@ -212,7 +214,24 @@ cdef class PlainOrders:
         self.names, self.fee_accounts, self.day = names, fee_accounts, day
         self.payees.clear()
 
+    def take_entry(self, bytes batch not None, bytes data not None, tuple entry_row not None):
+        cdef uint64_t taken_before = self.taken
+        cdef Py_ssize_t place, offset
+        for place in range((len(batch) - BATCH_HEADER_BYTES) // COMMAND_BYTES):
+            if batch[BATCH_HEADER_BYTES + place * COMMAND_BYTES] >= COMMAND_GENESIS:
+                return 0
+        for place in range(len(data) // EVENT_BYTES):
+            if data[place * EVENT_BYTES] == EVENT_DIRECTORY_CHANGED:
+                return 0
+        offset = self.take_events(data, 0, entry_row[0])
+        if offset < 0 and self.taken > taken_before:
+            self.rows[ENTRY].append(untracked(entry_row))
+        return offset
+
     def take(self, bytes data not None, Py_ssize_t offset, uint64_t entry_seq):
+        return self.take_events(data, offset, entry_seq)
+
+    cdef Py_ssize_t take_events(self, bytes data, Py_ssize_t offset, uint64_t entry_seq) except -2:
         cdef const char* records = PyBytes_AS_STRING(data)
         cdef const EventRecord* event
         self.entry_seq = entry_seq

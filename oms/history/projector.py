@@ -46,6 +46,8 @@ from oms.messages.trips import is_canceled_by_trip
 
 EVENTS_MAX: Final = 50_000  # after which a transaction ends
 STATE_EVERY_EVENTS: Final = 1_000_000  # the most that a start has to replay
+STATE_BYTES_PER_EVENT: Final = 16
+SMALL_STATE_BYTES: Final = 128 << 10
 _K = EventKind
 # Plain numbers instead of enum members: a day has millions of these comparisons.
 _DIRECTORY_CHANGED: Final = int(_K.DIRECTORY_CHANGED)
@@ -132,12 +134,14 @@ class Projector:
             self._holdings, _WANTED,
         )  # fmt: skip
         self._take = self.plain.take if has_fast_path else _take_nothing
+        self._take_entry = self.plain.take_entry if has_fast_path else lambda *_: 0
         self._update_fast_path()
         self._is_split = False  # this entry has split shares
         self._entry: bytes | None = None  # the last one; None: none since the start
         self._entry_seq = self._time_ns = 0  # its first event, and its time
         self._event_count = 0
         self._state_seq = state_seq
+        self._state_bytes = self._state_date = 0
         self.is_whole = store.state_index == self._log_index  # see `commit`
 
     @property
@@ -148,6 +152,21 @@ class Projector:
     def is_full(self) -> bool:
         return self._event_count >= EVENTS_MAX
 
+    @property
+    def has_uncommitted(self) -> bool:
+        return self.progress is None or self.progress.log_index < self._log_index
+
+    @property
+    def is_state_due(self) -> bool:
+        """Whether the engine's state is worth storing while the venue is busy.
+
+        Writing a large state delays the journal's syncs, so it waits for proportionally many
+        events. It does not wait after a new day, because the nodes archive the older entries.
+        """
+        earned_bytes = (self.engine.event_seq - self._state_seq) * STATE_BYTES_PER_EVENT
+        is_cheap = self._state_bytes <= max(SMALL_STATE_BYTES, earned_bytes)
+        return is_cheap or self._state_date != self._trading_date
+
     # ---- one entry
 
     def apply(self, log_index: int, batch: bytes) -> None:
@@ -156,12 +175,20 @@ class Projector:
         if not batch:
             self.engine.skip_to(log_index)
             return
-        self.engine.apply(log_index, batch)
-        data = self.engine.events()
-        self._time_ns = self.engine.last_timestamp_ns
-        self._entry_seq = self.engine.event_seq - len(data) // EVENT_BYTES + 1
-        self._holdings.begin_entry(log_index, self._time_ns)
-        self._event_count += len(data) // EVENT_BYTES + 1
+        engine = self.engine
+        engine.apply(log_index, batch)
+        data = engine.events()
+        count = len(data) // EVENT_BYTES
+        self._time_ns = time_ns = engine.last_timestamp_ns
+        self._entry_seq = entry_seq = engine.event_seq - count + 1
+        self._holdings.begin_entry(log_index, time_ns)
+        self._event_count += count + 1
+        offset = self._take_entry(batch, data, (entry_seq, log_index, time_ns))
+        if offset >= 0:
+            self._finish_entry(log_index, batch, data, offset)
+
+    def _finish_entry(self, log_index: int, batch: bytes, data: bytes, offset: int) -> None:
+        """Apply an entry's administrative commands, and its events from `offset` on."""
         made = self._admin.read(batch, self._time_ns)
         kinds = data[::EVENT_BYTES]
         if _DIRECTORY_CHANGED in kinds:
@@ -169,7 +196,7 @@ class Projector:
             self._holdings.take_factors(self._names.factors)
             self._are_names_new = True
             self._update_fast_path()
-        offset = self._take(data, 0, self._entry_seq)
+        offset = self._take(data, offset, self._entry_seq)
         while offset >= 0:
             self._apply_event(data, offset)
             offset = self._take(data, offset + EVENT_BYTES, self._entry_seq)
@@ -373,20 +400,24 @@ class Projector:
 
     # ---- committing
 
-    def commit(self, *, is_whole: bool = False) -> None:
+    def commit(self, *, is_whole: bool = False, has_balances: bool = False) -> None:
         """Write everything up to the last entry. A whole commit also writes all accounts' balances,
         which change with others' prices, and the engine's state, from which the next start
-        continues; it is forced after many events. Raises: SettingsError if the rows differ from the
-        engine.
+        continues; it is forced after many events. `has_balances` writes the balances without the
+        state. Raises: SettingsError if the rows differ from the engine.
         """
         self._holdings.check()
         is_whole = is_whole or self.engine.event_seq - self._state_seq >= STATE_EVERY_EVENTS
         if is_whole:
-            self._rows[into("state", 3)].append((1, self._log_index, self.engine.snapshot()))
+            state = self.engine.snapshot()
+            self._state_bytes, self._state_date = len(state), self._trading_date
+            self._rows[into("state", 3)].append((1, self._log_index, state))
+        if is_whole or has_balances:
             for statement in _NOW:
                 self._rows[statement] = [()]
             for account in self._names.directory.accounts:
                 self._holdings.write_balances(account.account_id, 0)
+                self.store.rest()
         if self._entry is not None:
             entry_hash = hash_of(self._entry)
         else:
@@ -405,6 +436,7 @@ class Projector:
         stored: list[Row] = []
         new: list[Row] = []
         for first_seq, row in self._changed.items():
+            self.store.rest()
             (new if first_seq > stored_seq else stored).append(row.columns(kinds, events))
         rows = [(CHANGED_ORDER, stored), (ORDER, new)]
         rows += sorted(self._rows.items(), key=lambda item: _SEQUENCE.index(item[0][:6]))

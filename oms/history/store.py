@@ -114,10 +114,13 @@ def once_into(table: str, count: int) -> str:
     return f"INSERT OR FAIL INTO {table} VALUES ({', '.join('?' * count)})"  # noqa: S608
 
 
-def write_rows(db: sqlite3.Connection, statement: str, rows: list[Row]) -> None:
+def write_rows(
+    db: sqlite3.Connection, statement: str, rows: list[Row], rest: Callable[[], None] = lambda: None
+) -> None:
     """Execute a statement for each row, within the caller's transaction.
 
     This is the only way to insert into one of the large tables that keeps its checksum right.
+    `rest` is called between two short steps of the work.
     """
     insertion = _INSERTION.fullmatch(statement)
     if insertion is None or insertion[1] not in _LARGE_TABLES or not rows:
@@ -128,6 +131,7 @@ def write_rows(db: sqlite3.Connection, statement: str, rows: list[Row]) -> None:
     total = 0
     for start in range(0, len(rows), ROWS_PER_STATEMENT):
         some = rows[start : start + ROWS_PER_STATEMENT]
+        rest()
         total += sum_of_rows(some)
         if len(some) == ROWS_PER_STATEMENT:
             db.execute(wide, _parameters(some, _LARGE_TABLES[table]))
@@ -168,6 +172,7 @@ class Store:
         """Open or create it; with `is_read_only` it must exist. Raises: SettingsError."""
         require_sqlite()
         self.path = path
+        self.rest: Callable[[], None] = lambda: None  # Writers call it between steps of their work.
         if is_read_only and not path.exists():
             raise _unusable(path, "the file does not exist", "create it with `oms report rebuild`")
         with contextlib.ExitStack() as on_failure:
@@ -223,7 +228,8 @@ class Store:
                 why = "another process is writing it"
                 raise _unusable(self.path, why, "stop that process, and try again")  # noqa: TRY301
             for statement, values in rows:
-                write_rows(db, statement, values)
+                write_rows(db, statement, values, self.rest)
+                self.rest()
             fields = msgspec.structs.astuple(now)
             db.execute(into("progress", len(fields) + 1), (1, *fields))
             db.execute("COMMIT")

@@ -54,7 +54,9 @@ class VenueLog:
 
     def entries(self, from_index: int) -> Iterator[tuple[int, bytes]]:
         """Entries from this index to the present end. Raises: SettingsError, NoAnswer if live."""
-        while (found := self._ask(link.ReplayLog(from_index), link.Entries)) is not None:
+        while (
+            found := self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)
+        ) is not None:
             if from_index < found.first_index:
                 yield from self._from_files(from_index, found.first_index - 1)
                 from_index = found.first_index
@@ -68,6 +70,8 @@ class VenueLog:
                 continue
             self._behind_s = 0.0
             from_index = found.applied_index + 1
+            if found.is_end and from_index > self._known_index:
+                return
         if self._is_live:
             raise NoAnswer("no node responds")
         yield from self._from_files(from_index, None)

@@ -1,0 +1,47 @@
+"""The reporting process leaves the cores and the disk to the nodes."""
+
+import itertools
+import sqlite3
+from contextlib import closing
+
+from oms.history import pacing, projector
+from oms.history.following import Keeper
+from oms.history.store import FILE
+from tests.unit.history.days_by_hand import BUY, DaysByHand
+
+STEP_S = 0.000_01
+
+
+def test_work_rests_after_each_slice_until_the_turn_is_late():
+    now_s, rests = 0.0, [0.0]
+    pacer = pacing.Pacer(lambda: now_s, lambda _: rests.append(now_s))
+    pacer.begin_turn()
+    while now_s < 2 * pacing.PACED_S:
+        now_s += STEP_S
+        pacer.rest_if_due()
+    slices = [later - earlier for earlier, later in itertools.pairwise(rests)]
+    assert pacing.SLICE_S - STEP_S < min(slices) <= max(slices) < pacing.SLICE_S + 2 * STEP_S
+    assert pacing.PACED_S - 2 * pacing.SLICE_S < rests[-1] < pacing.PACED_S
+
+
+def test_a_large_state_is_stored_when_the_venue_is_quiet_or_the_day_changes(tmp_path, monkeypatch):
+    monkeypatch.setattr(projector, "SMALL_STATE_BYTES", 0)
+    days, times = DaysByHand("2026-03-02 14:00:00"), itertools.count(step=10)
+    query = "SELECT p.log_index, s.log_index = p.log_index FROM progress AS p, state AS s"
+
+    def stores_state():
+        now_s = next(times)
+        assert keeper.turn(lambda: now_s) is not None
+        with closing(sqlite3.connect(tmp_path / FILE)) as db:
+            log_index, is_stored = db.execute(query).fetchone()
+        assert log_index == len(days.entries)
+        return is_stored
+
+    with closing(Keeper(tmp_path / FILE, f"{1:016x}", days.read)) as keeper:
+        assert stores_state()
+        days.order("NRTH", BUY, 10, "10.00")
+        assert not stores_state()
+        assert stores_state()
+        days.end_day()
+        days.start_day(20260303, "2026-03-03 00:00:00")
+        assert stores_state()
