@@ -63,6 +63,8 @@ class GatewayNumbers:
         sheet, log, server = Sheet(), self._log, self._server()
         means = "1 if this gateway accepts orders, as reported by /readyz, and otherwise 0."
         sheet.gauge("quorate_gateway_ready", means, not self.why_not_ready())
+        means = "1 if the gateway is on standby and receives events in batches, and otherwise 0."
+        sheet.gauge("quorate_gateway_standby", means, self._link.standby.is_active)
         means = "Time from forwarding an order to its outcome, sampled up to 20 times per second."
         sheet.histogram("quorate_gateway_order_seconds", means, self._timer.times)
         if isinstance(server, TcpListener):

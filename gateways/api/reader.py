@@ -11,17 +11,14 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.api.followed_topic import FollowedTopic
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of, unpack_event
+from oms.wire.followed_events import next_followed
 
-_HEAD: Final = pick(
-    "kind", "event_seq", "topic_seq", "timestamp_ns", "account_id", "instrument_id", "price"
-)
+_HEAD: Final = pick("kind", "event_seq", "topic_seq", "timestamp_ns", "account_id", "instrument_id")
+_SEQ_AND_TIME: Final = pick("event_seq", "timestamp_ns")
 _TRADE: Final = int(EventKind.TRADE)  # this kind and those with higher numbers are public
-_CALL_TRADE: Final = int(EventKind.AUCTION_TRADE)
 _BUST: Final = int(EventKind.TRADE_BUST)
-_TOP: Final = int(EventKind.BOOK_TOP)
 _PHASE: Final = int(EventKind.PHASE_CHANGED)
 _PHASE_AT: Final = place_of("reason")
-_BOOK_TOP: Final = pick("bid_price", "ask_price")
 LEADS: Final = frozenset((int(EventKind.ORDER_NAME), int(EventKind.ORDER_TERMS)))
 
 Handle = Callable[[bytes, int], object]
@@ -52,19 +49,19 @@ class EventReader:
         if offset:
             data = self._lead + data
         accounts, instruments, handlers = self.accounts, self.instruments, self.handlers
-        event_seq = time_ns = 0
-        heads = _HEAD.iter_unpack(memoryview(data)[offset:])
-        for kind, event_seq, topic_seq, time_ns, account_id, instrument_id, price in heads:
+        tops, prices = self.tops, self.last_prices
+        while True:
+            offset = next_followed(data, offset, accounts, instruments, handlers, tops, prices)
+            if offset < 0:
+                break
+            head = _HEAD.unpack_from(data, offset)
+            kind, event_seq, topic_seq, time_ns, account_id, instrument_id = head
             if topic_seq:
                 if kind < _TRADE:
                     followed = accounts.get(account_id)
                 else:
                     followed = instruments.get(instrument_id)
-                    if kind == _TOP:
-                        self.tops[instrument_id] = _BOOK_TOP.unpack_from(data, offset)
-                    elif kind in {_TRADE, _CALL_TRADE}:
-                        self.last_prices[instrument_id] = price
-                    elif kind == _BUST:
+                    if kind == _BUST:
                         self._note_bust(instrument_id, data, offset)
                     elif kind == _PHASE:
                         self.phases[instrument_id] = data[offset + _PHASE_AT]
@@ -74,11 +71,11 @@ class EventReader:
                         followed.take_new(data, offset, topic_seq)
                     except Exception as error:  # noqa: BLE001 - the edge of one topic
                         followed.fail(error)
-            elif kind in handlers:
+            else:
                 self.event_seq, self.time_ns = event_seq, time_ns
                 handlers[kind](data, offset)
             offset += EVENT_BYTES
-        self.event_seq, self.time_ns = event_seq, time_ns
+        self.event_seq, self.time_ns = _SEQ_AND_TIME.unpack_from(data, len(data) - EVENT_BYTES)
         self._lead = _lead_at_end(data)
 
     def _note_bust(self, instrument_id: int, data: bytes, offset: int) -> None:

@@ -91,7 +91,6 @@ async def _indicative(venue: Venue, symbol: str) -> m.Indicative | None:
 
 async def _see_account(venue: Venue, name: str) -> tuple[object, msgspec.Struct]:
     found = await venue.account(venue.names.account_id(name), 0)
-    await venue.wait_for_seq(int(found.seq))  # The events that changed the account are sent first.
     return replace(found, seq=""), m.AccountNow(f"account:{name}", found)
 
 
@@ -115,13 +114,15 @@ class StateChannels:
     def __init__(self, venue: Venue) -> None:
         self._venue = venue
         self._watchers: dict[str, dict[Say, None]] = {}  # by channel name
+        self._book_ids: dict[str, int] = {}  # The instrument of each `depth` channel.
         self._tasks: dict[str, asyncio.Task[None]] = {}
 
     def watch(self, name: str, asker: Asker, say: Say) -> None:
         """Call `say` with the state soon, and whenever it has changed. Raises: Refusal."""
         kind, _, what = name.partition(":")
         if kind == "depth":
-            self._venue.instrument(what)
+            self._book_ids[name] = self._venue.instrument(what).instrument_id
+            self._venue.watched_books.add(self._book_ids[name])
         elif kind == "account":
             self._venue.account_id(asker, what)
         watchers = self._watchers.setdefault(name, {})
@@ -136,6 +137,7 @@ class StateChannels:
         watchers.pop(say, None)
         if not watchers and name in self._tasks:
             self._tasks.pop(name).cancel()
+            self._venue.watched_books.discard(self._book_ids.pop(name, 0))
 
     async def _send_changes(
         self, period_s: float, look: Look, what: str, watchers: dict[Say, None]
@@ -144,6 +146,9 @@ class StateChannels:
         while True:
             try:
                 now, message = await look(self._venue, what)
+                if now != last and isinstance(message, m.AccountNow):
+                    # The events that changed the account are sent first.
+                    await self._venue.wait_for_seq(int(message.account.seq))
             except Refusal:  # no node answers: the next one will
                 await asyncio.sleep(period_s)
                 continue

@@ -128,6 +128,7 @@ class Stream:
 
     async def change_subscriptions(self, asked: m.Subscribe) -> None:
         """Subscribe or unsubscribe, and confirm it on the stream. Raises: Refusal."""
+        await self._shared.venue.catch_up()
         field = "account" if asked.channel in _OF_ACCOUNTS else "symbol"
         what = getattr(asked, field)
         if what is None and asked.channel != "cluster":

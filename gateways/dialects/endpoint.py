@@ -68,6 +68,7 @@ class DialectEndpoint:
         dialect, name = self.dialect, ""
         parameters: dict[str, str] = {}
         headers: list[limits.Header] = []
+        await self.shared.venue.catch_up()
         try:
             name, in_path = self._find_operation(
                 f"{http_request.method} /{http_request.path['rest']}"

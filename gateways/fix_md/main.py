@@ -36,6 +36,7 @@ class Gateway(FixProcess):
         server = self.tcp_listener(functools.partial(Session, shared=shared), directory)
         assert isinstance(server, Server), "it is of `listener_type`"
         server.market = market
+        link.has_clients = lambda: bool(server.connections)
         link.on_news = server.wake
         return server
 

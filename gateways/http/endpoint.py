@@ -69,6 +69,7 @@ class Endpoint:
 
     async def answer(self, asked: HttpRequest) -> Reply:
         extra: list[Header] = []
+        await self._shared.venue.catch_up()
         try:
             answer = await self._carry_out(asked, extra)
         except Refusal as refusal:

@@ -85,6 +85,7 @@ class DialectStreamRoute:
                 await self._serve(connection, receive, send)
 
     async def _serve(self, connection: DialectConnection, receive: Receive, send: Send) -> None:
+        await self._endpoint.shared.venue.catch_up()
         try:
             await connection.begin()
         except Refusal as refusal:
@@ -132,5 +133,7 @@ async def _read_messages(
     stream: Stream, connection: Stream | DialectConnection, receive: Receive
 ) -> None:
     while (message := await receive())["type"] != "websocket.disconnect":
+        if isinstance(connection, DialectConnection):
+            await connection.endpoint.shared.venue.catch_up()
         await connection.obey((message.get("text") or "").encode() or message.get("bytes") or b"")
     stream.end(End.GONE)

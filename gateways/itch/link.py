@@ -10,7 +10,7 @@ from oms.gateways.itch.days import Days
 from oms.link.asker import Question
 from oms.link.commands import Gateway, VenueLink
 from oms.link.directory import DirectoryIndex
-from oms.messages.link import ReplaySession
+from oms.messages.link import Interests, ReplaySession
 
 
 class PublisherLink(VenueLink):
@@ -22,6 +22,7 @@ class PublisherLink(VenueLink):
         """See VenueLink. Clients can connect once the present day is complete."""
         self.market = Days(self._symbol_of, has_file=self.keeps_packets)
         self.on_news: Callable[[], None] = lambda: None
+        self.has_clients: Callable[[], bool] = lambda: True
         self._readers: dict[Question, Callable[[bytes], None]] = {}
         self._is_known = False
         self.events.reads_whole_day = True
@@ -30,6 +31,9 @@ class PublisherLink(VenueLink):
     def directory_changed(self, directory: DirectoryIndex) -> None:
         if self._is_known:
             super().directory_changed(directory)
+
+    def _interests(self) -> Interests | None:
+        return None if self.has_clients() else Interests()
 
     def _tell_blocked(self, *, is_blocked: bool) -> None:
         """Clients send no commands, so their sockets are read even while the leader takes none."""

@@ -51,7 +51,10 @@ class Gateway(process.GatewayProcess):
         assert isinstance(link, PublisherLink), "it is of `link_type`"
         server = self.tcp_listener(partial(Session, link.market.days), directory)
         assert isinstance(server, Publisher), "it is of `listener_type`"
-        server.zmq_feed = ZmqFeed(link.market, Path(self.settings.keys), directory, self.clock)
+        server.zmq_feed = ZmqFeed(
+            link.market, Path(self.settings.keys), directory, self.clock, link.standby
+        )
+        link.has_clients = lambda: bool(server.connections) or server.zmq_feed.has_readers
         link.on_news = server.zmq_feed.news
         return server
 

@@ -21,6 +21,7 @@ from oms.gateways.itch.requests import Request, Requests
 from oms.gateways.itch.topics import answer
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
+from oms.link.standby import Standby
 from oms.messages.link import ANSWER, FORBIDDEN, REFUSAL, FollowTopic, Frames, Refusal
 from oms.transport import keys, sockets
 from oms.transport.topics import ITCH, parse_book
@@ -44,7 +45,11 @@ class _Question(NamedTuple):
 class ZmqFeed:
     """See the module's header."""
 
-    def __init__(self, market: Days, folder: Path, directory: DirectoryIndex, clock: Clock) -> None:
+    def __init__(
+        self, market: Days, folder: Path, directory: DirectoryIndex, clock: Clock, standby: Standby
+    ) -> None:
+        self._standby = standby
+        self._is_catching_up = False
         self.directory = directory
         self._market = market
         self._clock = clock
@@ -55,6 +60,10 @@ class ZmqFeed:
         self._waiting: dict[tuple[bytes, str], _Question] = {}  # by reader and topic
         self._answers: dict[tuple[str, int], bytes] = {}  # by topic and number, for all readers
         self._requests: Requests | None = None
+
+    @property
+    def has_readers(self) -> bool:
+        return bool(self._waiting)
 
     def _login_of(self, key: bytes) -> str | None:
         user_id = self.directory.readers.get(key)
@@ -103,7 +112,14 @@ class ZmqFeed:
             return
         until_ns = self._clock.monotonic_ns() + FOLLOW_WAIT_NS
         self._waiting[place] = _Question(request_id, request.from_topic_seq, until_ns, feed_key)
+        if not self._standby.wake() and not self._is_catching_up:
+            self._is_catching_up = True
+            self._standby.when_current(self._caught_up)
         self._answer_if_due(place)
+
+    def _caught_up(self) -> None:
+        self._is_catching_up = False
+        self.news()
 
     def _check(self, topic: str) -> None:
         if topic != ITCH:
@@ -120,6 +136,8 @@ class ZmqFeed:
 
     def _answer_if_due(self, place: tuple[bytes, str]) -> None:
         """Answer a question if there is anything new, or it has waited long enough."""
+        if self._is_catching_up:
+            return
         (identity, topic), question = place, self._waiting[place]
         asked = topic, question.number
         if asked not in self._answers:

@@ -25,6 +25,12 @@ class Wires(Protocol):
     def ask(self, node_id: str, request_id: bytes, body: bytes) -> bool:
         """Send to a node's ROUTER. False: it would block."""
 
+    def unsubscribe(self, node_id: str) -> None:
+        """Stop receiving the events that a node publishes for all gateways."""
+
+    def subscribe(self, node_id: str) -> None:
+        """Undo `unsubscribe`."""
+
 
 @dataclass(slots=True, eq=False)
 class Question:
@@ -41,6 +47,7 @@ class Question:
     retry_ns: int = 0
     node_id: str = ""
     event_seq: int = 0
+    is_retried: bool = True
 
 
 class Asker:
@@ -76,6 +83,16 @@ class Asker:
         """
         question = Question(request, use, is_for_followers=is_for_followers, min_seq=min_seq)
         self._send(question, now_ns)
+        return question
+
+    def ask_once(
+        self, node_id: str, request: Request, use: Callable[[bytes, int], bool]
+    ) -> Question:
+        """Ask one node, without retries. The question stays open until a reply or `cancel`."""
+        question = Question(request, use, is_for_followers=False, min_seq=0, is_retried=False)
+        request_id, body = self._requests.frames(request)
+        if self._wires.ask(node_id, request_id, body):
+            self._open[request_id] = question
         return question
 
     def cancel(self, question: Question) -> None:
@@ -119,14 +136,14 @@ class Asker:
         try:
             is_used = reply.code == ANSWER and question.use(reply.body, question.event_seq)
         finally:  # an unreadable answer raises: the caller logs it, another node is asked
-            if not is_used:
+            if not is_used and question.is_retried:
                 self._ask_later(question, now_ns)
 
     def tick(self, now_ns: int) -> None:
         """Ask the next node for what has no answer."""
         late = now_ns - ATTEMPT_NS
         for request_id, question in list(self._open.items()):
-            if question.asked_ns <= late:
+            if question.asked_ns <= late and question.is_retried:
                 del self._open[request_id]
                 self._send(question, now_ns)
         due = [question for question in self._waiting if question.retry_ns <= now_ns]

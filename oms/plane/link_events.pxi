@@ -46,7 +46,7 @@ cdef class EventOrderBase:
 cdef class EventsBase:
     cdef public int64_t log_time_ns, whole_seq, _needed_seq, _directory_seq
     cdef public EventOrderBase _order
-    cdef public object leader, _inbox, _reader
+    cdef public object leader, _inbox, _reader, on_delivered
 
     def on_publication(self, node_id, list message not None):
         cdef bytes frame = message[len(message) - 1]
@@ -101,3 +101,5 @@ cdef class EventsBase:
             self._reader.take_events(part(data, 0, end))
             if is_change:
                 self._on_change(data, last * EVENT_BYTES)
+        if self.on_delivered is not None:
+            self.on_delivered()

@@ -8,8 +8,10 @@ import json
 import re
 import subprocess
 import sys
+import time
 from contextlib import closing
 from datetime import datetime, timedelta
+from functools import partial
 from http.client import HTTPConnection
 
 import pytest
@@ -29,7 +31,7 @@ from tests.support.operated_venue import wait_for
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(1_800)]
 NEW = released.ROOT
 MAKE = (
-    "from pathlib import Path; from oms.local.samples import demo_config;"
+    "from pathlib import Path; from oms.{}.samples import demo_config;"
     "from oms.local.venue import LocalVenue; config = demo_config(1);"
     "LocalVenue.format(Path('venue'), config, gateway_count=2, others=['fix', 'http']);"
     "print(*(one.password for one in config.users if one.name in ('MAKE1', 'GUEST')))"
@@ -50,7 +52,8 @@ class Upgrade:
 
     def __init__(self, old, folder):
         self.old, self._folder = old, folder
-        make, environment = [sys.executable, "-c", MAKE], {"PYTHONPATH": str(old)}
+        package = "local" if (old / "oms/local/samples.py").exists() else "admin"
+        make, environment = [sys.executable, "-c", MAKE.format(package)], {"PYTHONPATH": str(old)}
         printed = subprocess.check_output(make, cwd=folder, env=environment, text=True)
         self.password, self.guest_password = printed.split()
         self.venue = LocalVenue.open(folder / "venue")
@@ -103,7 +106,7 @@ class Upgrade:
         return [{name: order.get(name) for name in ATTRIBUTES} for order in orders]
 
 
-@pytest.mark.parametrize("release", released.RELEASES)
+@pytest.mark.parametrize("release", ["0.13.0", "0.28.0"])
 def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
     upgrade = Upgrade(released.tree_of(release), tmp_path)
     venue = upgrade.venue
@@ -125,6 +128,42 @@ def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
     finally:
         upgrade.oms(NEW, "down")
     trader.judge(venue.folder.path)
+
+
+def test_gateways_and_nodes_with_and_without_standby_work_together(tmp_path):
+    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
+    venue = upgrade.venue
+    try:
+        upgrade.oms(upgrade.old, "up")
+        trader = Trader(venue.gateway_addresses, upgrade.guest_password, tmp_path / "history")
+        trader.start()
+        upgrade.oms(NEW, "cluster", "restart", "n1", "h1", "history")
+        for qty, leader in enumerate(("n2", "n1", "n3"), 1):
+            wait_for(partial(is_led_by, upgrade, leader))
+            with Client.connect(venue.gateway_addresses, OWNER, upgrade.password) as client:
+                until_s = time.monotonic() + 2.5
+                while time.monotonic() < until_s:
+                    for _ in range(30):
+                        client.enter("ALDER", "BUY", 1, "100", tif="IOC")
+                    time.sleep(0.1)
+                client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
+                assert len(upgrade.open_orders()) == qty
+        trader.stop()
+        assert upgrade.fix(b"D", {})[b"150"] == b"0"
+        upgrade.oms(NEW, "report", "check")
+        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
+    finally:
+        upgrade.oms(NEW, "down")
+        venue.close()
+    trader.judge(venue.folder.path)
+
+
+def is_led_by(upgrade, node_id):
+    """Request the transfer if another node leads."""
+    leader = upgrade.venue.leader()
+    if leader != node_id:
+        upgrade.oms(NEW, "cluster", "transfer", node_id)
+    return leader == node_id
 
 
 def enter_long_lived_orders(upgrade):

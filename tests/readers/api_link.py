@@ -14,6 +14,7 @@ class MemoryLink(Member):
     """Has the methods of `VenueLink`, its `events` and its clock that the API uses."""
 
     leader = SimpleNamespace(leader_id=NODE_ID)
+    standby = SimpleNamespace(wake=lambda: True)
     events_base = 0
 
     def __init__(self, stage):
@@ -35,7 +36,7 @@ class MemoryLink(Member):
     def not_after_ns(self):
         return NOT_AFTER_NS
 
-    def read_events(self, read):
+    def read_events(self, read, _interests):
         self._read = read
         self._stage.listeners.append(self._hear)
 

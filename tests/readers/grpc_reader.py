@@ -20,8 +20,8 @@ class GrpcReader(RestReader):
         return msgspec.convert(received, kind)
 
     def carry_answer(self, answer):
-        sent = messages.to_message(answer)
-        return msgspec.convert(_fields(sent.FromString(sent.SerializeToString())), type(answer))
+        sent = getattr(quorate_pb2, type(answer).__name__).FromString(messages.to_bytes(answer))
+        return msgspec.convert(_fields(sent), type(answer))
 
 
 def _fields(message):

@@ -1,5 +1,6 @@
 """Each reader's comparison fails when a fault is planted in the product's code for that reader."""
 
+import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
@@ -58,9 +59,9 @@ def forget_last_prices(_result, reader, _data):
     reader.last_prices.clear()
 
 
-def drop_open_quantity(message, _answer):
-    if hasattr(message, "leaves_qty"):
-        message.leaves_qty = "0"
+def drop_open_quantity(answer, to_bytes=messages.to_bytes):
+    has_quantity = hasattr(answer, "leaves_qty")
+    return to_bytes(msgspec.structs.replace(answer, leaves_qty="0") if has_quantity else answer)
 
 
 def count_fills_twice(result, *_arguments):
@@ -127,9 +128,7 @@ FAULTS = {
     "REST: last_price": (EventReader, "read", after(EventReader.read, forget_last_prices)),
     "REST: an impossible average price": (describe, "average", lambda *_: "50"),
     "REST: a position": (OrderStates, "apply", after(OrderStates.apply, lose_quantity)),
-    "gRPC: leaves_qty": (
-        messages, "to_message", after(messages.to_message, drop_open_quantity),
-    ),
+    "gRPC: leaves_qty": (messages, "to_bytes", drop_open_quantity),
     "Binance: cum_qty": with_rows("executedQty", "0"),
     "Binance: a fill that the stream lacks": (
         UserEvents, "translate", after_awaiting(UserEvents.translate, drop_trades),

@@ -79,7 +79,7 @@ class NodeProcess(Member):
     def want_snapshot(self) -> None:
         """One is due at the next entry."""
         if self.node is not None:
-            self.node.parts.snapshots._next = 0
+            self.node.parts.snapshots._next = -(1 << 62)  # A leader adds its patience to this.
 
     def snapshot_index(self) -> int:
         """What its newest durable snapshot covers, 0: there is none."""

@@ -24,6 +24,7 @@ import zmq
 import oms.admin.genesis
 import oms.gateways.process
 import oms.link.sockets
+import oms.link.standby
 import oms.local.new_venue
 import oms.local.process_folders
 import oms.node.event_log
@@ -380,6 +381,7 @@ class Seams:
         clock = SimpleNamespace(monotonic_ns=self.world.monotonic_ns, time_ns=self.world.wall_ns)
         yield oms.node.snapshots, "threading", threads
         yield oms.node.snapshots, "time", clock
+        yield oms.node.snapshots, "GROWTH_BYTES_PER_EVENT", 0  # A fork cannot be simulated.
         yield oms.local.new_venue, "time", clock
         yield (
             oms.local.new_venue,
@@ -398,6 +400,8 @@ class Seams:
         )
         yield oms.system, "reserve_blocks", self.disk.reserve_blocks
         yield oms.node.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
+        yield oms.link.standby, "PERIOD_NS", 300 * MS
+        yield oms.link.standby, "BUSY_EVENTS", 5
         yield bounds, "SNAPSHOT_CHUNK_BYTES", 4 << 10
 
 

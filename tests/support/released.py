@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 RELEASES = {
     "0.13.0": "981934dd",  # The first that can be upgraded without a stop.
     "0.28.0": "d0890ce7",  # The last without the compiled data plane.
+    "0.34.3": "3d369e98",  # The last without standby.
 }
 BUILD_S = 1_200
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"

@@ -35,11 +35,16 @@ PLANE_TESTS: Final = (
     "tests/unit/replication/test_journal.py",
     "tests/unit/replication/test_raft_transport.py",
     "tests/unit/node/test_compiled_packing.py",
+    "tests/unit/node/test_event_index.py",
     "tests/unit/node/test_poller.py",
+    "tests/unit/node/test_standby_gateways.py",
     "tests/unit/node/loop",
     "tests/unit/link",
     "tests/unit/gateways/test_compiled_session.py",
+    "tests/unit/wire/test_followed_events.py",
     "tests/unit/wire/test_ouch_path.py",
+    "tests/unit/wire/test_protobuf_writer.py",
+    "tests/unit/history/test_keeping_tables.py",
     "tests/model/test_streams.py",
 )
 TESTS: Final = (

@@ -124,6 +124,7 @@ class MarketStreams:
 
     async def _send_due_events(self, name: str, feed: PolledFeed) -> None:
         stream = self._connection.stream
+        await self._connection.endpoint.shared.venue.catch_up()
         try:
             payloads = await feed.poll()
         except Refusal as refusal:  # If no node answers, the next poll makes up for this one.

@@ -1,0 +1,38 @@
+"""Skips the events that an HTTP or gRPC gateway does not follow, and keeps their prices."""
+
+from cpython.bytes cimport PyBytes_AS_STRING
+
+from oms._core.layout.event_records cimport BookTopRecord, EventRecord
+from oms._core.layout.types cimport (
+    EVENT_AUCTION_TRADE, EVENT_BOOK_TOP, EVENT_BYTES, EVENT_PHASE_CHANGED, EVENT_TRADE,
+    EVENT_TRADE_BUST,
+)
+
+
+def next_followed(
+    bytes data not None, Py_ssize_t offset, dict accounts, dict instruments, dict handlers,
+    dict tops, dict last_prices, /,
+):
+    cdef const EventRecord* event
+    cdef const BookTopRecord* top
+    cdef bint is_followed
+    while 0 <= offset <= len(data) - EVENT_BYTES:
+        event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
+        if not event.topic_seq:
+            is_followed = event.kind in handlers
+        elif event.kind < EVENT_TRADE:
+            is_followed = event.account_id in accounts
+        else:
+            if event.kind == EVENT_BOOK_TOP:
+                top = <const BookTopRecord*> event
+                tops[event.instrument_id] = top.bid_price, top.ask_price
+            elif event.kind in (EVENT_TRADE, EVENT_AUCTION_TRADE):
+                last_prices[event.instrument_id] = event.price
+            is_followed = (
+                event.kind in (EVENT_TRADE_BUST, EVENT_PHASE_CHANGED)
+                or event.instrument_id in instruments
+            )
+        if is_followed:
+            return offset
+        offset += EVENT_BYTES
+    return -1

@@ -1,0 +1,36 @@
+"""The compiled scan stops at the events that a gateway follows, with the prices of that moment."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from oms.bounds import EVENT_BYTES
+from oms.messages.enums import EventKind
+from oms.wire.followed_events import next_followed
+from tests.support.node_parts import event
+
+K = EventKind
+PUBLIC = (K.TRADE, K.AUCTION_TRADE, K.BOOK_TOP, K.AUCTION_STATE, K.TRADE_BUST, K.PHASE_CHANGED)
+UNNUMBERED = (K.ANSWERED, K.DAY_ENDED)
+KINDS = st.sampled_from((K.ORDER_ACCEPTED, *PUBLIC, *UNNUMBERED))
+
+
+@given(st.lists(st.tuples(KINDS, st.integers(1, 3))), st.integers(0, EVENT_BYTES - 1))
+def test_it_agrees_with_a_naive_reader(heads, torn_bytes):
+    data, expected, tops, prices = b"", [], {}, {}
+    for price, (kind, owner) in enumerate(heads, 1):
+        if kind == K.BOOK_TOP:
+            tops = tops | {owner: (price, 0)}
+        elif kind in {K.TRADE, K.AUCTION_TRADE}:
+            prices = prices | {owner: price}
+        has_topic = kind not in UNNUMBERED
+        is_followed = has_topic and owner == (2 if kind in PUBLIC else 1)
+        if is_followed or kind in {K.ANSWERED, K.TRADE_BUST, K.PHASE_CHANGED}:
+            expected.append((len(data), tops, prices))
+        fields = {"account_id": owner, "instrument_id": owner, "price": price}
+        data += event(kind, price, topic_seq=has_topic, **fields)
+    data += event(K.ANSWERED, 0)[:torn_bytes]
+    start, found = 0, [{}, {}]
+    for offset, *state in [*expected, (-1, tops, prices)]:
+        assert next_followed(data, start, {1: 0}, {2: 0}, {K.ANSWERED: 0}, *found) == offset
+        assert found == state
+        start = offset + EVENT_BYTES
