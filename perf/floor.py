@@ -33,6 +33,7 @@ from perf.recorded_load import CONNECTIONS, Request, drive, feed_reader, read_re
 
 LONE: Final = 1_000  # orders, one at a time
 WARM_UP: Final = 500  # orders of each kind that are not counted
+SUBSCRIBES_S: Final = 1.0  # The floor cannot recover events from before its gateway subscribed.
 LISTENS_S: Final = 10.0
 _CONFIG: Final = replay_config(symbol=SYMBOL.decode(), session_count=CONNECTIONS)
 
@@ -86,6 +87,7 @@ def floor() -> Iterator[Measured]:
             ends.callback(process.wait)
             ends.callback(process.kill)
             pids.append(process.pid)
+        time.sleep(SUBSCRIBES_S)
         yield Measured(("127.0.0.1", client), pids)
 
 

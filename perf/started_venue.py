@@ -49,7 +49,7 @@ def started_venue(build: Path, config: VenueConfig) -> Iterator[LocalVenue]:
         run("up", "--config", str(config_file))
         try:
             for _ in range(1, math.ceil((len(config.users) - 1) / SESSIONS_PER_GATEWAY)):
-                run("gateway", "add", "binary")
+                run("gateway", "add", "--protocol", "binary")
             yield LocalVenue.open(data)
         finally:
             run("down", "--now")
