@@ -14,8 +14,16 @@ import msgspec
 
 from oms.client.errors import OrderRejected, OrderStatusUnknown
 from oms.client.prices import NO_UNITS, PriceUnits, read_in_units
-from oms.client.reject_codes import RejectCode, reject_names
-from oms.client.terms import NO_TERMS, Terms
+from oms.client.reject_codes import RejectCode, reject_names, reject_text  # noqa: F401 - released
+from oms.client.terms import (  # noqa: F401 - 0.13.0 exports these names from here.
+    NO_TERMS,
+    PEG_OF_CODE,
+    PRICE_TYPE_CODE,
+    SIDE_CODE,
+    SIDE_OF_CODE,
+    Terms,
+    side_code,
+)
 from oms.messages.enums import Liquidity, Side
 from oms.messages.printing import NamedCode, attribute_text, code_text, price_text, quantity_text
 from oms.messages.reasons import CancelReason

@@ -14,18 +14,9 @@ from pytest_quorate import bot as bot_plugin
 from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
+from scripts.reference.public_names import PRIVATE, REFERENCE_MODULES
 
-PUBLIC_MODULES: Final = (
-    "oms.client",
-    "oms.lab",
-    "oms.local",
-    "oms.admin",
-    "oms.counterparty",
-    "oms.price_paths",
-    "oms.errors",
-)
 _LINE_WIDTH: Final = 96
-_PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
 _INTRODUCTION: Final = """\
 # Python API
 
@@ -58,7 +49,7 @@ _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(
 def page() -> str:
     """Return the page as Markdown."""
     blocks = [_INTRODUCTION]
-    for module_name in PUBLIC_MODULES:
+    for module_name in REFERENCE_MODULES:
         module = importlib.import_module(module_name)
         summary = parse(module.__doc__).description.partition("\n\n")[0]
         blocks += [f"## {module_name}", summary]
@@ -92,7 +83,7 @@ def _public_members(kind: type) -> dict[str, object]:
 
 
 def _is_public(kind: type) -> bool:
-    modules = map(importlib.import_module, PUBLIC_MODULES)
+    modules = map(importlib.import_module, REFERENCE_MODULES)
     return any(kind.__name__ in module.__all__ for module in modules)
 
 
@@ -133,7 +124,7 @@ def _describe_class(name: str, kind: type) -> Iterator[str]:
     for member_name, member in _public_members(kind).items():
         function = _function(member)
         assert function is not None
-        if function.__doc__ and _PRIVATE not in function.__doc__:
+        if function.__doc__ and PRIVATE not in function.__doc__:
             yield f"#### {name}.{member_name}"
             yield _code(_decorator(member) + _signature(member_name, function))
             yield from parse(function.__doc__).markdown()

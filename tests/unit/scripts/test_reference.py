@@ -12,7 +12,7 @@ from scripts.reference.docstrings import parse
 
 PUBLIC = [
     (module, name)
-    for module in python_api.PUBLIC_MODULES
+    for module in python_api.REFERENCE_MODULES
     for name in importlib.import_module(module).__all__
 ]
 

@@ -1,0 +1,145 @@
+"""Programs and files of earlier releases still find the names and paths that they use.
+
+The tests of price units and of the counterparty's rules check the names of the two loggers.
+"""
+
+import functools
+import importlib
+import importlib.metadata
+import importlib.util
+import inspect
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from oms.lab import Market
+from scripts.reference import public_names
+
+ROOT = Path(__file__).parents[1]
+RELEASED = [
+    line.partition(" ")[::2] for line in (ROOT / "tests/released_api.txt").read_text().splitlines()
+]
+# `oms.client.orders` listed these in `__all__` in 0.13.0.
+EARLIER_ORDER_NAMES = [
+    "NO_TERMS", "PEG_OF_CODE", "PRICE_TYPE_CODE", "SIDE_CODE", "SIDE_OF_CODE", "AnyEvent", "Terms",
+    "reject_text", "side_code",
+]  # fmt: skip
+# Their default timeout of None follows the election timeout, and is 30 s for the default one.
+SCALED_TIMEOUTS = {f"oms.local:LocalVenue.{name}" for name in ("restart", "start", "wait_equal")}
+# systemd units and running processes of the previous release start these by name.
+STARTED_MODULES = [
+    "oms.cli.control",
+    "oms.cli.main",
+    "oms.cli.report_keeper",
+    "oms.cli.up_counterparty",
+    "oms.cli.up_robots",
+    *(f"oms.gateways.{one}.main" for one in ("binary", "fix", "fix_md", "grpc", "http", "itch")),
+    "oms.node.main",
+    "oms.service.main",
+    "oms.timetable.main",
+]
+
+
+def parameters(form):
+    return inspect.signature(eval(f"lambda {form[1:-1]}: None")).parameters
+
+
+def is_compatible(released, present):
+    """Whether every call of the released form means the same in the present one."""
+    if not (released.startswith("(") and present.startswith("(")):
+        return released in {"", present}
+    old, new = parameters(released), parameters(present)
+    positional = [name for name, one in old.items() if one.kind < one.KEYWORD_ONLY]
+    kept = [
+        name in new
+        and new[name].kind in {one.kind, one.POSITIONAL_OR_KEYWORD}
+        and one.default in (one.empty, new[name].default)
+        for name, one in old.items()
+    ]
+    are_optional = [
+        one.default is not one.empty or one.kind in {one.VAR_POSITIONAL, one.VAR_KEYWORD}
+        for name, one in new.items()
+        if name not in old
+    ]
+    return list(new)[: len(positional)] == positional and all(kept) and all(are_optional)
+
+
+@pytest.mark.parametrize(
+    ("present", "expected"),
+    [
+        ("(a, b=1, *, c=2)", True),
+        ("(a=0, b=1, c=2, d=3, **more)", True),
+        ("(a, b=1)", False),
+        ("(x, b=1, *, c=2)", False),
+        ("(a, *, b=1, c=2)", False),
+        ("(a, d=0, b=1, *, c=2)", False),
+        ("(a, b=5, *, c=2)", False),
+        ("(a, b=1, *, c=2, d)", False),
+        ("", False),
+    ],
+)
+def test_the_comparison_finds_each_kind_of_break(present, expected):
+    assert is_compatible("(a, b=1, *, c=2)", present) == expected
+
+
+def test_every_released_name_accepts_its_released_arguments():
+    members, broken = functools.cache(public_names.members), []
+    for path, released in RELEASED:
+        module, _, name = path.partition(":")
+        name, _, member = name.partition(".")
+        try:
+            value = getattr(importlib.import_module(module), name)
+            present = public_names.form(members(value)[member] if member else value)
+        except (AttributeError, KeyError):
+            broken.append(f"{path} is missing")
+        else:
+            if path in SCALED_TIMEOUTS:
+                present = present.replace("timeout_s=None", "timeout_s=30.0")
+            if not is_compatible(released, present):
+                broken.append(f"{path} was {released}, and is {present}")
+    assert not broken, "\n".join(broken)
+
+
+def test_the_reference_lists_every_released_name_of_its_modules():
+    page = (ROOT / "docs/reference/python.md").read_text()
+    sections = dict(section.split("\n", 1) for section in page.split("\n## "))
+    for path, _ in RELEASED:
+        module, _, name = path.partition(":")
+        if module in public_names.REFERENCE_MODULES and "." not in name:
+            assert f"\n### {name}\n" in sections[module]
+
+
+@pytest.mark.parametrize("name", EARLIER_ORDER_NAMES)
+def test_a_name_of_an_earlier_release_can_be_imported(name):
+    assert hasattr(importlib.import_module("oms.client.orders"), name)
+
+
+@pytest.mark.parametrize("module", STARTED_MODULES)
+def test_a_module_can_be_started_by_name(module):
+    assert (
+        '\nif __name__ == "__main__":' in Path(importlib.util.find_spec(module).origin).read_text()
+    )
+
+
+def test_the_forgetful_file_system_starts_under_its_first_name():
+    command = [sys.executable, "-m", "oms.chaos.forgetful_fs"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, "BACKING" in done.stderr) == (2, True)
+
+
+def test_the_installed_entry_points_are_unchanged():
+    points = importlib.metadata.distribution("quorate-venue").entry_points
+    loaded = {point.value for point in points if point.load()}
+    assert loaded >= {"oms.cli.main:main", "pytest_quorate.venue", "pytest_quorate.lab"}
+
+
+def test_pickled_results_name_the_same_classes():
+    run = Market.day().backtest(lambda _strategy: None)
+    names = [f"{type(one).__module__}.{type(one).__name__}" for one in (run.fills, run.summary)]
+    assert names == ["oms.lab.tables.Table", "oms.lab.performance.Summary"]
+
+
+def test_the_type_in_numbas_cache_keeps_its_name():
+    assert importlib.import_module("oms.lab.compiled").StrategyType.__module__ == "oms.lab.compiled"
