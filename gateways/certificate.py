@@ -13,7 +13,7 @@ from typing import Final
 
 from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
 from oms.errors import InvalidConfiguration
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 _LOOPBACK: Final = ("127.", "localhost:", "[::1]:", "::1:")
 _PLAIN: Final = {"WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNKNOWN_PROTOCOL", "RECORD_LAYER_FAILURE"}

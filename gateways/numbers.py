@@ -15,7 +15,7 @@ from oms.link.commands import VenueLink
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log, Value
+from oms.runtime.process_log import Log, Value
 
 _REFUSED: Final = "unknown user or wrong password"  # why a connection was closed
 

@@ -30,7 +30,6 @@ from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
 from oms.backup.rebuilding import Rebuilder
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
-from oms.local.children import child_environment, module_command
 from oms.local.past_log import ROOM_S, TERM, write_past
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
@@ -42,6 +41,7 @@ from oms.node.genesis import load_entries
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_reader import OWN_TYPE
+from oms.runtime.children import child_environment, module_command
 from perf import order_flow
 from perf.figures import Figures, progress, quantiles, show
 from perf.open_loop import OpenLoop

@@ -31,9 +31,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 import msgspec
 
 from oms.admin.samples import replay_config
-from oms.client.fix_session import VENUE, FixSession
+from oms.chaos.fix_session import VENUE, FixSession
 from oms.config import UserConfig
-from oms.fix_config import FixConfig
+from oms.config.fix import FixConfig
 from oms.local.venue import LocalVenue, VenueError
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m

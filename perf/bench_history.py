@@ -29,8 +29,8 @@ from oms.bounds import ELECTION_TIMEOUT_MS
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
+from oms.datadir.processes import HISTORY
 from oms.history.store import FILE, tables_of
-from oms.local.processes import HISTORY
 from oms.local.venue import LocalVenue
 from oms.node.event_file import EVENTS
 from oms.replay import runner, synthetic

@@ -23,9 +23,9 @@ import msgspec
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
-from oms.client.http_requests import AnswerReader, bearer, write_request
+from oms.chaos.http_requests import AnswerReader, bearer, write_request
 from oms.config import UserConfig
-from oms.local.folder import load_gateway, to_toml, write_whole
+from oms.datadir.folder import load_gateway, to_toml, write_whole
 from oms.local.venue import LocalVenue, VenueError
 from perf.bench_fix import (
     PRICE,

@@ -22,9 +22,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.client import Client, PriceUnits
 from oms.lab import Market, Strategy
-from oms.lab.backtest import record_of
-from oms.lab.read_day import MADE_UP
-from oms.lab.recorded import RecordedDay
+from oms.lab.backtest.read_day import MADE_UP
+from oms.lab.backtest.recorded import RecordedDay
+from oms.lab.backtest.runner import record_of
 from oms.lab.search.day import Round, draw_day
 from oms.lab.search.play import Play
 from oms.lab.search.program import Program

@@ -18,7 +18,7 @@ from tempfile import TemporaryDirectory
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms.local.processes import HISTORY
+from oms.datadir.processes import HISTORY
 from oms.transport.process_start import raise_open_files
 from perf.bench_full import WARM_UP_S, logged_in
 from perf.builds_in_turn import OWN, build_folder

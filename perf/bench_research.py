@@ -20,8 +20,8 @@ import numpy as np
 
 from oms.lab import Market, RecordedDay, Strategy
 from oms.lab.gym import ExecutionEnv, MarketMakingEnv
-from oms.lab.why import explain
-from oms.lab.why_log import SavedLog
+from oms.lab.why.explain import explain
+from oms.lab.why.log import SavedLog
 from oms.replay.lobster import MESSAGE, Kind, Messages
 from oms.replay.synthetic import OPEN_NS, generate
 from perf.figures import progress, show

@@ -33,11 +33,11 @@ import numpy.typing as npt
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms import system
 from oms._core import Engine
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, TimeInForce
 from oms.messages.packing import pack_batch
+from oms.runtime import system
 from perf.live_venue import NEVER, START_NS, LiveVenue, entries_of
 
 Figures = dict[str, float]

@@ -23,7 +23,7 @@ import zmq
 from oms.admin.samples import replay_config
 from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.config import UserConfig
-from oms.local.ports import free_ports
+from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL, OuchLine, Side
 from perf.bench_rest import processor_s

@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from oms.admin.samples import new_login, replay_config
 from oms.config import VenueConfig
-from oms.local.folder import to_toml
-from oms.local.guardian import guarded_folder
+from oms.datadir.folder import to_toml
+from oms.datadir.guardian import guarded_folder
 from oms.local.venue import LocalVenue
 from perf.bench_fix import SYMBOL
 

@@ -19,8 +19,8 @@ from typing import TYPE_CHECKING, Final, Protocol
 import pytest
 
 if TYPE_CHECKING:
-    from oms.bots.launch import Launched
     from oms.local.venue import LocalVenue
+    from oms.testvenue.bots.launch import Launched
 
 TIMEOUT_S: Final = 60.0
 _LINES_SHOWN: Final = 20
@@ -175,8 +175,8 @@ def venue_bot(venue: "LocalVenue", request: pytest.FixtureRequest) -> Iterator[B
     if platform.system() != "Linux":
         pytest.fail("venue_bot requires Linux, because it uses a network namespace", pytrace=False)
     from oms.admin.samples import GUEST
-    from oms.bots import launch
     from oms.errors import QuorateError
+    from oms.testvenue.bots import launch
 
     keys: dict[str, tuple[str, str]] = {}
     bots: list[tuple[str, Bot]] = []

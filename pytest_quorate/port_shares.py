@@ -1,8 +1,8 @@
 """Gives each pytest-xdist worker its own share of the ports from which venues choose.
 
 A venue's ports look free before its start and while a test has killed a process, so the workers
-must not choose from one range. `oms/local/ports.py` reads the variable that this plugin sets, also
-in child processes. `pytest_quorate.venue` registers the plugin, which imports none of `oms`.
+must not choose from one range. `oms/datadir/ports.py` reads the variable that this plugin sets,
+also in child processes. `pytest_quorate.venue` registers the plugin, which imports none of `oms`.
 """
 
 import itertools

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from oms.client.blocking import Client
     from oms.config import VenueConfig
     from oms.counterparty import Counterparty
-    from oms.local.fix_settings import FixLogin
+    from oms.local.testvenue.fix_settings import FixLogin
     from oms.local.venue import LocalVenue
 
 pytest_plugins = [
@@ -139,7 +139,7 @@ def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
         The `oms.local.LocalVenue`, which is removed after the last test.
     """
     fail_if_oms_is_not_quorate()
-    from oms.local.gateway_kinds import new_venues_others
+    from oms.datadir.gateway_kinds import new_venues_others
     from oms.local.venue import LocalVenue
 
     with LocalVenue.temporary(
@@ -156,7 +156,8 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     running = item.config.stash.get(_RUNNING, None)
     if running is None:
         return
-    from oms.local import path_host, provoke
+    from oms.testvenue.faults import client as provoke
+    from oms.testvenue.price_paths import client as path_host
     from pytest_quorate import unused_faults
 
     unused_faults.note(item, running.take_missed_kills())
@@ -269,8 +270,8 @@ def venue_fix(
         path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
     from oms.admin.samples import GUEST
-    from oms.local.fix_failure import describe
-    from oms.local.fix_settings import Sender, begin_string_of, fix_login, named_sessions
+    from oms.local.testvenue.fix_failure import describe
+    from oms.local.testvenue.fix_settings import Sender, begin_string_of, fix_login, named_sessions
 
     since_ns = time.time_ns()
     request.node.stash[_DESCRIBE_FIX] = lambda: describe(venue.folder, since_ns)

@@ -21,9 +21,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from oms.config import SettingsError, VenueConfig, load
+from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.datadir.processes import TIMETABLE
 from oms.errors import InvalidConfiguration
-from oms.local.folder import load_gateway, to_toml, write_whole
-from oms.local.processes import TIMETABLE
 from oms.local.venue import LocalVenue
 
 PORTS = {"binary": 9000, "fix": 9001, "http": 9002, "grpc": 9003}

@@ -11,7 +11,7 @@ from msgspec import Meta
 
 from oms.gateways.api import limits
 from oms.gateways.api.contract import ENTER_WITHIN_MS, PAGE_ROWS_MAX
-from oms.gateways.api.faults import wrong
+from oms.gateways.api.field_errors import wrong
 from oms.gateways.api.identity import signed_text
 from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.logins import Login, Logins
@@ -21,7 +21,7 @@ from oms.gateways.api.text import read_time
 from oms.gateways.api.venue import Venue
 from oms.link.events import Clock
 from oms.messages.enums import Entitlement
-from oms.process_log import Log, trace_of
+from oms.runtime.process_log import Log, trace_of
 
 JsonObject = dict[str, object]
 Seq = Annotated[int, Meta(ge=0, le=(1 << 62))]

@@ -6,9 +6,9 @@ Called by `venue.py` and `state_channels.py`. Pure. A gateway without logins is 
 from collections.abc import Iterable
 from typing import Final
 
+from oms.datadir.gateway_kinds import KINDS
 from oms.gateways.api import contract as c
 from oms.gateways.api.reader import EventReader
-from oms.local.gateway_kinds import KINDS
 from oms.messages.enums import EventKind, Protocol, SessionOption
 from oms.messages.event_records import pick
 from oms.messages.views import SessionView

@@ -5,7 +5,7 @@ Called by the gateways of the API.
 
 import logging
 
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 
 class LibraryLog(logging.Handler):

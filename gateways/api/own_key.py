@@ -12,7 +12,7 @@ from zmq.utils import z85
 
 from oms.config import SettingsError
 from oms.gateways.api.token_seals import seal_keys
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.transport.administering_keys import AdministeringKeys
 from oms.transport.sockets import KeyPair
 

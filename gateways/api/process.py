@@ -6,15 +6,15 @@ Called by their `main.py`, which bring the server that clients connect to.
 from pathlib import Path
 
 from oms.config import GatewaySettings, SettingsError
+from oms.datadir import history_on_demand
+from oms.datadir.folder import VENUE_FILE, read_venue
+from oms.datadir.processes import TIMETABLE
 from oms.gateways import process
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
 from oms.link.directory import DirectoryIndex
-from oms.local import history_on_demand
-from oms.local.folder import VENUE_FILE, read_venue
-from oms.local.processes import TIMETABLE
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.timetable.timetable import Timetable
 from oms.timetable.timetable_file import followed
 from oms.transport import keys

@@ -26,7 +26,7 @@ from oms.messages.event_records import figures_of, pick
 from oms.messages.order import REFUSALS
 from oms.messages.reasons import RejectReason
 from oms.messages.words import NS_PER_MS
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 OUTCOME_GRACE_S: Final = 1.0  # after a request's time is over, its outcome may still arrive
 SURVEY_WITHIN_MS: Final = 5_000

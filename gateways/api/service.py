@@ -17,7 +17,7 @@ from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 
 class ApiService:

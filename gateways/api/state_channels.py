@@ -21,7 +21,7 @@ from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
 from oms.messages.words import NS_PER_MS
-from oms.release import installed_version
+from oms.runtime.release import installed_version
 
 LEVELS: Final = 20  # of each side of a book
 _AUCTIONS: Final = (Phase.OPENING_AUCTION, Phase.VOLATILITY_AUCTION, Phase.CLOSING_AUCTION)

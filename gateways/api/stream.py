@@ -20,7 +20,7 @@ from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.gateways.api import stream_messages as m
 from oms.gateways.api.calls import Shared, fault
 from oms.gateways.api.channels import Channel
-from oms.gateways.api.faults import read_json
+from oms.gateways.api.field_errors import read_json
 from oms.gateways.api.logins import Credential, Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.state_channels import KINDS, StateChannels

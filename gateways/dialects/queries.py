@@ -12,7 +12,7 @@ import msgspec
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.channels import AccountContent
-from oms.gateways.api.faults import wrong
+from oms.gateways.api.field_errors import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time, write_time

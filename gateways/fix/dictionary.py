@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.fix_config import USER_TAGS_FROM
+from oms.config.fix import USER_TAGS_FROM
 from oms.wire.fix import Field
 from oms.wire.fix_values import is_decimal, read_time
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.versions import VERSIONS, has_value
 
 

@@ -8,7 +8,7 @@ from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 from typing import Protocol as Interface
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.dictionary import load
 from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.senders import Senders

@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 from oms.admin.trading_day import zone
+from oms.datadir.folder import VENUE_FILE, read_venue
 from oms.gateways import process
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.process import FixProcess
@@ -15,7 +16,6 @@ from oms.gateways.fix.session import Session
 from oms.gateways.fix.venue_link import FixLink
 from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
-from oms.local.folder import VENUE_FILE, read_venue
 
 
 class Gateway(FixProcess):

@@ -10,8 +10,6 @@ Heartbeat and the fault keeps waiting. The module is pure.
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.faults.kinds import Wish
-from oms.faults.wishes import Wishes
 from oms.gateways.fix.rejects import NO_TAG
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, Fields, Translator
@@ -19,6 +17,8 @@ from oms.gateways.tcp.actions import Action
 from oms.messages.commands import Meant, Named, OrderStatusQuery, SessionMessage
 from oms.messages.enums import EventKind, NameOption, NameRole
 from oms.messages.event_records import lead_of, pick, place_of
+from oms.testvenue.faults.kinds import Wish
+from oms.testvenue.faults.wishes import Wishes
 from oms.wire.fix import Field
 
 Numbered = tuple[Message, int]  # The number is the MsgSeqNum.

@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import ClassVar
 
 from oms.config import GatewaySettings
-from oms.fix_file import has_wire_log, read_fix_settings, with_fix_settings
+from oms.config.fix_file import has_wire_log, read_fix_settings, with_fix_settings
+from oms.datadir.wire_log import SUFFIX
 from oms.gateways.fix.wire_log import LoggedConnection, WireLog
 from oms.gateways.process import GatewayProcess
 from oms.gateways.tcp.listener import MakeSession, TcpListener
 from oms.link.directory import DirectoryIndex
-from oms.process_log import Log
-from oms.wire_log import SUFFIX
+from oms.runtime.process_log import Log
 
 
 class FixProcess(GatewayProcess):

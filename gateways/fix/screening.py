@@ -8,7 +8,7 @@ with the symbol, because an option has the symbol of its underlying stock.
 from collections.abc import Mapping
 from typing import Final
 
-from oms.fix_config import USER_TAGS_FROM
+from oms.config.fix import USER_TAGS_FROM
 from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.objections import Objection
 from oms.gateways.fix.request_fields import RULES, UNCLASSIFIED, Use

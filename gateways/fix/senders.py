@@ -7,7 +7,7 @@ session of the user selects the user's default session, as it always has.
 from collections.abc import Mapping
 from typing import Final
 
-from oms.fix_config import VALUE_BYTES_MAX, FixSettings
+from oms.config.fix import VALUE_BYTES_MAX, FixSettings
 from oms.link.directory import NOBODY, Credentials, DirectoryIndex
 from oms.messages.enums import Protocol
 

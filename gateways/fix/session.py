@@ -18,7 +18,6 @@ from enum import IntEnum, unique
 from typing import Final
 
 from oms import bounds
-from oms.faults.wishes import Wishes
 from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem
@@ -37,6 +36,7 @@ from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.link import Orders
+from oms.testvenue.faults.wishes import Wishes
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
 

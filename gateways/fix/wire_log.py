@@ -16,12 +16,12 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Final, cast
 
+from oms.datadir.wire_log import Event, generations, line
 from oms.gateways.tcp.actions import Close
 from oms.gateways.tcp.connection import Connection
 from oms.gateways.tcp.listener import TcpListener
-from oms.process_log import LOG_BYTES_MAX, Log
+from oms.runtime.process_log import LOG_BYTES_MAX, Log
 from oms.wire.fix_masking import Splitter, is_intact, masked
-from oms.wire_log import Event, generations, line
 
 _SENDER: Final = re.compile(rb"[\x01|]49=([^\x01|]{1,64})")
 _LOGON: Final = b"\x0135=A\x01"

@@ -8,7 +8,7 @@ is never ignored by accident. docs/protocols/fix_market_data.md lists the harmle
 from collections.abc import Iterable
 from typing import Final
 
-from oms.fix_config import USER_TAGS_FROM
+from oms.config.fix import USER_TAGS_FROM
 from oms.gateways.fix.dictionary import Dictionary
 from oms.gateways.fix.listing import Listing
 from oms.gateways.fix_md.market import Instrument, Market

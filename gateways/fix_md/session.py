@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from oms import bounds
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.dictionary import load
 from oms.gateways.fix.first_logon import logon_problem
 from oms.gateways.fix.listing import Listing

@@ -24,7 +24,7 @@ from oms.gateways.api.calls import (
     fault,
     identify,
 )
-from oms.gateways.api.faults import read_json, read_query
+from oms.gateways.api.field_errors import read_json, read_query
 from oms.gateways.api.limits import Header
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import CODES, Refusal

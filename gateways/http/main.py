@@ -9,16 +9,16 @@ from pathlib import Path
 
 from oms.admin.operation import ApiSecrets
 from oms.config import GatewaySettings
-from oms.controls import SOCKET
+from oms.datadir import control_on_demand, reset_mark
 from oms.gateways import process
 from oms.gateways.api.own_key import OwnKey
 from oms.gateways.api.process import ApiProcess
 from oms.gateways.http.admin.performing import HostFacts
-from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
+from oms.gateways.testvenue.control_client import ControlClient
 from oms.link.directory import DirectoryIndex
-from oms.local import control_on_demand, reset_mark
-from oms.process_log import Log
+from oms.runtime.process_log import Log
+from oms.testvenue.controls import SOCKET
 
 
 class Gateway(ApiProcess):

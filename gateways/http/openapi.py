@@ -14,7 +14,7 @@ import msgspec
 from oms.gateways.api.calls import Route
 from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
 from oms.gateways.api.problems import CODES, REFUSED
-from oms.release import installed_version
+from oms.runtime.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
 _ALWAYS: Final = (

@@ -14,8 +14,8 @@ from oms.gateways.api.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.operation_routes import operation_routes
 from oms.gateways.http.admin.read_routes import READ_ROUTES
-from oms.gateways.http.control_routes import ControlRoutes
 from oms.gateways.http.reports.routes import report_routes
+from oms.gateways.testvenue.control_routes import ControlRoutes
 
 _FOLDER: Final = Path(__file__).with_name("web")
 _TYPES: Final = {

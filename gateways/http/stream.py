@@ -1,6 +1,6 @@
 """Carries streams of `gateways/api/stream.py` over WebSockets, at /v1/stream and in dialects.
 
-The server calls it for each connection. Faults are injected around it, by `provoked_streams.py`.
+The server calls it for each connection. Faults are injected around it, by `gateways/testvenue`.
 """
 
 import asyncio

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Final
 
 from oms.gateways.certificate import Certificate
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 HANDSHAKE_WITHIN_S: Final = 10.0  # the same as for a login
 _PAUSE_S: Final = 0.1  # after a failed accept, for example for lack of file descriptors

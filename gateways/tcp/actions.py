@@ -9,11 +9,11 @@ from typing import Protocol
 
 import msgspec
 
-from oms.faults.wishes import Wishes
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders
+from oms.testvenue.faults.wishes import Wishes
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):

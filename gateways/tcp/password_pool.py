@@ -14,11 +14,11 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final, Protocol
 
-from oms import system
 from oms.bounds import USERS_MAX
 from oms.gateways.tcp.actions import CheckPassword
 from oms.link.events import Clock
 from oms.messages.passwords import compared, is_right_password
+from oms.runtime import system
 
 PASSWORD_THREADS: Final = 2
 # A password is wrong only by a directory that is at least as new as the login. News of a changed

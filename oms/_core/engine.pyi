@@ -164,7 +164,9 @@ class Clock:
 
 @final
 class Seat:
-    """A strategy's commands under way, its orders and its fills (seat.pxi, oms/lab/seat.py)."""
+    """A strategy's commands under way, its orders and its fills (seat.pxi,
+    oms/lab/backtest/seat.py).
+    """
 
     def __init__(
         self, engine: Engine, tape: Tape, clock: Clock, host: object, calls: object,

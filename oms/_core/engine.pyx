@@ -45,11 +45,11 @@ from oms.messages.views import (
 )
 
 include "views.pxi"
-include "steps.pxi"
-include "play.pxi"
-include "seat.pxi"
-include "strategy.pxi"
-include "strategy_calls.pxi"
+include "backtest/steps.pxi"
+include "backtest/play.pxi"
+include "backtest/seat.pxi"
+include "backtest/strategy.pxi"
+include "backtest/strategy_calls.pxi"
 
 
 cdef inline bint is_work_pending(State* state) noexcept:

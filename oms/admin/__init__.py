@@ -6,7 +6,7 @@ other names are its results and errors. Each name is imported when it is first u
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 from oms.admin.instruments import UNSIGNED, known
 from oms.config import UserConfig, VenueConfig
-from oms.fix_config import FixSessionConfig
+from oms.config.fix import FixSessionConfig
 from oms.messages import admin_commands as ac
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.fix_versions import VERSION_NAMES, parse_version

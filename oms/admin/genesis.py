@@ -17,7 +17,6 @@ from typing import Final
 import msgspec
 
 from oms.admin import reserved_account
-from oms.admin.decimals import to_currency_rate, to_money
 from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
 from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
@@ -42,6 +41,7 @@ from oms.config import (
 )
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.decimals import to_currency_rate, to_money
 from oms.messages.enums import Entitlement, Protocol, SessionOption
 from oms.messages.packing import pack_batch
 from oms.messages.passwords import SALT_BYTES, hash_password

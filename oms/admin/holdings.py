@@ -2,12 +2,12 @@
 
 from collections.abc import Mapping
 
-from oms.admin.decimals import to_money
 from oms.admin.instruments import UNSIGNED, known
 from oms.bounds import MONEY_MAX
 from oms.config import AccountConfig, VenueConfig
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.decimals import to_money
 
 
 def deposits(

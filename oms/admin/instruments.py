@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from itertools import pairwise
 from typing import Final, TypeVar
 
-from oms.admin.decimals import SCALE, price_text, quantity_text, to_price, to_quantity, to_units
 from oms.bounds import (
     COLLAR_TICKS_MAX,
     ORDER_QTY_MAX,
@@ -17,6 +16,7 @@ from oms.bounds import (
 from oms.config import InstrumentConfig, TickTableConfig
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.decimals import SCALE, price_text, quantity_text, to_price, to_quantity, to_units
 from oms.messages.enums import Phase
 
 UNSIGNED: Final = (0, 0, 0, 0)  # session, epoch, client_seq, not_after: a genesis command has none

@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 from typing import Final, Protocol
 
-from oms.admin.decimals import quantity_text, to_money, to_rate
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import FEE_RATE_MAX, FEE_SCHEDULES_MAX, LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.config import (
@@ -16,6 +15,7 @@ from oms.config import (
 )
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.decimals import quantity_text, to_money, to_rate
 from oms.messages.enums import DayLimit, RiskField, RiskScope, SelfTrade, ShortSale
 
 SELF_TRADE_MODES: Final = {  # by name in a configuration; 0: accounts trade with themselves

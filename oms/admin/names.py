@@ -3,11 +3,11 @@
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
-from oms.admin.decimals import to_price, to_quantity, to_text, to_units
 from oms.admin.invalid import READ, usable, wrong
 from oms.admin.suggestions import there_are
 from oms.errors import CommandRejected
 from oms.messages import views
+from oms.messages.decimals import to_price, to_quantity, to_text, to_units
 from oms.messages.second_symbol import second_id
 
 BLANKS: Final = "\0 "

@@ -6,11 +6,11 @@ from typing import Final
 
 import msgspec
 
-from oms.admin.decimals import quantity_text, to_text
 from oms.admin.trading_day import next_trading_day
 from oms.bounds import MATCHES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import views
+from oms.messages.decimals import quantity_text, to_text
 from oms.messages.reasons import RejectReason
 
 _GENERAL: Final = {

@@ -13,13 +13,13 @@ from typing import Final, NamedTuple
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import MONEY_MAX, ORDER_QTY_MAX
 from oms.config import VenueConfig, refused_config
+from oms.config.standing_rules import REST, CounterpartyRule
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
 from oms.messages.reasons import OUCH_REJECT_CODE
 from oms.messages.views import Directory, SessionView
-from oms.standing_rules import REST, CounterpartyRule
 
 USER: Final = "COUNTERPARTY"  # A configured user's name has at most six characters.
 FIRM: Final = "CPTY"

@@ -12,9 +12,9 @@ import msgspec
 from oms.admin.requests import NodeRequests
 from oms.backup.kept import READ_FOLLOW, Backup
 from oms.config import NodeAddress, SettingsError, load
+from oms.datadir import listening
+from oms.datadir.folder import to_toml, write_whole
 from oms.errors import InvalidConfiguration
-from oms.local import listening
-from oms.local.folder import to_toml, write_whole
 from oms.transport import keys
 
 NODES_FILE: Final = "nodes.toml"

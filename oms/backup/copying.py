@@ -18,8 +18,8 @@ from oms.backup.generation import Generation, archived_days
 from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, files_below
 from oms.backup.rebuilding import EventsMissing, Rebuilder
 from oms.config import SettingsError
+from oms.datadir.folder import DataFolder, is_of_several, venue_of_several
 from oms.errors import StorageError
-from oms.local.folder import DataFolder, is_of_several, venue_of_several
 from oms.node.event_file import ARCHIVE
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress

@@ -26,8 +26,8 @@ from oms.backup.kept import (
     read_backup,
 )
 from oms.config import SettingsError
+from oms.datadir.folder import STAGED_SUFFIX, sync_folder, to_toml, write_whole
 from oms.errors import StorageError
-from oms.local.folder import STAGED_SUFFIX, sync_folder, to_toml, write_whole
 from oms.replication.journal_archive import make_folder
 
 _FOLLOWER: Final = "follower.lock"

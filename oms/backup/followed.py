@@ -17,13 +17,13 @@ from typing import Final
 
 import msgspec
 
-from oms import system
 from oms.backup.kept import FOLLOWED, Backup, damaged
 from oms.config import read_utf8
-from oms.local.folder import to_toml, write_whole
+from oms.datadir.folder import to_toml, write_whole
 from oms.messages.link import Entry
 from oms.messages.records import BATCH_HEADER
 from oms.replication.journal_archive import make_folder
+from oms.runtime import system
 
 ENTRIES: Final = "entries"
 END: Final = "end.toml"

@@ -17,7 +17,7 @@ from oms.messages import link
 from oms.metrics import counted_log
 from oms.metrics.sheet import Sheet
 from oms.node.engine import Engine
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 PAUSE_S: Final = 0.1  # Between two rounds.
 STATUS_S: Final = 0.5

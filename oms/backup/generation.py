@@ -9,13 +9,13 @@ import time
 from pathlib import Path
 from typing import Final
 
-from oms import system
 from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
 from oms.config import GatewaySettings, NodeSettings, load
-from oms.local.folder import VENUE_FILE, DataFolder
+from oms.datadir.folder import VENUE_FILE, DataFolder
 from oms.metrics.companion import TARGETS_FILE
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.replication.packed_file import PACKED
+from oms.runtime import system
 from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE
 

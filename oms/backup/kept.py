@@ -20,8 +20,8 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, read_utf8
+from oms.datadir.folder import STAGED_SUFFIX, GatewayAddress
 from oms.errors import InvalidArgument, StorageError
-from oms.local.folder import STAGED_SUFFIX, GatewayAddress
 from oms.node.snapshot_shelf import NodeFolder
 
 FILE: Final = "backup.toml"

@@ -15,9 +15,8 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.config import GatewaySettings, NodeSettings, plain_path
-from oms.errors import InvalidConfiguration
-from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
-from oms.local.folder import (
+from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
+from oms.datadir.folder import (
     HOST,
     UNFINISHED_FILE,
     DataFolder,
@@ -27,12 +26,13 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.listening import split
+from oms.datadir.listening import split
+from oms.datadir.ports import bind_error, free_ports
+from oms.datadir.processes import TIMETABLE
+from oms.datadir.venue_ports import gateway_ports
+from oms.errors import InvalidConfiguration
 from oms.local.new_venue import NewVenue, lay_out, with_keys
-from oms.local.ports import bind_error, free_ports
-from oms.local.processes import TIMETABLE
 from oms.local.restored import GATEWAY_PLACES, NODE_PLACES, take_settings
-from oms.local.venue_ports import gateway_ports
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
 from oms.transport import keys

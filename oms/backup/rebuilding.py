@@ -15,10 +15,10 @@ from oms.node.engine import make_engine
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.event_log import EventLog
 from oms.node.snapshot_shelf import NodeFolder
-from oms.process_log import Log
 from oms.replication import snapshot_file
 from oms.replication.journal_archive import make_folder
 from oms.replication.snapshot_file import Snapshot
+from oms.runtime.process_log import Log
 
 
 class EventsMissing(Exception):

@@ -7,8 +7,8 @@ from typing import Final
 from oms.admin.requests import NodeRequests
 from oms.backup.kept import READ
 from oms.config import SettingsError
+from oms.datadir.folder import is_of_several, venue_of_several
 from oms.errors import VenueUnavailable
-from oms.local.folder import is_of_several, venue_of_several
 from oms.local.venue import LocalVenue
 from oms.local.venue_state import STATUS_TIMEOUT_S
 from oms.messages.link import GetStatus, Status

@@ -14,12 +14,12 @@ from oms.backup.generation import node_files
 from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.opening import venue_files
+from oms.datadir.cluster_file import ClusterFile, HostedGateway
+from oms.datadir.folder import write_whole
+from oms.datadir.gateway_kinds import KINDS
 from oms.errors import InvalidArgument
 from oms.local import restored as restored_files
 from oms.local import site
-from oms.local.cluster_file import ClusterFile, HostedGateway
-from oms.local.folder import write_whole
-from oms.local.gateway_kinds import KINDS
 from oms.local.new_venue import NewVenue, with_keys
 from oms.local.site import Placed
 from oms.messages import views

@@ -22,10 +22,10 @@ from oms.chaos.networks import Links, Networks
 from oms.chaos.relay import Relays
 from oms.chaos.switch import FOLDER, Switch, path_of
 from oms.config import VenueConfig
-from oms.local.children import module_command
-from oms.local.gateway_kinds import new_venues_others
-from oms.local.guardian import marked
+from oms.datadir.gateway_kinds import new_venues_others
+from oms.datadir.guardian import marked
 from oms.local.venue import LocalVenue, VenueError, never
+from oms.runtime.children import module_command
 
 GONE_S: Final = 10.0
 GATEWAYS: Final = 2

@@ -18,10 +18,10 @@ from oms.chaos.http_trader import HttpTrader
 from oms.chaos.trader import Gateways, Trader
 from oms.check.history import SUFFIX, Clock
 from oms.config import AccountConfig, VenueConfig
-from oms.local.gateway_kinds import KINDS, is_installed
-from oms.robots.crowd import Crowd
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.datadir.gateway_kinds import KINDS, is_installed
+from oms.testvenue.robots.crowd import Crowd
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 
 FIX_TRADERS: Final = ("FIX1", "FIX2")
 HTTP_TRADERS: Final = ("WEB1", "WEB2")

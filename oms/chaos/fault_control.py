@@ -20,7 +20,7 @@ from oms.chaos.kinds import Fault
 from oms.check.history import SUFFIX, Clock, Recorder
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
-from oms.robots.crowd import Crowd
+from oms.testvenue.robots.crowd import Crowd
 
 AIM_MAX_S: Final = 0.004  # a kill follows the robots' burst within this time
 AIM_BURST: Final = 4

@@ -12,14 +12,14 @@ import time
 from pathlib import Path
 from typing import Final
 
+from oms.chaos.fix_session import BrokenSession, FixSession, Message
 from oms.chaos.relay import dial
 from oms.chaos.trader import Door, Gateways, Leg, OrderRequest, Trader
 from oms.check.fix_recorder import FixRecorder, RecordedFixConnection
 from oms.check.history import Clock
-from oms.client.fix_session import BrokenSession, FixSession, Message
 from oms.config import UserConfig
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 
 HEARTBEAT_S: Final = 2
 TICK_S: Final = 0.2

@@ -19,8 +19,8 @@ import msgspec
 from oms.chaos.disk import fuse
 from oms.chaos.disk.file_system import DiskAnswer
 from oms.chaos.disk.fuse import why_not as why_not  # noqa: PLC0414  # for callers
-from oms.local.children import module_command
-from oms.local.guardian import marked
+from oms.datadir.guardian import marked
+from oms.runtime.children import module_command
 
 END_S: Final = 10.0
 _MODULE: Final = "oms.chaos.disk.file_system"

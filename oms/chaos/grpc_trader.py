@@ -19,9 +19,9 @@ from google.rpc.error_details_pb2 import ErrorInfo
 from google.rpc.status_pb2 import Status
 
 from oms.chaos import http_trader
+from oms.chaos.http_requests import Answer, bearer
 from oms.chaos.trader import Door, Gateways, Headers
 from oms.check.http_recorder import HttpRecorder, RecordedHttpConnection
-from oms.client.http_requests import Answer, bearer
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 

@@ -18,8 +18,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from oms.admin.credentials import free_places
 from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
-from oms.client.http_requests import HOST
-from oms.local.folder import load_gateway, to_toml, write_whole
+from oms.chaos.http_requests import HOST
+from oms.datadir.folder import load_gateway, to_toml, write_whole
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.admin_commands import SetCredential

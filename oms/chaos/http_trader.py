@@ -18,14 +18,14 @@ import msgspec
 from websockets.asyncio.client import connect
 from websockets.exceptions import WebSocketException
 
+from oms.chaos.http_requests import Answer, AnswerReader, bearer, sign, write_request
 from oms.chaos.relay import dial
 from oms.chaos.trader import Door, Gateways, Headers, OrderRequest, Trader
 from oms.check.history import Clock
 from oms.check.http_recorder import HttpRecorder, RecordedHttpConnection
-from oms.client.http_requests import Answer, AnswerReader, bearer, sign, write_request
 from oms.config import UserConfig
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 
 CONNECTIONS: Final = 4
 AGAIN_S: Final = 0.1  # between two attempts

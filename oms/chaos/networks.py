@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.relay import Doors, Relay, Relays, Way
-from oms.local.folder import HOST, VENUE_FILE, write_whole
+from oms.datadir.folder import HOST, VENUE_FILE, write_whole
 from oms.local.venue import LocalVenue
 
 _NEW_NETWORK: Final = 0x4000_0000  # CLONE_NEWNET

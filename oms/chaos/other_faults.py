@@ -19,11 +19,11 @@ from oms.chaos.fault_control import LOOK_S, PATIENCE_S, DueFault, FaultControl, 
 from oms.client.aio import AsyncClient
 from oms.client.errors import ClientError
 from oms.config import NodeSettings, load
+from oms.datadir.folder import to_toml
+from oms.datadir.guardian import marked
 from oms.local import new_keys
-from oms.local.children import module_command
-from oms.local.folder import to_toml
-from oms.local.guardian import marked
 from oms.messages.link import Status
+from oms.runtime.children import module_command
 
 SKEW_MS: Final = (60, 200, 2_000, 60_000)  # the smallest is more than a leader may be wrong
 STATUS_LINKS_HEAL_S: Final = 6.0  # ZeroMQ replaces a stalled connection after five seconds.

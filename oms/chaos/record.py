@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from oms.chaos.kinds import KINDS, NODE_COUNTS
-from oms.robots.tally import Tally, percentile
+from oms.testvenue.robots.tally import Tally, percentile
 
 RECORD_FILE: Final = "run.json"
 _NS: Final = 1_000_000_000

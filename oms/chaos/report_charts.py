@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from html import escape
 from typing import Final
 
-from oms import drawing
 from oms.chaos.kinds import Family
 from oms.chaos.record import Mark, Second
+from oms.lab import drawing
 
 STRIP_S: Final = 60
 _RATE_HEIGHT: Final = 64

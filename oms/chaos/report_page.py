@@ -10,7 +10,7 @@ from typing import Final
 from oms.chaos.kinds import KINDS, Family
 from oms.chaos.record import RunRecord
 from oms.chaos.report_charts import STRIP_S, histogram, overview, strip
-from oms.robots.tally import spread
+from oms.testvenue.robots.tally import spread
 
 _OPEN_MINUTES: Final = 12  # further minutes are folded
 _FOLD_MINUTES: Final = 10

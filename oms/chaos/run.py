@@ -35,8 +35,8 @@ from oms.check.log_source import LOG_FILE
 from oms.check.verdict import Verdict
 from oms.config import VenueConfig
 from oms.local.venue import VenueError
-from oms.robots.auditor import Auditor
-from oms.robots.tally import spread
+from oms.testvenue.robots.auditor import Auditor
+from oms.testvenue.robots.tally import spread
 
 ORDERS_A_MINUTE_MIN: Final = 1_000
 SETTLE_S: Final = 60.0

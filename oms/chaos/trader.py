@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from oms.check.history import Clock
 from oms.config import UserConfig
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 from oms.wire.fix_values import write_decimal
 
 WINDOW: Final = 16  # requests without an answer

@@ -35,7 +35,7 @@ from typing import BinaryIO, Final, Self
 
 import msgspec
 
-from oms import system
+from oms.runtime import system
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
 

@@ -18,9 +18,9 @@ from oms.backup.following import PAUSE_S, Follower
 from oms.backup.kept import READ_FOLLOW, read_backup
 from oms.cli.progress import progress
 from oms.config import METRICS_ANYWHERE
+from oms.datadir import listening
+from oms.datadir.ports import bind_error
 from oms.errors import StorageError
-from oms.local import listening
-from oms.local.ports import bind_error
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 

@@ -10,7 +10,6 @@ from typing import Annotated, Final
 
 import typer
 
-from oms.admin.decimals import SCALE, price_text, quantity_text
 from oms.cli.admin.administrator import administrator, names_of
 from oms.cli.options import Data, JsonLines
 from oms.client.errors import ClientError
@@ -18,6 +17,7 @@ from oms.client.market_data import Book, MarketData, Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
 from oms.local.venue import LocalVenue
+from oms.messages.decimals import SCALE, price_text, quantity_text
 from oms.messages.words import NS_PER_S
 
 TRADES_SHOWN: Final = 8

@@ -30,11 +30,11 @@ from oms.cli.tables import print_tables, table
 from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.config import SettingsError
+from oms.datadir.guardian import guarded_folder
 from oms.errors import InvalidArgument, VenueUnavailable
-from oms.local.guardian import guarded_folder
 from oms.local.venue import StartCanceled
 from oms.replication.errors import JournalDamagedError
-from oms.robots.tally import spread
+from oms.testvenue.robots.tally import spread
 
 EXIT_BROKEN: Final = 1
 EXIT_PROVES_NOTHING: Final = 3

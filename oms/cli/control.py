@@ -1,6 +1,6 @@
 """The control process of a test venue, which carries out the requests to `/v1/test`.
 
-An HTTP gateway starts it when it is needed (`oms/local/control_on_demand.py`), so a venue that is
+An HTTP gateway starts it when it is needed (`oms/datadir/control_on_demand.py`), so a venue that is
 never controlled by REST does not pay for it. It is a separate process because it outlives the
 gateways that it restarts, and because a reset needs the owner's key. It exits when it has been idle
 for a minute, or at SIGTERM, and first finishes the control that is running.
@@ -16,12 +16,12 @@ from pathlib import Path
 from typing import Final
 
 from oms.cli.up_service import is_service
-from oms.controls import Reply, Request
-from oms.local.control_server import ControlServer
-from oms.local.controls import Controls
-from oms.local.processes import CONTROL
+from oms.datadir.processes import CONTROL
+from oms.local.testvenue.control_server import ControlServer
+from oms.local.testvenue.controls import Controls
 from oms.metrics.companion import become
-from oms.process_log import Log
+from oms.runtime.process_log import Log
+from oms.testvenue.controls import Reply, Request
 
 IDLE_S: Final = 60.0
 _LOOK_S: Final = 0.5

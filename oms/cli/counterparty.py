@@ -224,7 +224,7 @@ def _pairs(levels: Sequence[str]) -> list[tuple[str, str]]:
 def _print(found: Sequence["OrderSnapshot"], *, as_json: bool) -> None:
     import msgspec
 
-    from oms.local.counterparty_controls import describe
+    from oms.local.testvenue.counterparty_controls import describe
 
     for order in found:
         if as_json:

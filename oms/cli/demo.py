@@ -1,4 +1,4 @@
-"""`oms demo`: prints addresses and a live line, and hears keys and Ctrl-C (`oms.robots.demo`)."""
+"""`oms demo`: prints addresses and a live line, and hears keys and Ctrl-C (`oms.local.demo`)."""
 
 import asyncio
 import gc
@@ -23,13 +23,13 @@ from oms.cli.options import Json
 from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.config import UserConfig, VenueConfig
+from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.lab.made_up_past import past_options, with_trader
-from oms.local.gateway_kinds import KINDS, new_venues_others
+from oms.local.demo.remote import remote
+from oms.local.demo.run import Demo, Ending, Line, Plan
+from oms.local.demo.summary import summarize
 from oms.local.venue import LocalVenue, StartCanceled, VenueError
-from oms.robots.auditor import AuditError
-from oms.robots.demo import Demo, Ending, Line, Plan
-from oms.robots.remote import remote
-from oms.robots.summary import summarize
+from oms.testvenue.robots.auditor import AuditError
 
 _STDIN: Final = 0  # the number also holds when Python has closed it
 EXIT_UNCLEAN: Final = 1

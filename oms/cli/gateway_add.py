@@ -16,12 +16,12 @@ from oms.cli.host_work import gateways
 from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
+from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.datadir.cluster_file import place, read_cluster
+from oms.datadir.folder import DataFolder, open_folder, speaks_fix, to_toml, write_whole
+from oms.datadir.gateway_kinds import KINDS, Gateway, is_installed
 from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
-from oms.fix_config import FILE_NAME as FIX_FILE
 from oms.local import administering
-from oms.local.cluster_file import place, read_cluster
-from oms.local.folder import DataFolder, open_folder, speaks_fix, to_toml, write_whole
-from oms.local.gateway_kinds import KINDS, Gateway, is_installed
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import another_gateway
 from oms.local.venue import LocalVenue

@@ -8,10 +8,10 @@ import typer
 from oms.cli import up_service
 from oms.cli.cluster.copies import FOLDER, copies_for_administration
 from oms.cli.options import Data
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import DataFolder, is_of_several, open_folder
 from oms.errors import InvalidArgument
 from oms.local import administering
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import DataFolder, is_of_several, open_folder
 
 app = typer.Typer()
 

@@ -14,13 +14,14 @@ import typer
 from oms.admin.requests import NodeRequests
 from oms.cli import up_metrics
 from oms.cli.up_service import services_files
-from oms.local import listening, restored
-from oms.local.children import child_environment, module_command
-from oms.local.cluster_file import HostedNode, place
+from oms.datadir import listening
+from oms.datadir.cluster_file import HostedNode, place
+from oms.datadir.ports import is_answered
+from oms.local import restored
 from oms.local.host import Host
-from oms.local.ports import is_answered
 from oms.local.venue import LocalVenue
 from oms.messages import link
+from oms.runtime.children import child_environment, module_command
 from oms.transport import keys
 
 ANSWER_S: Final = 1.0

@@ -16,8 +16,8 @@ from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import plain_path
+from oms.datadir.processes import HISTORY
 from oms.errors import InvalidConfiguration, StorageError
-from oms.local.processes import HISTORY
 from oms.local.venue import LocalVenue
 from oms.service.units import (
     OPERATORS_COMPANIONS,

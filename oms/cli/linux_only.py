@@ -1,7 +1,7 @@
 """Rejects the commands that need Linux on any other system."""
 
-from oms import system
 from oms.errors import CommandRejected
+from oms.runtime import system
 
 
 def require_linux(command: str, feature: str) -> None:

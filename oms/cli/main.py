@@ -87,7 +87,7 @@ def version() -> None:
     """Print the version."""
     from importlib.metadata import PackageNotFoundError
 
-    from oms.release import installed_version
+    from oms.runtime.release import installed_version
 
     try:
         typer.echo(f"quorate {installed_version()}")

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from oms.config import NodeSettings, load
+from oms.datadir.folder import DataFolder, open_folder
 from oms.errors import InvalidArgument, StorageError
-from oms.local.folder import DataFolder, open_folder
 from oms.node.snapshot_shelf import NodeFolder
 
 

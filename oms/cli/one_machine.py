@@ -4,8 +4,8 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import SettingsError
+from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
-from oms.local.folder import is_of_several, is_operators
 from oms.local.venue import LocalVenue
 from oms.transport.published_keys import READ
 

@@ -9,8 +9,8 @@ from oms.cli.report.tables import log_of
 from oms.errors import InvalidArgument
 from oms.history.safe_text import plain
 from oms.lab import Market
-from oms.lab.why import explain
-from oms.lab.why_log import SavedLog
+from oms.lab.why.explain import explain
+from oms.lab.why.log import SavedLog
 
 app = typer.Typer()
 

@@ -109,7 +109,7 @@ def _paths(data: Path) -> "PricePaths":
 def _print(status: "PathStatus", *, as_json: bool) -> None:
     import msgspec
 
-    from oms.price_paths.bodies import describe
+    from oms.testvenue.price_paths.bodies import describe
 
     if as_json:
         typer.echo(msgspec.json.encode(describe(status)).decode())

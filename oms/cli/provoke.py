@@ -80,9 +80,9 @@ def provoke(
 
     Example: oms provoke GUEST late --ms 800
     """
-    from oms.faults.kinds import Wish
-    from oms.local import provoke as faults
     from oms.local.venue import LocalVenue
+    from oms.testvenue.faults import client as faults
+    from oms.testvenue.faults.kinds import Wish
 
     wish = Wish(user, fault, ms, reason, of=of, rate=rate, seed=seed)
     carry_out = faults.count if count else faults.provoke

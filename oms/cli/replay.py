@@ -24,8 +24,8 @@ from oms.cli.texts import say
 from oms.client.errors import ClientError
 from oms.client.reject_codes import reject_text
 from oms.config import SettingsError, VenueConfig
+from oms.datadir.gateway_kinds import new_venues_others
 from oms.errors import CommandRejected, InvalidArgument, VenueUnavailable
-from oms.local.gateway_kinds import new_venues_others
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
 from oms.replay import flow, preview, recording, report, runner, synthetic

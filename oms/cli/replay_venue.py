@@ -11,9 +11,9 @@ import msgspec
 from oms.admin.samples import GUEST
 from oms.cli.texts import say
 from oms.config import VenueConfig
+from oms.datadir import listening
+from oms.datadir.gateway_kinds import new_venues_others
 from oms.lab.new_past import make_past
-from oms.local import listening
-from oms.local.gateway_kinds import new_venues_others
 from oms.local.venue import LocalVenue
 from oms.replay.flow import Flow
 from oms.replay.recording import Recording

@@ -17,11 +17,11 @@ from oms.backup.rebuilding import EventsMissing
 from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.backup import OFFLINE_WARNING
 from oms.cli.progress import progress
+from oms.datadir.cluster_file import ClusterFile
+from oms.datadir.folder import refuse_content
 from oms.errors import StorageError
 from oms.history.safe_text import utc_text
 from oms.lab.past import moment_of
-from oms.local.cluster_file import ClusterFile
-from oms.local.folder import refuse_content
 from oms.local.site import Placed, checked_places
 from oms.messages.enums import CredentialKind, Phase
 from oms.messages.records import RULES_OF_RESTORE

@@ -1,6 +1,6 @@
 """`oms run-bot`: runs an unchanged trading bot that can reach this venue and nothing else.
 
-Called by `main.py`; the work is done in `oms.bots.launch`.
+Called by `main.py`; the work is done in `oms.testvenue.bots.launch`.
 """
 
 import random
@@ -40,8 +40,8 @@ def run_bot(
     Example: oms run-bot --as ALICE -- python bot.py
     """
     require_linux("run-bot", "a network namespace")
-    from oms.bots.launch import run
     from oms.local.venue import LocalVenue
+    from oms.testvenue.bots.launch import run
 
     gateways = LocalVenue.open(data).addresses_of("http")
     sys.exit(run(command, gateways, own_key(data, login)))

@@ -12,10 +12,11 @@ from oms.cli import up_metrics
 from oms.cli.cluster.health import ANSWER_S, silent_gateways
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
-from oms.local import listening, releases
-from oms.local.folder import GatewayAddress
-from oms.local.gateway_kinds import KINDS
-from oms.local.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
+from oms.datadir import listening
+from oms.datadir.folder import GatewayAddress
+from oms.datadir.gateway_kinds import KINDS
+from oms.datadir.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
+from oms.local import releases
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 

@@ -20,18 +20,19 @@ from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
 from oms.config import SettingsError, VenueConfig, load
-from oms.fix_config import FILE_NAME as FIX_FILE
-from oms.fix_config import differing_keys
-from oms.fix_file import read_fix_settings
+from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.config.fix import differing_keys
+from oms.config.fix_file import read_fix_settings
+from oms.datadir import history_on_demand, listening
+from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_in_force
+from oms.datadir.gateway_kinds import KINDS, new_venues_others
+from oms.datadir.processes import HISTORY, ROBOTS
 from oms.history.sqlite_library import unmet_requirement
-from oms.local import administering, history_on_demand, listening, releases
-from oms.local.folder import GatewayAddress, Options, is_formatted, settings_in_force
-from oms.local.gateway_kinds import KINDS, new_venues_others
-from oms.local.processes import HISTORY, ROBOTS
+from oms.local import administering, releases
 from oms.local.venue import LocalVenue
 
 if TYPE_CHECKING:
-    from oms.price_paths.steps import Step
+    from oms.testvenue.price_paths.steps import Step
 
 LOGINS_FILE: Final = "first-logins.txt"
 HISTORY_OFF_FILE: Final = f"{HISTORY}.off"
@@ -256,8 +257,8 @@ def _up(
 
 
 def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
-    from oms.price_paths.interface import read_from_disk
-    from oms.price_paths.steps import parse_path
+    from oms.testvenue.price_paths.interface import read_from_disk
+    from oms.testvenue.price_paths.steps import parse_path
 
     paths = {}
     for option in options:

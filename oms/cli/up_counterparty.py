@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import load
-from oms.counterparty.rules import RuleRunner
+from oms.config.standing_rules import StandingRules
+from oms.datadir.processes import COUNTERPARTY
 from oms.errors import QuorateError
-from oms.local.counterparty_host import actions_on
-from oms.local.processes import COUNTERPARTY
+from oms.local.testvenue.counterparty_host import actions_on
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
-from oms.standing_rules import StandingRules
+from oms.testvenue.counterparty.rules import RuleRunner
 
 POLL_S: Final = 0.01
 RETRY_S: Final = 0.2

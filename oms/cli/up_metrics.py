@@ -16,12 +16,12 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
-from oms.local import listening
-from oms.local.folder import DataFolder, load_gateway, load_node, to_toml, write_whole
-from oms.local.ports import free_ports
-from oms.local.processes import COMPANIONS
+from oms.datadir import listening
+from oms.datadir.folder import DataFolder, load_gateway, load_node, to_toml, write_whole
+from oms.datadir.ports import free_ports
+from oms.datadir.processes import COMPANIONS
+from oms.datadir.venue_ports import port_of, venue_ports
 from oms.local.venue import LocalVenue
-from oms.local.venue_ports import port_of, venue_ports
 from oms.metrics.companion import TARGETS_FILE, place_of
 
 NOWHERE: Final[Mapping[str, str]] = MappingProxyType({})

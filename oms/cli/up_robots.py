@@ -20,17 +20,18 @@ from oms.admin.session import AdminSession
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
+from oms.datadir import control_on_demand
+from oms.datadir.folder import load_gateway
+from oms.datadir.processes import ROBOTS
 from oms.errors import InvalidConfiguration
-from oms.local import control_on_demand, path_state
-from oms.local.folder import load_gateway
-from oms.local.processes import ROBOTS
+from oms.local.testvenue.path_server import PathServer
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
-from oms.robots.crowd import Crowd
-from oms.robots.path_server import PathServer
+from oms.testvenue.price_paths import state_file as path_state
+from oms.testvenue.robots.crowd import Crowd
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0

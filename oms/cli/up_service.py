@@ -18,13 +18,13 @@ from typing import Final
 
 from oms.config import SettingsError
 from oms.config.timeouts import start_timeout_s
+from oms.datadir.folder import is_operators, sync_folder
+from oms.datadir.last_words import Ending, ending
+from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import VenueUnavailable
-from oms.local.folder import is_operators, sync_folder
-from oms.local.last_words import Ending, ending
-from oms.local.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.venue import LocalVenue
 from oms.local.venue_state import POLL_S
-from oms.output_files import check_replaceable, replaced_file
+from oms.runtime.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,
     TARGET,

@@ -8,7 +8,7 @@ A module is imported when one of its names is first used, so a program loads onl
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms.client.aio import AsyncClient, AsyncOrder

@@ -16,6 +16,7 @@ from oms.config.processes import (
     is_name,
     plain_path,
 )
+from oms.config.toml_files import read_utf8
 from oms.config.venue import (
     COUNT_MAX,
     NUMBER_MAX,
@@ -39,7 +40,6 @@ from oms.config.venue import (
     VenueConfig,
 )
 from oms.errors import QuorateError
-from oms.toml_files import read_utf8
 
 __all__ = [
     "COUNT_MAX",

@@ -6,9 +6,9 @@ from typing import Final, TypeVar
 
 import msgspec
 
+from oms.config.toml_files import MISPLACED_KEY, convert, parse_toml, read_utf8
 from oms.config.venue import VenueConfig
 from oms.errors import InvalidConfiguration
-from oms.toml_files import MISPLACED_KEY, convert, parse_toml, read_utf8
 
 _T = TypeVar("_T")
 

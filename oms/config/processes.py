@@ -11,9 +11,9 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
+from oms.config.fix import DEFAULT_COMP_ID
 from oms.config.timeouts import ElectionTimeout
 from oms.config.venue import Natural
-from oms.fix_config import DEFAULT_COMP_ID
 
 Port = Annotated[int, Meta(ge=0, le=65535)]
 # "host:port" of /metrics, /livez and /readyz; port 0: any free one; "": they are not served

@@ -10,9 +10,9 @@ import msgspec
 from msgspec import Meta
 
 from oms import bounds
+from oms.config.fix import FixConfig
+from oms.config.standing_rules import CounterpartyRule
 from oms.config.timeouts import ElectionTimeout
-from oms.fix_config import FixConfig
-from oms.standing_rules import CounterpartyRule
 
 NUMBER_MAX: Final = (1 << 62) - 1  # of any whole number here; fits the log's records
 COUNT_MAX: Final = (1 << 32) - 1  # of numbers with a shorter field in the log

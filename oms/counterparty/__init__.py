@@ -6,19 +6,24 @@ Start with `Counterparty`, which the fixture `venue_counterparty`, `LocalVenue.c
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
-    from oms.counterparty.interface import ControlledOrder, Counterparty
-    from oms.counterparty.results import Cause, CounterpartyRejected, Fill, OrderSnapshot
+    from oms.testvenue.counterparty.interface import ControlledOrder, Counterparty
+    from oms.testvenue.counterparty.results import Cause, CounterpartyRejected, Fill, OrderSnapshot
 
 __all__ = [
     "Cause", "ControlledOrder", "Counterparty", "CounterpartyRejected", "Fill", "OrderSnapshot",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
-    "oms.counterparty.interface": ("ControlledOrder", "Counterparty"),
-    "oms.counterparty.results": ("Cause", "CounterpartyRejected", "Fill", "OrderSnapshot"),
+    "oms.testvenue.counterparty.interface": ("ControlledOrder", "Counterparty"),
+    "oms.testvenue.counterparty.results": (
+        "Cause",
+        "CounterpartyRejected",
+        "Fill",
+        "OrderSnapshot",
+    ),
 }
 
 __getattr__, __dir__ = lazy_names(__name__, _NAMES_BY_MODULE)

@@ -6,23 +6,23 @@ Start with `Market`. The other names are the types that its methods return, and 
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms._core.engine import Strategy
-    from oms.lab.agreement import Agreement, ReplayWarning
-    from oms.lab.day_report import Report
-    from oms.lab.day_venue import DayInstrument
+    from oms.lab.backtest.agreement import Agreement, ReplayWarning
+    from oms.lab.backtest.day_report import Report
+    from oms.lab.backtest.day_venue import DayInstrument
+    from oms.lab.backtest.recorded import RecordedDay
+    from oms.lab.backtest.run import Run
+    from oms.lab.backtest.run_of import BacktestWarning
     from oms.lab.feed import Feed
     from oms.lab.market import Market
     from oms.lab.performance import Summary
-    from oms.lab.recorded import RecordedDay
-    from oms.lab.run import Run
-    from oms.lab.run_of import BacktestWarning
     from oms.lab.search.play import Today
     from oms.lab.tables import Table
     from oms.lab.trader import Trader
-    from oms.lab.why import Why
+    from oms.lab.why.explain import Why
     from oms.messages.views import (
         AccountView,
         BalanceView,
@@ -42,17 +42,17 @@ _NAMES_BY_MODULE = {
     "oms._core.engine": ("Strategy",),
     "oms.lab.feed": ("Feed",),
     "oms.lab.market": ("Market",),
-    "oms.lab.agreement": ("Agreement", "ReplayWarning"),
-    "oms.lab.day_venue": ("DayInstrument",),
-    "oms.lab.day_report": ("Report",),
+    "oms.lab.backtest.agreement": ("Agreement", "ReplayWarning"),
+    "oms.lab.backtest.day_venue": ("DayInstrument",),
+    "oms.lab.backtest.day_report": ("Report",),
     "oms.lab.performance": ("Summary",),
-    "oms.lab.recorded": ("RecordedDay",),
-    "oms.lab.run": ("Run",),
-    "oms.lab.run_of": ("BacktestWarning",),
+    "oms.lab.backtest.recorded": ("RecordedDay",),
+    "oms.lab.backtest.run": ("Run",),
+    "oms.lab.backtest.run_of": ("BacktestWarning",),
     "oms.lab.search.play": ("Today",),
     "oms.lab.tables": ("Table",),
     "oms.lab.trader": ("Trader",),
-    "oms.lab.why": ("Why",),
+    "oms.lab.why.explain": ("Why",),
     "oms.messages.views": (
         "AccountView",
         "BalanceView",

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from itertools import accumulate
 from typing import Final
 
-from oms.admin.decimals import price_text, quantity_text
-from oms.drawing import LEFT, WIDTH, across, down, grid, line, round_values, svg, time_axis
 from oms.errors import InvalidArgument
+from oms.lab.drawing import LEFT, WIDTH, across, down, grid, line, round_values, svg, time_axis
 from oms.lab.venue import Venue
+from oms.messages.decimals import price_text, quantity_text
 from oms.messages.enums import EventKind, Side
 
 _PRICE: Final = (260, 4)  # height and top

@@ -1,8 +1,8 @@
 """Lets a strategy that is compiled with `numba.njit` use a `Strategy` as Python code does.
 
 Imported when numba first meets a `Strategy`, and never otherwise. Every attribute and method
-becomes a call of `call_strategy` in oms/_core/strategy_calls.pxi, which checks the values and
-raises the same errors as in Python. Only the types of arguments are checked here, during the
+becomes a call of `call_strategy` in oms/_core/backtest/strategy_calls.pxi, which checks the values
+and raises the same errors as in Python. Only the types of arguments are checked here, during the
 compilation. numba passes a `TypeError` on as it is, but would bury a `TypingError` in its own text.
 """
 
@@ -28,7 +28,7 @@ from numba.extending import (
 )
 
 from oms._core.engine import STRATEGY_WORDS, StrategyCall, not_whole, strategy_call_address
-from oms.lab.seat import PRINT
+from oms.lab.backtest.seat import PRINT
 
 _SYMBOL = "quorate_call_strategy"
 _FAILED = (1 << 63) - 1  # The call has set a Python exception.

@@ -12,16 +12,16 @@ from functools import partial
 from typing import Protocol
 
 from oms.admin.session import AdminSession, Asks
-from oms.counterparty.actions import Actions
-from oms.counterparty.interface import Counterparty
-from oms.counterparty.results import READ
-from oms.counterparty.rules import RuleRunner
+from oms.config.standing_rules import CounterpartyRule
 from oms.errors import CommandRejected, QuorateError
-from oms.faults.kinds import Target
-from oms.faults.wishes import Wishes
 from oms.lab.administrator import InMemory, MarketHost
 from oms.lab.venue import Venue
-from oms.standing_rules import CounterpartyRule
+from oms.testvenue.counterparty.actions import Actions
+from oms.testvenue.counterparty.interface import Counterparty
+from oms.testvenue.counterparty.results import READ
+from oms.testvenue.counterparty.rules import RuleRunner
+from oms.testvenue.faults.kinds import Target
+from oms.testvenue.faults.wishes import Wishes
 
 
 class Provoke(Protocol):
@@ -54,7 +54,7 @@ def counterparty_of(
 
 
 class LabHost:
-    """The `oms.counterparty.actions.Host` of a market."""
+    """The `oms.testvenue.counterparty.actions.Host` of a market."""
 
     def __init__(self, venue: Venue, host: MarketHost, provoke: Provoke, wishes: Wishes) -> None:
         self._venue = venue

@@ -18,9 +18,9 @@ except ImportError as error:
     raise ImportError("oms.lab.gym requires Gymnasium: pip install 'quorate-venue[gym]'") from error
 
 from oms._core.engine import Strategy
-from oms.lab.episodes import Episodes
+from oms.lab.backtest.episodes import Episodes
+from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.market import Market
-from oms.lab.recorded import RecordedDay
 
 __all__ = ["ExecutionEnv", "MarketMakingEnv", "TradingEnv"]
 

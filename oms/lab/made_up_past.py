@@ -19,13 +19,12 @@ from oms.admin.samples import SAMPLE_RATE, new_login
 from oms.admin.session import AdminSession
 from oms.admin.trading_day import trading_day
 from oms.config import AccountConfig, SettingsError, VenueConfig
+from oms.datadir.folder import DataFolder, Options
 from oms.errors import InvalidArgument
 from oms.lab.administrator import MarketHost
 from oms.lab.past import FOREVER_NS
 from oms.lab.past_paths import PastPaths
 from oms.lab.venue import GATEWAY_ID, Venue
-from oms.local import path_state
-from oms.local.folder import DataFolder, Options
 from oms.local.new_venue import format_folder
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login, Logout, NewOrder
@@ -33,11 +32,12 @@ from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Phase, Side, Tim
 from oms.messages.reasons import RejectReason
 from oms.messages.views import InstrumentView
 from oms.node.genesis import split_entries
-from oms.price_paths.messages import SavedState
-from oms.price_paths.steps import Step
-from oms.robots.market import Market
-from oms.robots.path_orders import TRADE_QTY
-from oms.robots.traders import TAKER_LOTS
+from oms.testvenue.price_paths import state_file as path_state
+from oms.testvenue.price_paths.messages import SavedState
+from oms.testvenue.price_paths.steps import Step
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.path_orders import TRADE_QTY
+from oms.testvenue.robots.traders import TAKER_LOTS
 
 PAST: Final = "PAST"  # login, account and participant
 STEP_S: Final = 20  # between two trades of an instrument: a minute's candle has three prices

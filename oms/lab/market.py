@@ -18,8 +18,6 @@ from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
-from oms.faults.kinds import Target, Wish, describe
-from oms.faults.wishes import Wishes
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
@@ -28,9 +26,11 @@ from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Wire, read_latency
-from oms.local.provoke import check_countable, refused
 from oms.messages.views import AccountView, BookView, print_with_scale
-from oms.price_paths.interface import PricePaths
+from oms.testvenue.faults.client import check_countable, refused
+from oms.testvenue.faults.kinds import Target, Wish, describe
+from oms.testvenue.faults.wishes import Wishes
+from oms.testvenue.price_paths.interface import PricePaths
 
 SEED: Final = 1  # of the sample venue's prices
 ADDRESS: Final = ("lab", 1)
@@ -41,10 +41,10 @@ _READ: Final = "docs/lab.md"
 if TYPE_CHECKING:
     from oms.admin.administrator import Administrator
     from oms.counterparty import Counterparty
-    from oms.lab.day_venue import Tick
-    from oms.lab.read_day import Source
-    from oms.lab.recorded import RecordedDay
-    from oms.lab.why import Why
+    from oms.lab.backtest.day_venue import Tick
+    from oms.lab.backtest.read_day import Source
+    from oms.lab.backtest.recorded import RecordedDay
+    from oms.lab.why.explain import Why
     from oms.replay.units import Units
 
 T = TypeVar("T")
@@ -166,7 +166,7 @@ class Market:
                 time `at`.
             ValueError: `latency_ms` is out of range.
         """
-        from oms.lab.read_day import read_day  # noqa: PLC0415 - it is a market itself
+        from oms.lab.backtest.read_day import read_day  # noqa: PLC0415 - it is a market itself
 
         return read_day(
             recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick, time_zone=time_zone,
@@ -442,8 +442,8 @@ class Market:
         Raises:
             InvalidArgument: The log has no such order.
         """
-        from oms.lab.why import explain  # noqa: PLC0415 - few ask
-        from oms.lab.why_log import KeptLog  # noqa: PLC0415
+        from oms.lab.why.explain import explain  # noqa: PLC0415 - few ask
+        from oms.lab.why.log import KeptLog  # noqa: PLC0415
 
         if isinstance(order, BlockingOrder):
             refused = order.urn, order.client.session.user  # a refused order has no other number

@@ -1,6 +1,6 @@
 """Snapshots that a market keeps while its log grows, so that any entry can be reached quickly.
 
-Called by `venue.py`, which takes them, and by `why_log.py`, which starts from them. Their memory is
+Called by `venue.py`, which takes them, and by `why/log.py`, which starts from them. Their memory is
 bounded: at the limit, every second snapshot is dropped and the distance between two is doubled.
 """
 

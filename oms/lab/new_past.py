@@ -10,11 +10,11 @@ import numpy.typing as npt
 
 from oms._core.engine import Tape
 from oms.config import VenueConfig
-from oms.lab.read_day import BEFORE_NS, with_dates
+from oms.datadir.folder import DataFolder
+from oms.lab.backtest.read_day import BEFORE_NS, with_dates
 from oms.lab.steps import SESSION_ID
 from oms.lab.tape import INSTRUMENT_ID, fills_of, tape_of
 from oms.lab.venue import GATEWAY_ID, Venue
-from oms.local.folder import DataFolder
 from oms.local.new_venue import format_folder
 from oms.messages.commands import Login, Logout
 from oms.messages.enums import EventKind

@@ -21,6 +21,7 @@ from oms._core.engine import Engine, Tape
 from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
 from oms.config import SettingsError, VenueConfig
+from oms.datadir.folder import load_node, open_folder
 from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
 from oms.lab.broker import broker_for
@@ -29,11 +30,10 @@ from oms.lab.market import Market
 from oms.lab.moments import Moment
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
-from oms.local.folder import load_node, open_folder
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION
 from oms.node.event_file import ARCHIVE
-from oms.output_files import replaced_file
 from oms.replication.journal_reader import JournalReader
+from oms.runtime.output_files import replaced_file
 
 MOMENTS_MAX: Final = 16
 MOMENTS_BYTES_MAX: Final = 1 << 28  # of all snapshots of a log

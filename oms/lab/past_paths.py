@@ -10,10 +10,10 @@ from itertools import count, islice
 from typing import Final
 
 from oms.messages.views import Directory
-from oms.price_paths import history, plan
-from oms.price_paths.prices import PriceRules
-from oms.price_paths.results import invalid
-from oms.price_paths.steps import Step
+from oms.testvenue.price_paths import history, plan
+from oms.testvenue.price_paths.prices import PriceRules
+from oms.testvenue.price_paths.results import invalid
+from oms.testvenue.price_paths.steps import Step
 
 TRADES_MAX: Final = 250_000  # This is the limit for one path.
 _HOUR_NS: Final = 3_600_000_000_000

@@ -10,17 +10,17 @@ from typing import Final, NoReturn
 
 from oms.client.blocking import Client
 from oms.lab.venue import Venue
-from oms.price_paths.messages import SavedState, Start
-from oms.price_paths.results import PathCause, PathStatus, rejected, unknown_path
-from oms.robots.crowd import Crowd
-from oms.robots.director import Director
+from oms.testvenue.price_paths.messages import SavedState, Start
+from oms.testvenue.price_paths.results import PathCause, PathStatus, rejected, unknown_path
+from oms.testvenue.robots.crowd import Crowd
+from oms.testvenue.robots.director import Director
 
 OBSERVE_EVERY_NS: Final = 250_000_000
 _NS: Final = 1_000_000_000
 
 
 class LabPaths:
-    """The `oms.price_paths.interface.Host` of a market that has simulated traders."""
+    """The `oms.testvenue.price_paths.interface.Host` of a market that has simulated traders."""
 
     def __init__(self, venue: Venue, crowd: Crowd) -> None:
         self._venue = venue
@@ -80,7 +80,7 @@ class LabPaths:
 
 
 class NoTraders:
-    """The `oms.price_paths.interface.Host` of a market without simulated traders."""
+    """The `oms.testvenue.price_paths.interface.Host` of a market without simulated traders."""
 
     def start(self, request: Start) -> NoReturn:
         why = f"no simulated traders trade {request.symbol} in this market"

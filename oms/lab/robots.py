@@ -8,8 +8,8 @@ from oms.client.blocking import Client
 from oms.config import VenueConfig
 from oms.errors import InvalidConfiguration
 from oms.lab.venue import Venue
-from oms.robots.crowd import Crowd
-from oms.robots.robot import BURST_MAX, Robot
+from oms.testvenue.robots.crowd import Crowd
+from oms.testvenue.robots.robot import BURST_MAX, Robot
 
 STANDING_QTY: Final = 1_000  # each side of each instrument has at least so much
 DEPTH: Final = 10

@@ -13,9 +13,9 @@ from typing import Final
 
 from oms.backup import kept
 from oms.config import SettingsError
+from oms.datadir.folder import JOURNAL, VENUE_FILE
 from oms.history.log_files import LogFile
-from oms.local.folder import JOURNAL, VENUE_FILE
-from oms.output_files import Recognizer, replaced_file
+from oms.runtime.output_files import Recognizer, replaced_file
 from oms.transport.published_keys import CLUSTER_FILE
 
 # A directory is recognized by any one of these groups of entries. A single name would not do: a

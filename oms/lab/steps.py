@@ -1,4 +1,4 @@
-"""Writes the compact tape of a recorded day (oms/_core/steps.pxi). Pure.
+"""Writes the compact tape of a recorded day (oms/_core/backtest/steps.pxi). Pure.
 
 A step takes 40 bytes and stands for one log entry with one command. It names a form, which is such
 an entry, and has the fields that differ from the form.

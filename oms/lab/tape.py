@@ -23,7 +23,7 @@ INSTRUMENT_ID: Final = 1
 NIGHT_NS: Final = 21_600_000_000_000  # a longer gap ends the day
 MINUTE_NS: Final = 60_000_000_000  # of the market, played at once
 NAME_END: Final = np.uint64(10**14)  # a client order id has 14 digits
-MARK: Final = np.dtype(  # oms/_core/play.pxi: the most that an order may have left
+MARK: Final = np.dtype(  # oms/_core/backtest/play.pxi: the most that an order may have left
     [
         ("time_ns", "<i8"), ("session_id", "<u4"), ("user_ref_num", "<u4"), ("left", "<u8"),
         ("client_order_id", "S64"), ("taken_at", "<u8"), ("order_id", "<u8"),

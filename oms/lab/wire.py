@@ -10,8 +10,6 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import COMMAND_TTL_NS
-from oms.faults.responses import Passed
-from oms.faults.wishes import Way, Wishes
 from oms.gateways.binary.session import Session
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ListOrders, Replay, StartLogin
 from oms.lab.venue import Member, Venue
@@ -20,6 +18,8 @@ from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
+from oms.testvenue.faults.responses import Passed
+from oms.testvenue.faults.wishes import Way, Wishes
 from oms.transport.keys import Role
 from oms.wire.event_runs import numbered
 

@@ -20,7 +20,7 @@ from oms.messages.enums import EventKind, StatusFlag
 from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
 from oms.plane.link import Window
-from oms.process_log import Log, trace_of
+from oms.runtime.process_log import Log, trace_of
 
 # A session that is taken away again and again has two owners: they must not fight at full speed.
 LOGIN_AGAIN_NS: Final = 200_000_000

@@ -8,7 +8,7 @@ A module is imported when one of its names is first used, so a program loads onl
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
     from oms.admin.samples import coins_config, demo_config
@@ -27,12 +27,12 @@ if TYPE_CHECKING:
         VenueConfig,
         venue_config,
     )
-    from oms.fix_config import FixConfig, FixSessionConfig
-    from oms.local.fix_settings import FixLogin
-    from oms.local.folder import Options
+    from oms.config.fix import FixConfig, FixSessionConfig
+    from oms.datadir.folder import Options
+    from oms.datadir.wire_log import FixMessage
+    from oms.local.testvenue.fix_settings import FixLogin
     from oms.local.venue import LocalVenue, StartCanceled, VenueError
     from oms.messages.link import Status
-    from oms.wire_log import FixMessage
 
 __all__ = [
     "AccountConfig", "AccountLimitsConfig", "CapacityConfig", "CurrencyConfig", "FeesConfig",
@@ -48,10 +48,10 @@ _NAMES_BY_MODULE = {
         "InstrumentConfig", "NodeAddress", "RiskConfig", "SessionLimitsConfig", "TickTableConfig",
         "UserConfig", "VenueConfig", "venue_config",
     ),
-    "oms.local.fix_settings": ("FixLogin",),
-    "oms.fix_config": ("FixConfig", "FixSessionConfig"),
-    "oms.wire_log": ("FixMessage",),
-    "oms.local.folder": ("Options",),
+    "oms.local.testvenue.fix_settings": ("FixLogin",),
+    "oms.config.fix": ("FixConfig", "FixSessionConfig"),
+    "oms.datadir.wire_log": ("FixMessage",),
+    "oms.datadir.folder": ("Options",),
     "oms.admin.samples": ("coins_config", "demo_config"),
     "oms.local.venue": ("LocalVenue", "StartCanceled", "VenueError"),
     "oms.messages.link": ("Status",),

@@ -11,9 +11,9 @@ from typing import Final
 
 import msgspec
 
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.errors import InvalidArgument
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey

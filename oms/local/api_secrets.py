@@ -13,7 +13,7 @@ from typing import Final
 
 from oms.admin import credentials
 from oms.admin.session import AdminSession
-from oms.local.folder import write_whole
+from oms.datadir.folder import write_whole
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind
 from oms.transport import keys

@@ -16,8 +16,8 @@ from typing import Final
 import msgspec
 
 from oms.config import is_name, plain_path, refused_config
-from oms.fix_config import FILE_NAME, FixConfig, FixSettings, settings_of
-from oms.local.folder import HOST
+from oms.config.fix import FILE_NAME, FixConfig, FixSettings, settings_of
+from oms.datadir.folder import HOST
 
 CERTIFICATE: Final = "fix-certificate.pem"
 _KEY: Final = "fix-key.pem"

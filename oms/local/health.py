@@ -8,8 +8,8 @@ from typing import Final
 import msgspec
 
 from oms.bounds import CLOCK_SKEW_MAX_NS
-from oms.local.last_words import Ending
-from oms.local.processes import TIMETABLE
+from oms.datadir.last_words import Ending
+from oms.datadir.processes import TIMETABLE
 from oms.messages.link import Status
 
 FENCED: Final = "fenced"

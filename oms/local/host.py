@@ -17,9 +17,8 @@ from typing import Final
 import msgspec
 
 from oms.config import GatewaySettings, NodeAddress, is_name, plain_path
-from oms.errors import InvalidConfiguration
-from oms.local import listening, restored
-from oms.local.cluster_file import (
+from oms.datadir import listening
+from oms.datadir.cluster_file import (
     PORTS_OF_NODE,
     ClusterFile,
     HostedGateway,
@@ -27,7 +26,7 @@ from oms.local.cluster_file import (
     place,
     read_cluster,
 )
-from oms.local.folder import (
+from oms.datadir.folder import (
     FORMAT_VERSION,
     DataFolder,
     GatewayAddress,
@@ -40,7 +39,9 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.ports import bind_error
+from oms.datadir.ports import bind_error
+from oms.errors import InvalidConfiguration
+from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
 from oms.transport import keys
 from oms.transport.published_keys import READ

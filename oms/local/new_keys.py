@@ -22,9 +22,9 @@ import zmq
 
 from oms.admin.requests import NodeRequests
 from oms.config import SettingsError
+from oms.datadir.cluster_file import ClusterFile, read_cluster
+from oms.datadir.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.errors import CommandRejected, StorageError
-from oms.local.cluster_file import ClusterFile, read_cluster
-from oms.local.folder import DataFolder, sync_folder, to_toml, write_whole
 from oms.local.new_venue import write_folder
 from oms.local.site import OPERATOR, secrets_by_folder
 from oms.messages.link import GetStatus, Status

@@ -16,18 +16,16 @@ from typing import Final, NamedTuple, Unpack
 
 import msgspec
 
-from oms.admin import reserved_account, reset
+from oms.admin import reserved_account
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.samples import with_logins
 from oms.admin.trial import try_genesis
 from oms.bounds import ELECTION_TIMEOUT_MAX_MS, ELECTION_TIMEOUT_MS
 from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
+from oms.config.standing_rules import StandingRules
 from oms.config.timeouts import ElectionTimeout
-from oms.errors import InvalidArgument
-from oms.local import administering
-from oms.local.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
-from oms.local.fix_files import files_of_one_host
-from oms.local.folder import (
+from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
+from oms.datadir.folder import (
     HOST,
     UNFINISHED_FILE,
     VENUE_FILE,
@@ -40,14 +38,17 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.gateway_kinds import KINDS, Gateway, named
-from oms.local.listening import split
+from oms.datadir.gateway_kinds import KINDS, Gateway, named
+from oms.datadir.listening import split
+from oms.datadir.ports import free_rows
+from oms.datadir.processes import COUNTERPARTY, ROBOTS
+from oms.datadir.venue_ports import gateway_ports
+from oms.errors import InvalidArgument
+from oms.local import administering
+from oms.local.fix_files import files_of_one_host
 from oms.local.past_log import write_past
-from oms.local.ports import free_rows
 from oms.local.process_folders import make_gateway, make_node
-from oms.local.processes import COUNTERPARTY, ROBOTS
-from oms.local.venue_ports import gateway_ports
-from oms.standing_rules import StandingRules
+from oms.testvenue import reset
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, PublicKey

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from oms import bounds
-from oms.local.folder import DataFolder
+from oms.datadir.folder import DataFolder
 from oms.replication.errors import die
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_reader import OWN_TYPE

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from oms.config import GatewaySettings, NodeAddress, NodeSettings
-from oms.local.folder import (
+from oms.datadir.folder import (
     HOST,
     JOURNAL,
     VENUE_FILE,
@@ -18,9 +18,9 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
-from oms.local.gateway_kinds import KINDS, named
-from oms.local.ports import free_ports
-from oms.local.venue_ports import venue_ports
+from oms.datadir.gateway_kinds import KINDS, named
+from oms.datadir.ports import free_ports
+from oms.datadir.venue_ports import venue_ports
 from oms.replication.journal import DiskJournal
 
 # The settings that a replacement takes from the node that it replaces.

@@ -8,7 +8,7 @@ its status. For any other process on this host, the release was recorded when th
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
-from oms.local.processes import Release
+from oms.datadir.processes import Release
 from oms.local.venue import LocalVenue
 from oms.messages import link
 

@@ -23,10 +23,9 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.config import NodeSettings, SettingsError
-from oms.errors import CommandRejected
-from oms.fix_config import FILE_NAME as FIX_FILE
-from oms.local.cluster_file import ClusterFile, HostedNode, read_cluster
-from oms.local.folder import (
+from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.datadir.cluster_file import ClusterFile, HostedNode, read_cluster
+from oms.datadir.folder import (
     REPLACING_FILE,
     VENUE_FILE,
     DataFolder,
@@ -38,9 +37,10 @@ from oms.local.folder import (
     to_toml,
     write_whole,
 )
+from oms.datadir.processes import COMPANIONS
+from oms.errors import CommandRejected
 from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
-from oms.local.processes import COMPANIONS
 from oms.local.site import NODE_NAME, Placed, check_places
 from oms.messages.link import Replaced, Status
 from oms.transport import keys

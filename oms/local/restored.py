@@ -18,9 +18,9 @@ from typing import Final
 import msgspec
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.datadir.cluster_file import ClusterFile, read_cluster
+from oms.datadir.folder import JOURNAL, sync_folder, to_toml, write_whole
 from oms.errors import StorageError
-from oms.local.cluster_file import ClusterFile, read_cluster
-from oms.local.folder import JOURNAL, sync_folder, to_toml, write_whole
 from oms.replication.vote_file import VoteFile
 from oms.transport import keys
 

@@ -27,10 +27,9 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.config import SettingsError, VenueConfig, is_name, plain_path, refused_config
-from oms.errors import InvalidArgument
-from oms.fix_config import FILE_NAME as FIX_FILE
-from oms.local import listening
-from oms.local.cluster_file import (
+from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.datadir import listening
+from oms.datadir.cluster_file import (
     NODE_PORT,
     PORTS_OF_NODE,
     ClusterFile,
@@ -38,11 +37,12 @@ from oms.local.cluster_file import (
     HostedNode,
     place,
 )
+from oms.datadir.folder import sync_folder, to_toml, write_whole
+from oms.datadir.gateway_kinds import KINDS, Gateway
+from oms.datadir.processes import COMPANIONS
+from oms.errors import InvalidArgument
 from oms.local.fix_files import files_of_several_hosts
-from oms.local.folder import sync_folder, to_toml, write_whole
-from oms.local.gateway_kinds import KINDS, Gateway
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
-from oms.local.processes import COMPANIONS
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey

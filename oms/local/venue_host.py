@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from oms.admin.operation import ApiSecrets
 from oms.admin.session import AdminSession, AdminUnavailable
-from oms.local import listening
-from oms.local.ports import answered
+from oms.datadir import listening
+from oms.datadir.ports import answered
 from oms.transport import keys
 
 if TYPE_CHECKING:

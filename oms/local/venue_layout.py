@@ -3,10 +3,10 @@
 from pathlib import Path
 
 from oms.config import NodeAddress
-from oms.local import listening
-from oms.local.folder import DataFolder
-from oms.local.last_words import Ending
-from oms.local.processes import COMPANIONS, TIMETABLE, Processes, Release
+from oms.datadir import listening
+from oms.datadir.folder import DataFolder
+from oms.datadir.last_words import Ending
+from oms.datadir.processes import COMPANIONS, TIMETABLE, Processes, Release
 
 
 class VenueLayout:

@@ -9,14 +9,14 @@ from typing import Final
 
 from oms.admin.requests import NodeRequests
 from oms.config.timeouts import leader_timeout_s, start_timeout_s
+from oms.datadir import listening
+from oms.datadir.folder import DataFolder
+from oms.datadir.processes import COMPANIONS, HISTORY, ROBOTS
 from oms.errors import VenueUnavailable
-from oms.local import listening
-from oms.local.folder import DataFolder
 from oms.local.health import leader_of
-from oms.local.processes import COMPANIONS, HISTORY, ROBOTS
 from oms.local.venue_layout import VenueLayout
 from oms.messages.link import GetStatus, Status
-from oms.system import is_listening
+from oms.runtime.system import is_listening
 
 STATUS_TIMEOUT_S: Final = 0.5
 POLL_S: Final = 0.02
@@ -128,7 +128,7 @@ class VenueState(VenueLayout):
 
     def _wait_market(self, deadline: float) -> None:
         """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
-        from oms.local.first_quotes import FirstQuotes  # noqa: PLC0415 - few venues need it
+        from oms.local.testvenue.first_quotes import FirstQuotes  # noqa: PLC0415 - few need it
 
         quotes = FirstQuotes(self.folder, self.settings_of(ROBOTS))
         while not quotes.are_complete(self.requests(), self.leader(0) or self.nodes[0].node_id):

@@ -21,7 +21,7 @@ from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 
 TARGETS_FILE: Final = "metrics.json"  # in the data folder, in Prometheus' format

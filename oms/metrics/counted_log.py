@@ -8,9 +8,9 @@ import time
 from collections import Counter
 from typing import Final, TextIO
 
-from oms import system
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log, Value
+from oms.runtime import system
+from oms.runtime.process_log import Log, Value
 
 _STARTED_S: Final = time.time()  # this module is imported at the start
 

@@ -15,7 +15,7 @@ import time
 from http import HTTPStatus
 from typing import Final, Protocol
 
-from oms.process_log import Log, trace_of
+from oms.runtime.process_log import Log, trace_of
 
 HEAD_BYTES_MAX: Final = 8_192  # of a request
 PORT_MAX: Final = 65_535

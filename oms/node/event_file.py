@@ -15,11 +15,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms import system
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
+from oms.runtime import system
 
 EVENTS: Final = "events.log"
 ARCHIVE: Final = "archive"

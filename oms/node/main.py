@@ -15,7 +15,6 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from oms import system
 from oms.bounds import ELECTION_TIMEOUT_MS, STATUS_PERIOD_NS
 from oms.config import NodeSettings, SettingsError, load
 from oms.config.signaled import SignaledProcesses
@@ -49,12 +48,13 @@ from oms.node.status import StatusReader
 from oms.node.symbols import Symbols
 from oms.node.trading_days import TradingDays
 from oms.node.wakeup import Wakeup
-from oms.process_log import Log
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_recovery import base_of
 from oms.replication.raft_log import RaftLog
 from oms.replication.snapshot_file import path_of
 from oms.replication.snapshot_receiver import intended
+from oms.runtime import system
+from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 from oms.service.supervisor import Supervisor
 from oms.transport import keys

@@ -16,7 +16,7 @@ from oms.config import NodeAddress, NodeSettings
 from oms.errors import InvalidConfiguration, VenueUnavailable
 from oms.messages.link import Replaced
 from oms.node.peer import Peer
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.transport import keys, sockets, topics
 from oms.transport.administering_keys import AdministeringKeys
 from oms.transport.connections import Connections

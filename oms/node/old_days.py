@@ -12,12 +12,12 @@ from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Final
 
-from oms import system
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import EVENTS
-from oms.process_log import Log
 from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
+from oms.runtime import system
+from oms.runtime.process_log import Log
 
 REST: Final = 4  # The thread sleeps this many times as long as the last step took.
 _DAY: Final = re.compile(r"[0-9]{8}")

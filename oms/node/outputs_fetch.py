@@ -19,7 +19,7 @@ from oms.messages import link
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.node.event_log import EventLog
 from oms.node.peer import Peer
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.transport.requests import Requests, parse, send
 from oms.transport.sockets import NOW
 

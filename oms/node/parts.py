@@ -25,8 +25,8 @@ from oms.node.snapshots import Snapshots
 from oms.node.status import StatusReader
 from oms.node.trading_days import TradingDays
 from oms.node.wakeup import Wakeup
-from oms.process_log import Log
 from oms.replication.port import ReplicatedLog
+from oms.runtime.process_log import Log
 from oms.service.supervisor import Supervisor
 from oms.transport.keys import ZapHandler
 from oms.transport.sockets import Socket

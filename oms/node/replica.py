@@ -17,7 +17,7 @@ from oms.node.sequencer import Sequencer
 from oms.node.trading_days import TradingDays
 from oms.node.trips import Trips
 from oms.plane.node import ReplicaBase
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 OnSubmitsApplied = Callable[[list[int], bytes], None]  # tokens, the entry's events
 

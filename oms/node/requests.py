@@ -29,7 +29,7 @@ from oms.node.replies import Asker, Replies
 from oms.node.sequencer import Sequencer
 from oms.node.standby_gateways import StandbyGateways
 from oms.node.transfers import Transfers
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.transport.keys import Role, key_of, role_of
 from oms.transport.sockets import NOW, Socket
 

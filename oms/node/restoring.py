@@ -14,10 +14,10 @@ from oms.errors import StorageError
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
-from oms.process_log import Log
 from oms.replication import snapshot_file
 from oms.replication.packed_file import is_packed
 from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
+from oms.runtime.process_log import Log
 
 LogBase = Callable[[], int]  # the log index that this node's journal begins behind
 

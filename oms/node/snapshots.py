@@ -14,17 +14,17 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from oms import system
 from oms.bounds import SNAPSHOT_EVERY_ENTRIES, SNAPSHOTS_KEPT
 from oms.messages import link
 from oms.node.engine import Engine
 from oms.node.event_file import EventFile
 from oms.node.event_log import EventLog
 from oms.node.state_copy import StateCopy, copy_state
-from oms.process_log import Log
 from oms.replication import snapshot_file
 from oms.replication.port import SnapshotOffer
 from oms.replication.snapshot_file import Snapshot
+from oms.runtime import system
+from oms.runtime.process_log import Log
 
 GROWTH_BYTES_PER_EVENT: Final = 64  # Trades, outcomes and names enlarge the state, as orders do.
 SPARE_AGAIN_ENTRIES: Final = 1_024  # a copy makes clients wait: not in every turn

@@ -10,9 +10,9 @@ import mmap
 import os
 from typing import Protocol, runtime_checkable
 
-from oms import system
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
 from oms.node.engine import Engine
+from oms.runtime import system
 
 ORDER_BYTES = 64  # of a snapshot, at least
 

@@ -15,9 +15,9 @@ from oms.node.digests import Scrub
 from oms.node.engine import Engine
 from oms.node.event_log import EventLog
 from oms.node.trading_days import TradingDays
-from oms.process_log import Log
-from oms.release import installed_version
 from oms.replication.port import LogStatus
+from oms.runtime.process_log import Log
+from oms.runtime.release import installed_version
 
 FENCED = "fenced"
 _RELEASE: Final = installed_version()

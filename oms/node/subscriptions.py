@@ -13,7 +13,7 @@ from oms.bounds import EVENT_BYTES, FEED_SUBSCRIPTIONS_MAX
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.node.symbols import Symbols
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.transport import topics
 from oms.transport.topics import Executions, MarketData
 from oms.wire.event_runs import next_topic

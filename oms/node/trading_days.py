@@ -19,7 +19,7 @@ from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.old_days import OldDays, archived_days
 from oms.node.snapshots import Snapshots, Taken
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 _START_DAY: Final = int(CommandKind.START_DAY)
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)

@@ -10,7 +10,7 @@ from oms.messages.enums import DayLimit
 from oms.messages.trips import Trip, trip_at
 from oms.messages.words import MONEY_DIGITS
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 _MONEY: Final = 10**MONEY_DIGITS
 

@@ -16,7 +16,7 @@ import posix
 import socket
 import time
 
-from oms import system
+from oms.runtime import system
 
 cdef extern from * nogil:
     """

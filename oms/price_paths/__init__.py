@@ -6,17 +6,17 @@ when it is first used.
 
 from typing import TYPE_CHECKING
 
-from oms.lazy_names import lazy_names
+from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
-    from oms.price_paths.interface import PathRun, PricePaths
-    from oms.price_paths.results import PathCause, PathFailed, PathRejected, PathStatus
+    from oms.testvenue.price_paths.interface import PathRun, PricePaths
+    from oms.testvenue.price_paths.results import PathCause, PathFailed, PathRejected, PathStatus
 
 __all__ = ["PathCause", "PathFailed", "PathRejected", "PathRun", "PathStatus", "PricePaths"]
 
 _NAMES_BY_MODULE = {
-    "oms.price_paths.interface": ("PathRun", "PricePaths"),
-    "oms.price_paths.results": ("PathCause", "PathFailed", "PathRejected", "PathStatus"),
+    "oms.testvenue.price_paths.interface": ("PathRun", "PricePaths"),
+    "oms.testvenue.price_paths.results": ("PathCause", "PathFailed", "PathRejected", "PathStatus"),
 }
 
 __getattr__, __dir__ = lazy_names(__name__, _NAMES_BY_MODULE)

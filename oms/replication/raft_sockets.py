@@ -8,9 +8,9 @@ import errno
 import socket
 from typing import Final
 
-from oms import system
 from oms.errors import VenueUnavailable
 from oms.replication.errors import SCARCE
+from oms.runtime import system
 
 # accept(2): what went wrong with the connection that was next in line.
 _LOST_ON_ITS_WAY: Final = frozenset(

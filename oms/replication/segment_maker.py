@@ -17,12 +17,13 @@ from collections import deque
 from pathlib import Path
 from typing import Final
 
-from oms import bounds, system
+from oms import bounds
 from oms.plane.log import MakerBase
 from oms.replication import journal_index
 from oms.replication.errors import NO_SPACE, SCARCE
 from oms.replication.journal_index import SegmentIndex, index_path
 from oms.replication.patient_open import open_patiently
+from oms.runtime import system
 
 _CHUNK_BYTES: Final = 256 << 10  # between two syncs
 # Linux caches a file in pieces (folios) as large as the writes that filled it. Every later append

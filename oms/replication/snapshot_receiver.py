@@ -16,12 +16,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
-from oms import system
 from oms.replication import snapshot_file
 from oms.replication.errors import PASSING, Report
 from oms.replication.journal import DiskJournal
 from oms.replication.raft_messages import InstallSnapshot
 from oms.replication.segment_maker import sync_folder
+from oms.runtime import system
 
 _INTENT: Final = struct.Struct("<8sQQQ")
 _MAGIC: Final = b"QRINSTAL"

@@ -21,8 +21,8 @@ import zlib
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms import system
 from oms.replication.errors import JournalDamagedError
+from oms.runtime import system
 
 _MAGIC: Final = 0x4554_4F56
 _VERSION: Final = 2

@@ -15,9 +15,9 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, load
+from oms.datadir.gateway_kinds import KINDS
+from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
-from oms.local.gateway_kinds import KINDS
-from oms.local.processes import COMPANIONS, Processes, Program
 from oms.service.exit_codes import exit_code
 
 _NODE_MODULE: Final = "oms.node.main"

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from oms.local.processes import COMPANIONS, HISTORY, TIMETABLE
+from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 
 USER: Final = "quorate"
 TARGET: Final = "quorate.target"

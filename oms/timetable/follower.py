@@ -19,7 +19,7 @@ from oms.messages import link, views
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.timetable.keeper import Clock, LookAgain, keep
 from oms.timetable.timetable import Timetable
 from oms.timetable.timetable_file import followed

@@ -14,7 +14,7 @@ from oms.messages import link, views
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.timetable.timetable import Given, Timetable, VenueDay, missing
 
 

@@ -12,8 +12,8 @@ import time
 from pathlib import Path
 
 from oms.admin.requests import NodeRequests
-from oms.local.folder import open_folder
-from oms.local.processes import TIMETABLE
+from oms.datadir.folder import open_folder
+from oms.datadir.processes import TIMETABLE
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
 from oms.service.supervisor import Supervisor

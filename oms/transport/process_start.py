@@ -6,9 +6,9 @@ import socket
 import time
 from typing import Final
 
-from oms import system
 from oms.bounds import OPEN_FILES_MAX
 from oms.errors import InvalidConfiguration, VenueUnavailable
+from oms.runtime import system
 from oms.transport.sockets import has_name
 
 NAME_WAIT_S: Final = 15

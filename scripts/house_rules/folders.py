@@ -81,7 +81,7 @@ def check_imports(source: Source, table: Table) -> Iterator[Finding]:
     }
     homes = (folder.name, *folder.ours, *_own_package(source, folder))
     if not folder.never:
-        homes += ("oms.system",)
+        homes += ("oms.runtime.system",)
     for line, name in imports(source):
         first = name.split(".")[0]
         if first in {"oms", "pytest_quorate"}:

@@ -8,7 +8,7 @@ import msgspec
 from msgspec import inspect as types
 
 from oms.config import COUNT_MAX, NUMBER_MAX, GatewaySettings, NodeSettings, VenueConfig
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.timetable.timetable_file import TimetableFile
 from scripts.reference.docstrings import parse
 

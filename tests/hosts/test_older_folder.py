@@ -9,7 +9,7 @@ import pytest
 
 from oms.client.blocking import Client
 from oms.config import SettingsError
-from oms.local.ports import free_ports
+from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from tests.hosts.test_folders import oms
 

@@ -21,7 +21,7 @@ from oms.chaos.trader import Gateways
 from oms.check.history import SUFFIX, Clock, Recorder
 from oms.client.outside import give_up_early
 from oms.config import VenueConfig, load
-from oms.robots.tally import Tally
+from oms.testvenue.robots.tally import Tally
 
 RATE = 150.0  # orders a second, of everybody
 SETTLE_S = 60.0

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import pytest
 
 from oms.admin.session import AdminSession
-from oms.local import gateway_kinds
+from oms.datadir import gateway_kinds
 from oms.messages.admin_commands import DepositShares
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -28,7 +28,7 @@ from tests.support.fix_engine import build_quickfixj
 GUARD = """
 import os, sys
 from pathlib import Path
-from oms.local import guardian
+from oms.datadir import guardian
 os.read(0, 1)
 while guardian._kill_all(Path(sys.argv[1])):
     pass

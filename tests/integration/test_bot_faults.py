@@ -12,9 +12,9 @@ import time
 import pytest
 
 from oms.errors import InvalidArgument, QuorateError
-from oms.faults.kinds import Wish
-from oms.faults.ledger import is_hit
-from oms.local import provoke
+from oms.testvenue.faults import client as provoke
+from oms.testvenue.faults.kinds import Wish
+from oms.testvenue.faults.ledger import is_hit
 from tests.support import fault_streams as streams
 from tests.support.controlled import until
 from tests.support.fault_clients import NAMES, ORDER, Alpaca, Binance, Rest

@@ -9,9 +9,9 @@ import time
 import pytest
 
 from oms.client import Client
+from oms.datadir.ports import free_ports
+from oms.datadir.venue_ports import port_of
 from oms.local import LocalVenue, VenueError
-from oms.local.ports import free_ports
-from oms.local.venue_ports import port_of
 from tests.support.operated_venue import wait_for
 from tests.support.process_logs import logged
 from tests.support.shared_venue import PASSWORD

@@ -8,13 +8,13 @@ import re
 import pytest
 from typer.testing import CliRunner
 
-from oms.admin.decimals import to_units
 from oms.admin.samples import SYMBOLS
 from oms.check import log_source
 from oms.check.history import SUFFIX, Recorder
 from oms.check.judge import check
 from oms.cli.main import app
 from oms.client.aio import AsyncClient
+from oms.messages.decimals import to_units
 from tests.support.page_examples import assert_same_output, shown_command
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]

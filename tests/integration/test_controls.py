@@ -11,12 +11,12 @@ import pytest
 
 from oms.admin.samples import GUEST
 from oms.client import OrderRejected, RejectCode
-from oms.controls import FaultName
-from oms.faults.kinds import FAULTS
-from oms.gateways.http.control_routes import ControlRoutes
+from oms.datadir.processes import CONTROL, Processes
+from oms.gateways.testvenue.control_routes import ControlRoutes
 from oms.local import administering
-from oms.local.processes import CONTROL, Processes
 from oms.messages.enums import Entitlement
+from oms.testvenue.controls import FaultName
+from oms.testvenue.faults.kinds import FAULTS
 from pytest_quorate.venue import pytest_runtest_teardown as tear_down
 from tests.integration.test_http_schema import CHECKS
 from tests.integration.test_http_schema import TOOL as SCHEMATHESIS

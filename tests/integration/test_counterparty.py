@@ -16,10 +16,10 @@ from oms.admin.samples import GUEST
 from oms.cli.main import app
 from oms.config import venue_config
 from oms.counterparty import CounterpartyRejected
+from oms.datadir.processes import COUNTERPARTY
 from oms.errors import QuorateError
 from oms.grpc import quorate_pb2 as pb
 from oms.local import LocalVenue
-from oms.local.processes import COUNTERPARTY
 from oms.messages.enums import Entitlement
 from tests.support.controlled import Caller, add_user, until
 from tests.support.counterparty_market import CONFIG

@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 from oms.cli.admin.administrator import typed
-from oms.controls import SOCKET
+from oms.datadir.processes import CONTROL
 from oms.local import administering
-from oms.local.processes import CONTROL
 from oms.local.venue import LocalVenue
+from oms.testvenue.controls import SOCKET
 from tests.support.controlled import Caller, until
 from tests.support.demo import demo as running_demo
 from tests.support.leftovers import processes_of, wait_for_nothing

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from oms.config import VenueConfig, load
-from oms.local.processes import CONTROL
+from oms.datadir.processes import CONTROL
 from oms.local.venue import LocalVenue
 from tests.support import go_example
 from tests.support.foreign_dictionary import JARS

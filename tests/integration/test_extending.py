@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.local.processes import Processes
+from oms.datadir.processes import Processes
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]

@@ -14,9 +14,9 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from oms.errors import QuorateError
-from oms.faults.kinds import FAULTS, Target, Wish
-from oms.faults.ledger import is_hit
-from oms.local import provoke
+from oms.testvenue.faults import client as provoke
+from oms.testvenue.faults.kinds import FAULTS, Target, Wish
+from oms.testvenue.faults.ledger import is_hit
 from oms.wire.fix import parse
 from tests.support.controlled import until
 from tests.support.fault_clients import Alpaca, Binance, Fix, Grpc, GrpcStream, Ouch, Rest

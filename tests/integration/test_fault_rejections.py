@@ -9,7 +9,7 @@ import signal
 
 import pytest
 
-from oms.local import provoke
+from oms.testvenue.faults import client as provoke
 from oms.wire import ouch_messages as m
 from tests.support import fault_clients
 from tests.support.days import roll

@@ -13,10 +13,10 @@ import pytest
 
 from oms.client.blocking import Client
 from oms.client.errors import OrderStatusUnknown
-from oms.local.children import child_environment, module_command
-from oms.local.cluster_file import PORTS_OF_NODE
-from oms.local.ports import free_ports, is_answered
+from oms.datadir.cluster_file import PORTS_OF_NODE
+from oms.datadir.ports import free_ports, is_answered
 from oms.local.venue import LocalVenue
+from oms.runtime.children import child_environment, module_command
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import ANSWER_S, SYMBOL, wait_for
 

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.fix_config import FixConfig, FixSessionConfig
+from oms.config.fix import FixConfig, FixSessionConfig
 from oms.local.venue import LocalVenue
 from tests.support.fix_client import FixClient
 from tests.support.shared_venue import with_two_gateways

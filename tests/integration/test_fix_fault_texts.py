@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from oms.wire_log import SUFFIX, read_entries
+from oms.datadir.wire_log import SUFFIX, read_entries
 from tests.support.fix_client import FixClient
 from tests.support.operated_venue import wait_for
 

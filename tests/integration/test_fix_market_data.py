@@ -11,8 +11,8 @@ import pytest
 
 from oms import bounds
 from oms.cli.gateway_add import add
+from oms.datadir.folder import load_gateway, open_folder
 from oms.gateways.revocation import REVOKED
-from oms.local.folder import load_gateway, open_folder
 from oms.wire.fix import parse
 from tests.support.days import roll
 from tests.support.fix_books import FixBooks, book_request, fields_of

@@ -10,7 +10,7 @@ from decimal import Decimal
 import pytest
 
 from oms.local import LocalVenue
-from oms.local.children import module_command
+from oms.runtime.children import module_command
 from tests.support import bot_peers
 
 pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]

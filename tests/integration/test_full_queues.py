@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from oms.local.ports import free_ports
+from oms.datadir.ports import free_ports
 from oms.transport.sockets import UNACKNOWLEDGED_MS
 from tests.support import queue_ends
 from tests.support.key_files import make_keys

@@ -8,8 +8,8 @@ from typer.testing import CliRunner
 
 from oms.admin.samples import GUEST
 from oms.cli.main import app
+from oms.datadir.processes import HISTORY
 from oms.local import LocalVenue, demo_config
-from oms.local.processes import HISTORY
 
 pytestmark = [pytest.mark.integration]
 

@@ -19,8 +19,8 @@ from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, OrderRejected
 from oms.client.feed import FeedReader
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.gateway_kinds import named, new_venues_others
-from oms.local.ports import free_ports
+from oms.datadir.gateway_kinds import named, new_venues_others
+from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient

@@ -18,15 +18,15 @@ from oms.admin.samples import GUEST, demo_config
 from oms.cli.admin.user import api_key
 from oms.client import Client, FeedReader
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.cluster_file import PORTS_OF_NODE
-from oms.local.listening import split
-from oms.local.ports import free_ports
+from oms.datadir.cluster_file import PORTS_OF_NODE
+from oms.datadir.listening import split
+from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
 from oms.plane.log import LinkError
 from oms.plane.log_constants import FRAME_HEAD
-from oms.release import installed_version
 from oms.replication.raft_session import RaftSession
+from oms.runtime.release import installed_version
 from oms.transport import keys, sockets
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here

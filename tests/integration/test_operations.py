@@ -8,7 +8,7 @@ import time
 import pytest
 
 from oms.config.timeouts import gateway_lease_ns
-from oms.local.processes import Processes
+from oms.datadir.processes import Processes
 from oms.local.venue import LocalVenue
 from oms.node.engine import make_engine
 from oms.node.genesis import split_entries

@@ -1,6 +1,7 @@
 """Price paths on the sample venue with coin pairs: commands, REST, failures and a reset.
 
-The rules of paths are tested in `tests/unit/price_paths`. These tests cover the processes.
+The rules of paths are tested in `tests/unit/testvenue/price_paths`. These tests cover the
+processes.
 """
 
 import re
@@ -12,8 +13,8 @@ import pytest
 
 from oms.admin.samples import BOT
 from oms.client import Client, Terms, price_units
+from oms.datadir.processes import ROBOTS
 from oms.local import LocalVenue, coins_config, demo_config
-from oms.local.processes import ROBOTS
 from oms.price_paths import PathCause, PathFailed, PathRejected
 from tests.support.controlled import Caller, until
 from tests.support.oms_command import oms_here

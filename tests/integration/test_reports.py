@@ -16,9 +16,9 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
+from oms.datadir import history_on_demand
+from oms.datadir.processes import HISTORY
 from oms.history.store import tables_of
-from oms.local import history_on_demand
-from oms.local.processes import HISTORY
 from tests.support.admin_verbs import admin
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import SAMPLE

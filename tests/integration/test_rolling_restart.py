@@ -7,7 +7,7 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.local.venue import LocalVenue
-from oms.release import installed_version
+from oms.runtime.release import installed_version
 from tests.support.oms_command import NODE_MODULE, oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]

@@ -17,9 +17,9 @@ import pytest
 from oms.admin.requests import NodeRequests
 from oms.admin.samples import GUEST
 from oms.admin.session import AdminSession
-from oms.bots import launch
 from oms.cli.run_bot import own_key
 from oms.errors import InvalidArgument, InvalidConfiguration, QuorateError
+from oms.testvenue.bots import launch
 from pytest_quorate.bot import BotFailed
 
 pytestmark = pytest.mark.integration
@@ -46,7 +46,7 @@ except ConnectionRefusedError:
 
 
 def can_have_networks() -> bool:
-    inside = "from oms.bots.inside import leave_network; leave_network()"
+    inside = "from oms.testvenue.bots.inside import leave_network; leave_network()"
     return not subprocess.call([sys.executable, "-c", inside], stderr=subprocess.DEVNULL)
 
 

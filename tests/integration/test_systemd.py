@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.local.gateway_kinds import named, new_venues_others
-from oms.release import installed_version
+from oms.datadir.gateway_kinds import named, new_venues_others
+from oms.runtime.release import installed_version
 from tests.support.booted_machine import PYTHON, booted_machine
 from tests.support.procedures import in_text, read_page
 from tests.support.timetables import EXCHANGE as TIMETABLE

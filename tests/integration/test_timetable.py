@@ -11,7 +11,7 @@ import pytest
 
 from oms.cli.admin import timetable as verbs
 from oms.config import SettingsError
-from oms.local.processes import COMPANIONS, TIMETABLE
+from oms.datadir.processes import COMPANIONS, TIMETABLE
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind, Phase
 from oms.messages.event_records import unpack_events

@@ -17,8 +17,8 @@ from oms.admin.samples import GUEST, demo_config
 from oms.cli import up
 from oms.client.blocking import Client
 from oms.client.orders import OrderState
-from oms.local.ports import free_ports
-from oms.local.processes import Processes
+from oms.datadir.ports import free_ports
+from oms.datadir.processes import Processes
 from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here

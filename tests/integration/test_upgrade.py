@@ -18,11 +18,11 @@ import pytest
 
 from oms.client import Client
 from oms.client.terms import Terms
-from oms.local.processes import Release
+from oms.datadir.processes import Release
 from oms.local.releases import ANSWER_S, OLDER, of_all_hosts
 from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
-from oms.release import installed_version
+from oms.runtime.release import installed_version
 from tests.support import released
 from tests.support.fix_client import FixClient
 from tests.support.numbering_trader import Trader

@@ -7,8 +7,8 @@ import signal
 
 from oms.admin.samples import demo_config
 from oms.client import Client
+from oms.datadir.gateway_kinds import new_venues_others
 from oms.lab import Market
-from oms.local.gateway_kinds import new_venues_others
 from oms.local.venue import LocalVenue
 
 PATIENCE_S = 30

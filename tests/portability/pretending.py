@@ -1,4 +1,4 @@
-"""Makes oms/system.py take its fallbacks, in this process or in a new one."""
+"""Makes oms/runtime/system.py take its fallbacks, in this process or in a new one."""
 
 import os
 import posix
@@ -6,7 +6,7 @@ import signal
 from pathlib import Path
 from types import SimpleNamespace
 
-from oms import system
+from oms.runtime import system
 
 SYSTEMS = ("complete", "old-libc", "macos")
 REDUCED_PYTHON = Path(__file__).with_name("reduced_python")

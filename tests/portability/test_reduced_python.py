@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from oms.local.children import module_command
 from oms.local.venue import LocalVenue
+from oms.runtime.children import module_command
 from tests.portability.pretending import reduced_environment
 
 EXERCISE = Path(__file__).with_name("exercise.py")

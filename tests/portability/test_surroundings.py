@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 import oms
-from oms.local.children import child_environment, module_command
+from oms.runtime.children import child_environment, module_command
 
 ROOT = Path(oms.__file__).parent.parent
 # It prints each attribute of an imported standard module, or of one of its classes, that importing
@@ -31,7 +31,7 @@ def settings():
 before, settings_before = attributes(), settings()
 import oms
 for module in pkgutil.walk_packages(oms.__path__, "oms."):
-    if not module.name.startswith("oms.bots.hook"):  # That runs only in a bot's process.
+    if not module.name.startswith("oms.testvenue.bots.hook"):  # That runs only in a bot's process.
         importlib.import_module(module.name)
 after = attributes()
 print([key for key, value in before.items() if after.get(key) is not value])

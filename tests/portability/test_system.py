@@ -1,4 +1,6 @@
-"""Each function of oms/system.py has the same effect with and without the call that it prefers."""
+"""Each function of oms/runtime/system.py has the same effect with and without the call that it
+prefers.
+"""
 
 import contextlib
 import errno
@@ -11,8 +13,8 @@ import sys
 
 import pytest
 
-from oms import system
 from oms.config import SettingsError
+from oms.runtime import system
 from oms.transport.process_start import pin_to_core
 from tests.portability.pretending import SYSTEMS, pretend
 

@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 import pytest
 
-from oms import system
 from oms._core import Engine
 from oms.reference.engine import Engine as Oracle
+from oms.runtime import system
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run

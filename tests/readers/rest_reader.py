@@ -21,7 +21,7 @@ from oms.messages.enums import DayLimit, OrdType, Phase, TimeInForce, Trigger
 from oms.messages.links import Membership
 from oms.messages.terms import TERMS, Unit
 from oms.messages.trails import percent_of
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
 from tests.readers.stage import GATEWAY_NAME

@@ -11,8 +11,8 @@ from oms.history.following import follow, open_projector
 from oms.history.store import Store
 from oms.lab import Market
 from oms.lab.feed import Feed
-from oms.lab.why import explain
-from oms.lab.why_log import KeptLog
+from oms.lab.why.explain import explain
+from oms.lab.why.log import KeptLog
 from oms.messages.record_fields import batch_commands
 from tests.readers.report_reader import ALL_DAYS, rows_of
 from tests.readers.stage import OPENING, Stage

@@ -19,7 +19,7 @@ from oms.gateways.itch.days import Days
 from oms.history import projector
 from oms.history.order_rows import OrderRows
 from oms.lab import feed
-from oms.lab.why import Why
+from oms.lab.why.explain import Why
 from oms.messages.enums import EventKind
 from tests.readers.minimize import minimize
 from tests.readers.run import play_lines

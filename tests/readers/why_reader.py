@@ -7,8 +7,8 @@ that the venue has changed on its own come first.
 import re
 from fractions import Fraction
 
-from oms.lab.why import explain
-from oms.lab.why_log import KeptLog
+from oms.lab.why.explain import explain
+from oms.lab.why.log import KeptLog
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.reasons import CancelReason, RestatedReason
 from tests.readers.truth import agree

@@ -25,7 +25,7 @@ from oms.messages.enums import EventKind, Protocol
 from oms.messages.event_records import unpack_event
 from oms.messages.history import ouch_session
 from oms.reference.engine import Engine
-from oms.robots.auditor import is_conserved
+from oms.testvenue.robots.auditor import is_conserved
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.simulation.agreement import Agreement
 from tests.simulation.archives import Archives

@@ -19,8 +19,8 @@ from oms.node.clock import Clock
 from oms.node.engine import make_engine
 from oms.node.loop import Loop
 from oms.node.main import Node
-from oms.process_log import Log
 from oms.replication.raft_log import RaftLog
+from oms.runtime.process_log import Log
 from tests.simulation.event_loop import VirtualLoop
 from tests.simulation.member import Committed, Member, SaidLog
 from tests.simulation.seams import Seams

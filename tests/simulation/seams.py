@@ -37,16 +37,16 @@ import oms.node.trading_days
 import oms.replication.journal
 import oms.replication.raft_sockets
 import oms.replication.segment_maker
-import oms.system
+import oms.runtime.system
 import oms.transport.sockets
 from oms import bounds
 from oms.node.old_days import OldDays
-from oms.process_log import Log
 from oms.replication.errors import NO_SPACE
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_index import SegmentIndex
 from oms.replication.packed_file import PACKED
 from oms.replication.segment_maker import SegmentMaker, remove_unfinished
+from oms.runtime.process_log import Log
 from oms.transport.sockets import READABLE, WRITABLE
 from tests.simulation.disk import AnyCall, Disk
 from tests.simulation.network import Network
@@ -398,7 +398,7 @@ class Seams:
             "threading",
             (SimpleNamespace(Thread=Silent, Event=threading.Event, Condition=threading.Condition)),
         )
-        yield oms.system, "reserve_blocks", self.disk.reserve_blocks
+        yield oms.runtime.system, "reserve_blocks", self.disk.reserve_blocks
         yield oms.node.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
         yield oms.link.standby, "PERIOD_NS", 300 * MS
         yield oms.link.standby, "BUSY_EVENTS", 5

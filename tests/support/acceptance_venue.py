@@ -32,8 +32,8 @@ from oms.config import (
     load,
 )
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.folder import to_toml
-from oms.local.guardian import guarded_folder
+from oms.datadir.folder import to_toml
+from oms.datadir.guardian import guarded_folder
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Protocol, SessionOption, SessionSetting

@@ -12,8 +12,8 @@ from oms.backup.followed import time_of_batch
 from oms.backup.kept import FILE, GENERATIONS, NODE, SETTINGS, VENUE
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
+from oms.datadir.folder import to_toml
 from oms.lab.made_up_past import format_with_past
-from oms.local.folder import to_toml
 from oms.messages.enums import LaterKind
 from oms.node import snapshot_shelf
 from oms.node.engine import make_engine

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from oms.local.ports import free_ports
+from oms.datadir.ports import free_ports
 
 DRIVER = shutil.which("chromedriver")
 # Without these it looks for hosts of others at every start.

@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from oms.config import GatewaySettings
 from oms.gateways.certificate import Certificate
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 PrivateKey = EllipticCurvePrivateKey | RSAPrivateKey
 

@@ -25,7 +25,7 @@ from oms.node.event_file import ARCHIVE, EVENTS, AllEvents
 from oms.reference.engine import Engine as ReferenceEngine
 from oms.replication import snapshot_file
 from oms.replication.journal_reader import JournalReader
-from oms.robots.auditor import Auditor
+from oms.testvenue.robots.auditor import Auditor
 from oms.wire import soupbin
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.support.crash_load import POLL_S, Load, TapedClient

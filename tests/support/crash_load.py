@@ -19,7 +19,7 @@ from oms.client.connection import Connection
 from oms.config import VenueConfig
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status
-from oms.robots.crowd import Crowd
+from oms.testvenue.robots.crowd import Crowd
 from tests.support.seeds import seed_of_this_run
 
 PATIENCE_S: Final = 30.0

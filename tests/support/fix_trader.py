@@ -5,8 +5,8 @@ A `ServedVenue` reads it as it reads its lines; what it writes and hears can be 
 
 import asyncio
 
+from oms.chaos.fix_session import FixSession, Message
 from oms.check.fix_recorder import FixRecorder
-from oms.client.fix_session import FixSession, Message
 from oms.wire.fix import Field
 from tests.support.link_venue import NOW_NS
 from tests.unit.gateways.served_venue import ServedVenue

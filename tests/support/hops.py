@@ -18,8 +18,8 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.config import GatewaySettings, NodeAddress, NodeSettings, load
+from oms.datadir.folder import to_toml
 from oms.local import venue as local_venue
-from oms.local.folder import to_toml
 from oms.local.venue import LocalVenue
 from oms.messages.enums import EventKind, Protocol
 from oms.messages.event_records import Event, unpack_events

@@ -8,11 +8,11 @@ the two may differ.
 import random
 from collections.abc import Callable
 
-from oms.admin.decimals import to_units
 from oms.client.blocking import BlockingOrder, Client
 from oms.client.errors import ClientError
 from oms.client.terms import Terms
 from oms.config import VenueConfig
+from oms.messages.decimals import to_units
 
 TIMES_IN_FORCE = ("DAY", "DAY", "DAY", "IOC", "FOK")
 USERS = ("GUEST", "MAKE1", "TAKE1")

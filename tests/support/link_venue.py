@@ -14,9 +14,9 @@ import msgspec
 from oms.admin.genesis import build_genesis
 from oms.bounds import EVENT_BYTES
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
+from oms.datadir.gateway_kinds import named
 from oms.link.commands import VenueLink
 from oms.link.window import LoggedIn
-from oms.local.gateway_kinds import named
 from oms.messages.admin_commands import EndDay, StartDay
 from oms.messages.commands import Command, Login, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
@@ -38,8 +38,8 @@ from oms.messages.link import (
 )
 from oms.messages.packing import pack_batch
 from oms.plane.link import Window
-from oms.process_log import Log
 from oms.reference.engine import Engine
+from oms.runtime.process_log import Log
 from oms.transport import topics
 from oms.wire import frames
 from tests.support.password_hashes import reused_hashes

@@ -19,9 +19,9 @@ from oms.messages.commands import Login, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_records import EVENT
 from oms.messages.packing import pack_batch
-from oms.process_log import Log
 from oms.reference.engine import Engine
 from oms.replication.port import LogStatus, OnCommit, OnSkip
+from oms.runtime.process_log import Log
 from oms.transport.sockets import Socket
 from tests.support.password_hashes import reused_hashes
 

@@ -27,8 +27,8 @@ from oms.node.standby_gateways import StandbyGateways
 from oms.node.status import StatusReader
 from oms.node.symbols import Symbols
 from oms.node.trading_days import TradingDays
-from oms.process_log import Log
 from oms.reference.engine import Engine
+from oms.runtime.process_log import Log
 from oms.transport import topics
 from oms.wire import frames
 from oms.wire.frames import Header

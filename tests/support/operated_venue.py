@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from oms.admin.samples import GUEST, demo_config
 from oms.client.blocking import Client
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.processes import Processes
+from oms.datadir.processes import Processes
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from tests.support.procedures import Terminal

@@ -193,7 +193,7 @@ def run_gateway():
 
 
 def run_timetable():
-    from oms.local.processes import TIMETABLE  # noqa: PLC0415  # see above
+    from oms.datadir.processes import TIMETABLE  # noqa: PLC0415  # see above
     from oms.metrics.companion import become  # noqa: PLC0415
     from oms.timetable import follower, main  # noqa: PLC0415
 

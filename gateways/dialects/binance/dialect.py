@@ -11,7 +11,7 @@ from functools import lru_cache
 from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.faults import read_query
+from oms.gateways.api.field_errors import read_query
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance import errors, paging, weights
 from oms.gateways.dialects.binance.account import ACCOUNT

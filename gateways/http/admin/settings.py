@@ -7,7 +7,6 @@ from typing import Final
 
 from msgspec.structs import asdict
 
-from oms.admin.decimals import RATE_SCALE, rate_text
 from oms.admin.default_limits import SIZES
 from oms.admin.defined.limits import DAY_FIELDS, FIELDS
 from oms.admin.defined.sessions import VERSIONS
@@ -15,6 +14,7 @@ from oms.gateways.api.names import Names
 from oms.gateways.api.text import write_decimal
 from oms.gateways.http.admin import contract as a
 from oms.messages import views
+from oms.messages.decimals import RATE_SCALE, rate_text
 from oms.messages.enums import (
     Phase,
     Protocol,

@@ -7,7 +7,6 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from oms.admin.common_fields import Currency, Symbol
-from oms.admin.decimals import SCALE
 from oms.admin.defined.trading import PHASES, phase_named
 from oms.admin.fields import U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED, add_instrument, set_table
@@ -19,6 +18,7 @@ from oms.admin.operation import About, Definition, Facts, Operation, Plan, Resul
 from oms.bounds import PRICE_MAX
 from oms.config import InstrumentConfig
 from oms.messages import admin_commands as ac
+from oms.messages.decimals import SCALE
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 

@@ -4,7 +4,6 @@ from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
-from oms.admin.decimals import quantity_text, to_money
 from oms.admin.default_limits import ALL_SIZES, SIZES, reach_notes
 from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
@@ -26,6 +25,7 @@ from oms.admin.operation import (
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
+from oms.messages.decimals import quantity_text, to_money
 from oms.messages.enums import DayLimit, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.records import RULES_OF_LINKS
 from oms.messages.trips import trip_of

@@ -7,7 +7,6 @@ import msgspec
 from msgspec import Meta
 
 from oms.admin.common_fields import ORDER_QTY_HELP, LongLimit, OrderValue, ShortLimit
-from oms.admin.decimals import quantity_text, to_money, to_text
 from oms.admin.default_limits import SIZES, default_sizes
 from oms.admin.defined.limits import unit_notes
 from oms.admin.defined.users import (
@@ -30,6 +29,7 @@ from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
 from oms.config import AccountConfig
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
+from oms.messages.decimals import quantity_text, to_money, to_text
 from oms.messages.enums import RiskScope
 
 _TOTALS: Final = Read(link.GetTotals(), views.Totals)

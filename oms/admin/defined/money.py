@@ -5,13 +5,13 @@ from typing import Annotated
 from msgspec import Meta
 
 from oms.admin.common_fields import Account, Currency, Symbol
-from oms.admin.decimals import quantity_text
 from oms.admin.fields import described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.names import money_text, quantity_of, units
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Step, one_step
 from oms.messages import admin_commands as ac
+from oms.messages.decimals import quantity_text
 
 Posting = ac.DepositCash | ac.DepositShares | ac.Transfer
 

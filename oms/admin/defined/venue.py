@@ -3,7 +3,6 @@
 from typing import Annotated, Final
 
 from oms.admin.common_fields import Account
-from oms.admin.decimals import rate_text
 from oms.admin.fields import U32_MAX, described
 from oms.admin.genesis import add_currency
 from oms.admin.instruments import UNSIGNED
@@ -12,6 +11,7 @@ from oms.admin.limits_and_fees import fee_rate
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
 from oms.config import CurrencyConfig
 from oms.messages import admin_commands as ac
+from oms.messages.decimals import rate_text
 from oms.messages.views import FeeView
 
 _CODE_LETTERS: Final = 3

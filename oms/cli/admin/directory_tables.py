@@ -4,10 +4,10 @@ from collections.abc import Mapping
 
 from rich.table import Table
 
-from oms.admin.decimals import currency_rate_text, price_text, quantity_text, to_text
 from oms.admin.defined.sessions import VERSIONS
 from oms.cli.tables import table
 from oms.messages import views
+from oms.messages.decimals import currency_rate_text, price_text, quantity_text, to_text
 from oms.messages.enums import Entitlement, Phase, Protocol, SessionOption, SessionSetting
 
 _BLANKS = "\0 "

@@ -4,11 +4,11 @@ from collections.abc import Iterator, Sequence
 
 from rich.table import Table
 
-from oms.admin.decimals import to_text
 from oms.admin.defined.controls import restriction_names
 from oms.admin.defined.limits import trip_line
 from oms.cli.tables import table
 from oms.messages import views
+from oms.messages.decimals import to_text
 from oms.messages.enums import DayLimit, RiskField, ShortSale
 
 _BLANKS = "\0 "

@@ -14,9 +14,9 @@ from oms.cli.cluster.health import silent_gateways
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.config.timeouts import gateway_lease_ns
+from oms.datadir.processes import Release
 from oms.errors import CommandRejected
 from oms.local import releases
-from oms.local.processes import Release
 from oms.local.releases import ANSWER_S, Releases
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import check_majority

@@ -12,7 +12,6 @@ import typer
 from rich.table import Table
 
 from oms.admin import fields
-from oms.admin.decimals import price_text, quantity_text, to_text
 from oms.admin.defined import queries
 from oms.admin.defined.limits import trip_line, unit_notes
 from oms.admin.defined.queries import plain, plain_fields
@@ -24,6 +23,7 @@ from oms.cli.admin.risk_tables import day_limit_rows, limits_rows, risk_tables
 from oms.cli.options import Json
 from oms.cli.tables import print_tables, table
 from oms.messages import views
+from oms.messages.decimals import price_text, quantity_text, to_text
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS
 from oms.messages.trails import percent_of

@@ -19,9 +19,9 @@ from oms.cli.dates import trading_date
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
+from oms.datadir.folder import STAGED_SUFFIX, write_whole
+from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
-from oms.local.folder import STAGED_SUFFIX, write_whole
-from oms.local.processes import TIMETABLE
 from oms.local.venue import LocalVenue
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension

@@ -12,7 +12,7 @@ from oms.admin.invalid import wrong
 from oms.cli.admin.administrator import administrator, ask, names_of, perform
 from oms.cli.options import Data
 from oms.cli.tables import print_tables, table
-from oms.local.folder import open_folder
+from oms.datadir.folder import open_folder
 from oms.local.venue_host import api_secrets_in
 from oms.messages.enums import CredentialKind
 

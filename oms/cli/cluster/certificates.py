@@ -13,8 +13,8 @@ from typing import Final
 
 from oms.cli.cluster import grpc_health
 from oms.config import TLS_RELOAD_FAILED, SettingsError
-from oms.local import listening
-from oms.local.folder import DataFolder, GatewayAddress, settings_in_force
+from oms.datadir import listening
+from oms.datadir.folder import DataFolder, GatewayAddress, settings_in_force
 from oms.local.health import ServedCertificate, certificate_complaint
 
 ANSWER_S: Final = 1.0

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.local.cluster_file import ClusterFile, HostedGateway
+from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.local.replacement import NewFolder
 from oms.local.site import gateways_by_folder
 from oms.transport import keys

@@ -17,7 +17,8 @@ from oms.cli.tables import print_tables, table
 from oms.cli.texts import say
 from oms.cli.up_service import endings, is_service
 from oms.config import SettingsError
-from oms.local import listening
+from oms.datadir import listening
+from oms.datadir.ports import answered
 from oms.local.health import (
     ENDED,
     MARKET,
@@ -30,7 +31,6 @@ from oms.local.health import (
     index_to_compare,
     judge,
 )
-from oms.local.ports import answered
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.event_records import unpack_events

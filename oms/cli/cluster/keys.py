@@ -10,10 +10,10 @@ from oms.cli.admin.administrator import administrator
 from oms.cli.cluster import rolling
 from oms.cli.cluster.copies import FOLDER, copies_of_api_secret, copies_of_keys
 from oms.cli.options import Data
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import DataFolder, open_folder
 from oms.errors import InvalidArgument
 from oms.local import api_secrets
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import DataFolder, open_folder
 from oms.local.new_keys import READ, change, drop_former, is_staged
 from oms.local.venue import LocalVenue
 

@@ -20,7 +20,7 @@ from oms.cli.node_folders import folder_of
 from oms.cli.options import Data
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
-from oms.local.folder import JOURNAL, is_operators, open_unchecked
+from oms.datadir.folder import JOURNAL, is_operators, open_unchecked
 from oms.local.replacement import Replacement, refused, replace_in_site
 from oms.local.site import parse
 from oms.local.venue import LocalVenue

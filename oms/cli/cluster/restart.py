@@ -11,10 +11,10 @@ from oms.admin.suggestions import there_are
 from oms.cli.cluster import rolling
 from oms.cli.options import Data
 from oms.config import SettingsError
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
 from oms.local import releases
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import is_of_several, is_operators
 from oms.local.venue import LocalVenue
 from oms.service.units import unit_of
 

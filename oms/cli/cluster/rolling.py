@@ -14,12 +14,12 @@ from oms.cli.cluster.health import Criteria, look
 from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
+from oms.datadir import listening
+from oms.datadir.processes import COMPANIONS
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
-from oms.local import listening
 from oms.local.health import LAG_MAX, Health, Verdict
-from oms.local.processes import COMPANIONS
 from oms.local.venue import LocalVenue
-from oms.system import is_listening
+from oms.runtime.system import is_listening
 
 TIMEOUT_S: Final = 120.0  # for each step
 SETTLE_S: Final = 5.0  # for the first health check, because a busy node may miss one request

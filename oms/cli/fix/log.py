@@ -15,11 +15,11 @@ from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Partie
 from oms.cli.fix.wire import print_wire_log
 from oms.cli.log.node_choice import best_day_file
 from oms.cli.options import Folder, NodeOfOutputs, with_options
+from oms.config.fix_file import read_fix_settings
+from oms.datadir.folder import open_folder, settings_in_force
 from oms.errors import InvalidArgument
-from oms.fix_file import read_fix_settings
 from oms.gateways.fix.listing import Listing
 from oms.history.safe_text import date_text, utc_text
-from oms.local.folder import open_folder, settings_in_force
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
 from oms.messages.fix_versions import parse_version

@@ -16,11 +16,11 @@ from oms.cli.fix.lines import (
     print_raw,
 )
 from oms.cli.fix.messages import SPOKEN, names_of_tags
+from oms.config.fix_file import has_wire_log, read_fix_settings
+from oms.datadir.folder import open_unchecked
+from oms.datadir.wire_log import SUFFIX, Entry, read_entries
 from oms.errors import InvalidArgument
-from oms.fix_file import has_wire_log, read_fix_settings
 from oms.history.safe_text import plain
-from oms.local.folder import open_unchecked
-from oms.wire_log import SUFFIX, Entry, read_entries
 
 _READ: Final = "docs/fix-testing.md, The wire log"
 _DIGITS_MAX: Final = 18  # of a MsgSeqNum that is shown as a number

@@ -25,9 +25,9 @@ from oms.node.engine import make_engine
 from oms.node.event_file import AllEvents
 from oms.node.log_replay import Difference, LogReplay
 from oms.node.snapshot_shelf import NodeFolder
-from oms.output_files import new_file
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal_reader import JournalEntry, JournalReader
+from oms.runtime.output_files import new_file
 
 _READ = "docs/logs.md, Inspect and verify the log"
 _encode = msgspec.json.Encoder().encode

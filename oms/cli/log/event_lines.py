@@ -10,9 +10,9 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.admin.decimals import SCALE, price_text, quantity_text, to_text
 from oms.history.safe_text import inert, plain, utc_text
 from oms.messages import views, words
+from oms.messages.decimals import SCALE, price_text, quantity_text, to_text
 from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType
 from oms.messages.links import membership_at
 from oms.messages.order import REFUSALS, happened, read_event

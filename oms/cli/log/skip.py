@@ -19,8 +19,8 @@ from oms.cli.options import Folder
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
+from oms.datadir.folder import is_of_several
 from oms.errors import CommandRejected
-from oms.local.folder import is_of_several
 from oms.node import skip_orders
 from oms.node.skip_orders import HASH_DIGITS, SkipOrder
 from oms.node.snapshot_shelf import NodeFolder, stopped

@@ -8,7 +8,6 @@ from typing import Annotated, Final
 import typer
 
 from oms._core.engine import Engine
-from oms.admin.decimals import SCALE
 from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
@@ -21,6 +20,7 @@ from oms.cli.report.tables import entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
 from oms.history.cells import Holds, Value
 from oms.history.reports import Report
+from oms.messages.decimals import SCALE
 from oms.messages.enums import EventKind
 from oms.messages.records import BATCH_HEADER
 

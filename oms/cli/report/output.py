@@ -20,7 +20,7 @@ from oms.cli.report.places import wrong
 from oms.history.cells import Holds, Value, formatter
 from oms.history.reports import Report
 from oms.history.safe_text import inert, plain
-from oms.output_files import new_file
+from oms.runtime.output_files import new_file
 
 TABLE_ROWS_MAX: Final = 10_000  # a table is aligned in memory; longer reports: csv or json
 ROWS_AT_ONCE: Final = 65_536  # in a batch of Parquet

@@ -11,8 +11,8 @@ import msgspec
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
+from oms.datadir.folder import is_of_several, is_operators, open_folder
 from oms.errors import StorageError, VenueUnavailable
-from oms.local.folder import is_of_several, is_operators, open_folder
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders

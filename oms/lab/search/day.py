@@ -15,7 +15,7 @@ import msgspec
 
 from oms.config import SettingsError
 from oms.errors import InvalidArgument, StorageError
-from oms.output_files import check_replaceable, replaced_file
+from oms.runtime.output_files import check_replaceable, replaced_file
 
 VERSION: Final = 1  # of the entries' meaning; files of another version are refused
 SECONDS: Final = 20

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Final
 
-from oms.admin.decimals import to_text
 from oms.lab.search.play import Play, StoryLine
 from oms.lab.search.program import Failure
 from oms.lab.search.surroundings import SESSION_ID
 from oms.lab.venue import START_NS
+from oms.messages.decimals import to_text
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_events
 

@@ -3,10 +3,10 @@
 from functools import cache
 from typing import Final
 
-from oms.admin.decimals import to_text
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.lab.search.day import BEGIN_PRICE
 from oms.lab.venue import Venue, open_venue
+from oms.messages.decimals import to_text
 
 SYMBOL: Final = "ALDER"
 USER: Final = "GUEST"

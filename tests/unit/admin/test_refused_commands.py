@@ -3,11 +3,11 @@
 import msgspec
 import pytest
 
-from oms.admin.decimals import to_text
 from oms.admin.refused_commands import explain
 from oms.admin.session import AdminRejected
 from oms.bounds import COLLAR_TICKS_MAX, FEE_RATE_MAX, MONEY_MAX, ORDER_RATE_MAX, PRICE_MAX
 from oms.messages import admin_commands as ac
+from oms.messages.decimals import to_text
 from oms.messages.enums import Phase, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
 from tests.unit.admin.test_session import FakeVenue, session

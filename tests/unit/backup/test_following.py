@@ -17,12 +17,12 @@ from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.config import NodeAddress, SettingsError
+from oms.datadir.folder import to_toml
 from oms.lab import Market
-from oms.local.folder import to_toml
 from oms.messages import link
 from oms.node.engine import make_engine
-from oms.process_log import Log
 from oms.replication.journal_reader import no_progress
+from oms.runtime.process_log import Log
 from tests.support.backups import convert_to_format_1
 from tests.support.seeds import seed_of_this_run
 from tests.unit.backup.test_damage import Killed, each_damage, interrupt

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 from oms.backup.checking import verify
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
-from oms.local import ports
-from oms.local.cluster_file import PORTS_OF_NODE
-from oms.local.folder import open_folder
+from oms.datadir import ports
+from oms.datadir.cluster_file import PORTS_OF_NODE
+from oms.datadir.folder import open_folder
+from oms.datadir.venue_ports import gateway_ports, port_of, venue_ports
 from oms.local.process_folders import next_gateway
-from oms.local.venue_ports import gateway_ports, port_of, venue_ports
 from oms.replication.journal_reader import no_progress
 
 

@@ -9,9 +9,9 @@ from oms.backup.checking import verify
 from oms.backup.new_history import restore_command
 from oms.backup.source import most_advanced
 from oms.config import SettingsError
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import load_node, open_folder
-from oms.local.ports import free_ports
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import load_node, open_folder
+from oms.datadir.ports import free_ports
 from oms.messages.enums import Phase
 from oms.messages.link import Replaced
 from oms.node import snapshot_shelf

@@ -14,8 +14,8 @@ from oms.chaos.trader import Gateways
 from oms.check.fix_recorder import FixRecorder
 from oms.check.history import Clock
 from oms.check.http_recorder import HttpRecorder
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 
 
 async def ended_connection():

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from oms.cli.gateway_add import open_sessions
+from oms.datadir.gateway_kinds import Gateway
 from oms.link.directory import NOBODY, DirectoryIndex
-from oms.local.gateway_kinds import Gateway
 from oms.messages.admin_commands import AddUser, SetCredential
 from oms.messages.enums import CredentialKind, FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.passwords import is_right_password

@@ -5,8 +5,8 @@ from typer.testing import CliRunner
 
 from oms.cli.gateway_add import open_sessions
 from oms.cli.main import app
+from oms.datadir.gateway_kinds import Gateway
 from oms.link.directory import DirectoryIndex
-from oms.local.gateway_kinds import Gateway
 from oms.messages.admin_commands import (
     AddParticipant,
     AddUser,

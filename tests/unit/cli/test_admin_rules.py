@@ -9,8 +9,8 @@ import pytest
 from oms.admin import genesis
 from oms.cli.admin import rules as work
 from oms.config import NodeAddress, SettingsError
-from oms.local.folder import DataFolder, GatewayAddress, VenueFile
-from oms.local.processes import Release
+from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
+from oms.datadir.processes import Release
 from oms.messages import link
 from oms.messages.records import RULES_KNOWN
 from tests.unit.admin import test_session

@@ -11,7 +11,7 @@ from oms.check.history import HISTORIES
 from oms.check.verdict import Kind
 from oms.cli.main import app
 from oms.config import NodeAddress, NodeSettings, SettingsError
-from oms.local.folder import to_toml
+from oms.datadir.folder import to_toml
 from oms.node import skip_orders
 from oms.node.skip_orders import SkipOrder, hash_of
 from oms.replication.journal import DiskJournal

@@ -18,7 +18,16 @@ from oms.cli.later import _Later
 from oms.config import SettingsError, VenueConfig, load
 
 ROOT = Path(__file__).resolve().parents[3]
-HEAVY = ("rich", "zmq", "numpy", "msgspec", "asyncio", "uvloop", "oms.local", "oms.robots")
+HEAVY = (
+    "rich",
+    "zmq",
+    "numpy",
+    "msgspec",
+    "asyncio",
+    "uvloop",
+    "oms.local",
+    "oms.testvenue.robots",
+)
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:

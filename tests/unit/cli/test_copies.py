@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import cast
 
 from oms.cli.cluster.copies import copies, copies_for_gateway, copies_of_api_secret
-from oms.local.cluster_file import ClusterFile, HostedGateway
+from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.local.replacement import NewFolder
 from tests.support.procedures import ROOT
 

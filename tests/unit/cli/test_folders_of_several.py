@@ -11,9 +11,9 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.config import SettingsError, VenueConfig
-from oms.local.cluster_file import PORTS_OF_NODE
-from oms.local.folder import open_folder
-from oms.local.ports import free_ports
+from oms.datadir.cluster_file import PORTS_OF_NODE
+from oms.datadir.folder import open_folder
+from oms.datadir.ports import free_ports
 from oms.local.site import make_site, parse
 
 HASH = "0" * 64

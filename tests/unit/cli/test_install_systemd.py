@@ -22,11 +22,11 @@ from oms.cli import install_systemd as work
 from oms.cli.main import app
 from oms.cli.up_service import is_service
 from oms.config import SettingsError, VenueConfig
-from oms.local.folder import DataFolder
-from oms.local.gateway_kinds import KINDS
+from oms.datadir.folder import DataFolder
+from oms.datadir.gateway_kinds import KINDS
+from oms.datadir.ports import free_ports
+from oms.datadir.processes import COMPANIONS, Processes
 from oms.local.new_venue import format_folder
-from oms.local.ports import free_ports
-from oms.local.processes import COMPANIONS, Processes
 from oms.local.replacement import check_new_name
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue

@@ -11,8 +11,8 @@ from oms.cli.cluster import replace
 from oms.cli.log import skip
 from oms.cli.report import tables
 from oms.config import SettingsError, VenueConfig
-from oms.local.cluster_file import PORTS_OF_NODE
-from oms.local.ports import free_ports
+from oms.datadir.cluster_file import PORTS_OF_NODE
+from oms.datadir.ports import free_ports
 from oms.local.replacement import Replacement
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue

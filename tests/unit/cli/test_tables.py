@@ -12,9 +12,9 @@ from oms.cli import status as status_verb
 from oms.cli.cluster import health
 from oms.cli.tables import print_tables, table
 from oms.config import NodeAddress
-from oms.local.folder import DataFolder, GatewayAddress, VenueFile
-from oms.local.last_words import Ending
-from oms.local.processes import Release
+from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
+from oms.datadir.last_words import Ending
+from oms.datadir.processes import Release
 from oms.local.releases import OLDER
 from oms.local.venue import LocalVenue
 from oms.messages import link

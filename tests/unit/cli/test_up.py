@@ -8,7 +8,7 @@ from oms.admin.samples import demo_config
 from oms.cli import up
 from oms.cli.main import app
 from oms.cli.up import log_on_line
-from oms.local.folder import load_gateway, to_toml
+from oms.datadir.folder import load_gateway, to_toml
 from oms.local.new_venue import format_folder
 from oms.local.venue import LocalVenue
 

@@ -8,7 +8,7 @@ import functools
 from decimal import Decimal
 
 from oms import bounds
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.dictionary import load
 from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.fix_md.market import Market

@@ -7,7 +7,7 @@ expected response stands for a number that is new in each case, so that cases ca
 import functools
 from zoneinfo import ZoneInfo
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
 from oms.messages.admin_commands import AddCurrency

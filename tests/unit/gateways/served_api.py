@@ -22,14 +22,14 @@ from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
 from oms.gateways.http.admin.performing import HostFacts
-from oms.gateways.http.control_client import ControlClient
 from oms.gateways.http.server import HttpServer
+from oms.gateways.testvenue.control_client import ControlClient
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.link import GetOpenOrders, GetTotals, Orders, Request
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.link_venue import LinkVenue
 
 GATEWAY = "h1"

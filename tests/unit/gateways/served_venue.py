@@ -12,7 +12,7 @@ import uvloop
 
 from oms.gateways.certificate import Certificate
 from oms.gateways.tcp.listener import TcpListener
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.link_venue import LinkVenue
 from tests.unit.gateways.lines import LetIn, Line, Spoken
 

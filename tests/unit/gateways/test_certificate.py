@@ -16,10 +16,10 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.config import SettingsError
+from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
 from oms.gateways.grpc.server import Gateway as GrpcGateway
 from oms.gateways.tcp.acceptor import Acceptor
-from oms.local.folder import DataFolder, GatewayAddress, VenueFile
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.certificates import certificate_in, make_certificate
 from tests.support.tls_streams import disconnect
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.local import reset_mark
+from oms.datadir import reset_mark
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.alpaca_trader import AlpacaTrader, column

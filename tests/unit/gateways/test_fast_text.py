@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, seed
 from hypothesis import strategies as st
 
-from oms.gateways.api.faults import read_query
+from oms.gateways.api.field_errors import read_query
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.alpaca.words import uuid_of

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.fix_config import FILE_NAME
-from oms.fix_file import read_fix_settings
+from oms.config.fix import FILE_NAME
+from oms.config.fix_file import read_fix_settings
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
 from oms.messages.enums import SessionSetting

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.session import LOGON_BEFORE_NS
 from oms.gateways.fix_md.conversation import ASK_AGAIN_NS, WRONG_FIRST_NUMBER
 from oms.gateways.fix_md.session import INBOX_BYTES_MAX, TURN_BYTES

@@ -4,7 +4,7 @@ import dataclasses
 
 import pytest
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
 from oms.messages.enums import SessionOption

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.fix_config import FixSettings
+from oms.config.fix import FixSettings
 from oms.gateways.fix.senders import Senders
 from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac

@@ -8,11 +8,11 @@ from unittest import mock
 
 import pytest
 
+from oms.datadir.wire_log import line, read_entries
 from oms.gateways.fix.wire_log import LoggedConnection, Tap, WireLog
-from oms.process_log import OLD_LOGS_KEPT, Log
+from oms.runtime.process_log import OLD_LOGS_KEPT, Log
 from oms.wire.fix import encode
 from oms.wire.fix_masking import HELD_BYTES_MAX, Splitter, masked
-from oms.wire_log import line, read_entries
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play

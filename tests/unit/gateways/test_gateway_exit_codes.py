@@ -11,11 +11,11 @@ import pytest
 import uvloop
 
 from oms.config import GatewaySettings, SettingsError
+from oms.datadir.gateway_kinds import KINDS
 from oms.gateways.binary.main import Gateway
 from oms.link.directory import DirectoryIndex
-from oms.local.gateway_kinds import KINDS
 from oms.messages.views import Directory
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 from tests.support.key_files import make_keys
 

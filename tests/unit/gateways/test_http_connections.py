@@ -21,7 +21,7 @@ from oms.gateways.api import fields
 from oms.gateways.certificate import Certificate, certificate_of
 from oms.gateways.http import protocol, stream
 from oms.messages import enums
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.certificates import make_certificate
 from tests.support.tls_streams import disconnect
 from tests.unit.gateways.served_api import ServedApi, order, play

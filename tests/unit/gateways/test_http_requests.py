@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import msgspec
 import pytest
 
-from oms.gateways.api.faults import read_json
+from oms.gateways.api.field_errors import read_json
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream_messages import Subscribe
 from oms.messages.admin_commands import AddInstrument

@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.controls import SOCKET
-from oms.gateways.http.control_client import ControlClient
-from oms.local.control_server import ControlServer
-from oms.local.controls import Controls
+from oms.gateways.testvenue.control_client import ControlClient
+from oms.local.testvenue.control_server import ControlServer
+from oms.local.testvenue.controls import Controls
 from oms.messages.admin_commands import Grant, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.passwords import hash_password
+from oms.testvenue.controls import SOCKET
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 

@@ -21,7 +21,7 @@ from oms.gateways.grpc.refusals import DETAILS
 from oms.gateways.grpc.server import GrpcServer
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.unit.gateways.served_api import RATES, ApiVenue, _step, make_service, open_http
 
 

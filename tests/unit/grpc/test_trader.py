@@ -12,8 +12,8 @@ from oms.check.history import Clock, read_history
 from oms.check.http_evidence import HttpStories
 from oms.check.verdict import Verdict
 from oms.config import InstrumentConfig, UserConfig
-from oms.robots.market import Market
-from oms.robots.tally import Tally
+from oms.testvenue.robots.market import Market
+from oms.testvenue.robots.tally import Tally
 from tests.support.certificates import certificate_in
 from tests.unit.grpc.served_grpc import ServedGrpc, play
 

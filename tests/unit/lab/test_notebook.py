@@ -7,7 +7,7 @@ from pathlib import Path
 
 import nbformat
 
-from oms.local.children import child_environment
+from oms.runtime.children import child_environment
 
 NOTEBOOK = Path(__file__).parents[3] / "examples/backtest.ipynb"
 # The kernel is this interpreter, whatever kernels the user has installed.

@@ -11,7 +11,7 @@ from oms.messages.commands import CancelOrder, GatewayLost, Login, Named, NewOrd
 from oms.messages.enums import EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import pick
 from oms.messages.reasons import NameReject, RejectReason
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.link_venue import GATEWAY_ID, LinkVenue
 
 _SESSION = pick("session_id")

@@ -13,7 +13,7 @@ from oms.messages.admin_commands import AddInstrument, EndDay
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import unpack_events
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from tests.support.link_venue import CLUSTER_ID, NODES, LinkVenue, start_day
 from tests.support.seeds import seed_of_this_run
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from oms.config import NodeSettings, SettingsError, VenueConfig, load, venue_config
-from oms.local.folder import VenueFile, open_folder, to_toml
+from oms.datadir.folder import VenueFile, open_folder, to_toml
 from oms.local.new_venue import format_folder
 
 ROOT = Path(__file__).parents[3]

@@ -13,7 +13,7 @@ import pytest
 
 from oms.admin import genesis
 from oms.config import SettingsError, VenueConfig, load, venue_config
-from oms.local.gateway_kinds import Gateway, named
+from oms.datadir.gateway_kinds import Gateway, named
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
 from oms.reference.engine import Engine

@@ -8,15 +8,15 @@ import pytest
 from oms.admin.genesis import genesis_commands
 from oms.cli.cluster.copies import copies_for_gateway
 from oms.config import SettingsError, venue_config
-from oms.fix_config import FixSettings, differing_keys, settings_of
-from oms.fix_file import has_wire_log, read_fix_settings
+from oms.config.fix import FixSettings, differing_keys, settings_of
+from oms.config.fix_file import has_wire_log, read_fix_settings
+from oms.datadir.folder import load_gateway, settings_in_force, to_toml
+from oms.datadir.gateway_kinds import named
 from oms.local.fix_files import files_of_one_host
-from oms.local.fix_xml import fix_dictionaries
-from oms.local.folder import load_gateway, settings_in_force, to_toml
-from oms.local.gateway_kinds import named
 from oms.local.new_venue import format_folder
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import Placed, make_site
+from oms.local.testvenue.fix_xml import fix_dictionaries
 from oms.messages import admin_commands as ac
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
 

@@ -5,6 +5,7 @@ import re
 import msgspec
 import pytest
 
+from oms.datadir.last_words import Ending
 from oms.local.health import (
     ENDED,
     Health,
@@ -17,7 +18,6 @@ from oms.local.health import (
     index_to_compare,
     judge,
 )
-from oms.local.last_words import Ending
 from oms.messages.link import Status
 
 

@@ -9,8 +9,8 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.config import SettingsError
+from oms.datadir.folder import DataFolder, open_folder, write_whole
 from oms.local import new_keys
-from oms.local.folder import DataFolder, open_folder, write_whole
 from oms.local.new_keys import change, drop_former, is_staged
 from oms.local.new_venue import format_folder
 from oms.local.site import make_site, parse

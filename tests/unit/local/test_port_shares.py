@@ -6,14 +6,14 @@ import sys
 
 import pytest
 
+from oms.datadir import ports
 from oms.errors import QuorateError
-from oms.local import ports
 
 RECORD_RANGE = """
 import os
 from pathlib import Path
 
-from oms.local.ports import port_range
+from oms.datadir.ports import port_range
 
 allowed = port_range()
 Path(os.environ["PYTEST_XDIST_WORKER"]).write_text(f"{allowed[0]}-{allowed[-1]}")

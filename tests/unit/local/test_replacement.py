@@ -8,7 +8,7 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.config import NodeSettings, SettingsError, load
-from oms.local.folder import (
+from oms.datadir.folder import (
     REPLACING_FILE,
     DataFolder,
     load_gateway,

@@ -4,9 +4,9 @@ import msgspec
 import pytest
 
 from oms.config import timeouts
+from oms.datadir.folder import load_node
 from oms.errors import QuorateError
 from oms.local import LocalVenue, venue_config
-from oms.local.folder import load_node
 from oms.local.process_folders import make_node
 from oms.local.site import Placed, make_site
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.local.ports import free_ports
+from oms.datadir.ports import free_ports
 from oms.metrics.companion import TARGETS_FILE, Companion, place_of
 from oms.metrics.counted_log import CountedLog
 

@@ -10,7 +10,7 @@ import pytest
 
 from oms.metrics import server
 from oms.metrics.server import HEAD_BYTES_MAX, MetricsServer
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 
 class Process:

@@ -20,8 +20,8 @@ from oms.node.ingress import Ingress
 from oms.node.leases import Leases
 from oms.node.sequencer import Sequencer
 from oms.plane import zmq_socket
-from oms.process_log import Log
 from oms.replication import journal_folder
+from oms.runtime.process_log import Log
 from oms.transport import keys, sockets
 from oms.transport.administering_keys import AdministeringKeys, key_name
 from tests.support.node_parts import GATEWAY, order, started_engine

@@ -8,7 +8,7 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import AllEvents, EventFile, archived, read_archived
 from oms.node.old_days import OldDays, archived_days
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 
 RECORDS = 3_000  # of a day
 

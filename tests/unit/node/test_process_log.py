@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from oms import process_log
-from oms.process_log import OLD_LOGS_KEPT, Log
+from oms.runtime import process_log
+from oms.runtime.process_log import OLD_LOGS_KEPT, Log
 
 
 def lines(path: Path) -> list[dict[str, str | int]]:
@@ -92,7 +92,7 @@ def test_a_stream_without_a_file_will_do() -> None:
 
 TALKS = """
 import os, sys
-from oms import process_log
+from oms.runtime import process_log
 process_log.LOG_BYTES_MAX = 2_000
 log = process_log.Log(sys.argv[1], sys.stderr)
 for number in range(int(sys.argv[2])):

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from oms import system
 from oms._core import Engine
 from oms.node import state_copy
 from oms.node.snapshots import Snapshots
 from oms.node.state_copy import CopiedAtOnce, CopiedBeside, copy_state
 from oms.reference.engine import Engine as Oracle
 from oms.replication import snapshot_file
+from oms.runtime import system
 from tests.support.node_parts import CLUSTER_ID, login, order, silent_log
 from tests.support.node_replica import OneReplica
 

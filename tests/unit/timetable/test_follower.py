@@ -27,7 +27,7 @@ from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionO
 from oms.messages.event_records import unpack_event
 from oms.messages.packing import pack_batch
 from oms.metrics.sheet import Sheet
-from oms.process_log import Log
+from oms.runtime.process_log import Log
 from oms.timetable.follower import LOOK_S, Follower
 from oms.timetable.keeper import Clock
 from oms.timetable.timetable_file import suspension

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.local.processes import TIMETABLE
+from oms.datadir.processes import TIMETABLE
 from oms.metrics.companion import become
 from oms.timetable.main import follow
 

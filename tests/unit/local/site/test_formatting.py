@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.datadir.folder import open_folder
 from oms.local import host as host_module
-from oms.local.folder import open_folder
 from oms.local.host import Host
 from oms.transport import keys
 from tests.unit.local.site.folders import check_words, format_gateway, format_node, host_key, make

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import open_folder
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import open_folder
 from oms.local.host import Host
 from tests.unit.local.site.folders import NODES, check_words, format_node, make
 

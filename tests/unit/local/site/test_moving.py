@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import open_folder
 from oms.local import host as host_module
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import open_folder
 from oms.local.host import Host
 from tests.unit.local.site.folders import check_words, format_gateway, format_node
 

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from oms.cli.cluster.replace import can_replace
 from oms.config import SettingsError
-from oms.local.cluster_file import read_cluster
-from oms.local.folder import open_folder
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import open_folder
 from oms.local.host import Host
 from oms.local.replacement import replace_in_site
 from oms.local.site import parse

@@ -1,0 +1,91 @@
+"""Finds the session of an HTTP connection, so that faults reach it however its client logged in.
+
+The server uses it, only in test venues. A stream belongs to the login that was made on it. Any
+other connection belongs to the token, signature or API key of its latest request. A client that
+reads a dialect's public data without a key is anonymous, unless `oms run-bot` runs it.
+"""
+
+import asyncio
+from typing import Final, cast
+from urllib.parse import parse_qsl
+from weakref import WeakValueDictionary
+
+from starlette.types import Scope, Send
+
+from oms.gateways.api.calls import HttpRequest, Shared, identify
+from oms.gateways.api.names import Names
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import Streams
+from oms.gateways.dialects.alpaca.dialect import ALPACA
+from oms.gateways.dialects.binance.dialect import BINANCE
+from oms.gateways.http.protocol import LatestRequest
+from oms.gateways.testvenue.api_faults import request_kind
+from oms.gateways.testvenue.faults import Outlet, Provoked
+from oms.gateways.testvenue.stream_faults import DisturbedStream
+from oms.testvenue.faults.anonymous import ANONYMOUS_ID, source_address
+
+_KEY_HEADERS: Final = (BINANCE.key_header, ALPACA.key_header)
+_PUBLIC_PREFIXES: Final = tuple(f"{one.prefix}/" for one in (BINANCE, ALPACA) if one.public)
+Peer = tuple[object, ...]  # The client's host and port.
+
+
+class ConnectionFaults:
+    """The faults of one gateway's connections. Without `provoked`, there are never any."""
+
+    def __init__(self, provoked: Provoked | None, shared: Shared, streams: Streams) -> None:
+        self._provoked = provoked
+        self._shared = shared
+        self._streams = streams
+        self._outlets: WeakValueDictionary[Peer, Outlet] = WeakValueDictionary()
+
+    def outlet(self, transport: asyncio.Transport, latest: LatestRequest) -> asyncio.Transport:
+        """The transport to which a new connection writes."""
+        if self._provoked is None:
+            return transport
+        peer = tuple(transport.get_extra_info("peername") or ())[:2]
+        outlet = self._provoked.outlet(
+            transport,
+            lambda: self._session_of(peer, latest()),
+            kind_of_request=lambda: _kind_of(latest()),
+        )
+        self._outlets[peer] = cast("Outlet", outlet)
+        return outlet
+
+    def around_send(self, scope: Scope, send: Send) -> Send:
+        """The function that sends a request's response, or the messages of its stream."""
+        if self._provoked is None:
+            return send
+        outlet = self._outlets.get(tuple(scope.get("client") or ()))
+        if outlet is None:  # The client disconnected before its address was known.
+            return send
+        return DisturbedStream(self._provoked, outlet, scope["path"], send)
+
+    def _session_of(self, peer: Peer, request: HttpRequest) -> int:
+        """The ID of the connection's session, or 0. Signatures and secrets are not checked."""
+        for stream in self._streams:
+            if stream.peer == peer and stream.who.asker.session_id:
+                return stream.who.asker.session_id
+        names, headers = self._shared.venue.names, request.headers
+        for header in _KEY_HEADERS:
+            if found := names.api_keys.get(headers.get(header, b"").decode("latin-1")):
+                return found[0].session_id
+        who, _ = identify(self._shared, headers, "", "", b"", "")
+        if not isinstance(who, Refusal):
+            return who.asker.session_id
+        if signer := names.asker(headers.get(b"quorate-user", b"").decode("latin-1")):
+            return signer.session_id
+        is_public = request.target.startswith(_PUBLIC_PREFIXES)
+        return keyless_session(names, request.peer) if is_public else 0
+
+
+def keyless_session(names: Names, host: str) -> int:
+    """The session whose faults apply to a client at this address that has sent no key."""
+    for key_id, (asker, _) in names.api_keys.items():
+        if source_address(key_id) == host:
+            return asker.session_id
+    return ANONYMOUS_ID
+
+
+def _kind_of(request: HttpRequest) -> str:
+    path, _, query = request.target.partition("?")
+    return request_kind(request.method, path, dict(parse_qsl(query)))

@@ -1,0 +1,121 @@
+"""Injects faults into the responses of gRPC calls.
+
+The library does not expose connections, so a fault affects calls. A call that loses its connection
+ends with the status UNAVAILABLE and without error details, as it does after a real disconnect. A
+user counts as connected while a `Trade` or `Watch` call is open.
+"""
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from grpc import StatusCode
+from grpc.aio import ServicerContext
+
+from oms.gateways.api.problems import Refusal
+from oms.gateways.testvenue.api_faults import INJECTED
+from oms.gateways.testvenue.faults import Provoked
+from oms.messages.commands import OrderCommand
+from oms.testvenue.faults.kinds import FAULTS, REASONS, Wish, waits_for
+from oms.testvenue.faults.refusals import refused
+from oms.testvenue.faults.responses import Passed
+from oms.testvenue.faults.wishes import Way
+
+_CLOSED: Final = "injected fault; the connection was closed"
+
+
+async def disturb_response(provoked: Provoked, session_id: int, context: ServicerContext) -> None:
+    """Delay or lose the response of a unary call. Raises: grpc.aio's AbortError."""
+    wish = provoked.take(session_id, _is_of_response)
+    if wish is not None and FAULTS[wish.fault].ends:
+        await context.abort(StatusCode.UNAVAILABLE, _CLOSED)
+    elif wish is not None:
+        await asyncio.sleep(wish.ms / 1_000)
+
+
+class StreamOutlet(Way):
+    """The messages of one streaming call. `provoked` is None unless the venue is a test venue."""
+
+    def __init__(
+        self, provoked: Provoked | None, session_id: int, context: ServicerContext
+    ) -> None:
+        self.is_holding = False  # A message waits for the end of a delay.
+        self._provoked = provoked
+        self._session_id = session_id
+        self._context = context
+        self._end_call: Callable[[], None] | None = None  # It is set while the call is open.
+        self._until_s = 0.0
+        self._cut = asyncio.Event()
+
+    @contextlib.contextmanager
+    def connected(self, end_call: Callable[[], None]) -> Iterator[None]:
+        """Let the faults `cut` and `stall` reach the call. `end_call` ends its loop of writes."""
+        self._end_call = end_call
+        if self._provoked is not None:
+            self._provoked.ways.add(self)
+        try:
+            yield
+        finally:
+            self._end_call = None
+
+    @property
+    def connected_id(self) -> int:
+        return 0 if self._end_call is None or self._cut.is_set() else self._session_id
+
+    @property
+    def has_faults(self) -> bool:
+        return self._provoked is not None and bool(self._provoked.waiting_for(self._session_id))
+
+    def with_fault(
+        self, command: OrderCommand, withdraw: Callable[[], None]
+    ) -> tuple[OrderCommand, bool]:
+        """The command, marked for rejection if a fault waits for it, and whether a fault hides its
+        outcome from the client.
+
+        Raises: Refusal, after calling `withdraw`, if the log has no code for the fault's reason.
+        """
+        provoked = self._provoked
+        wish = None if provoked is None else provoked.take_for_command(self._session_id, command)
+        if wish is None or wish.fault == "unknown":
+            return command, wish is not None
+        if wish.reason in REASONS:
+            return refused(command, REASONS[wish.reason]), False
+        withdraw()
+        raise Refusal(wish.reason, INJECTED)
+
+    def do(self, passed: Passed) -> None:
+        now_s = asyncio.get_running_loop().time()
+        self._until_s = max(self._until_s, now_s + passed.wait_ms / 1_000)
+        if passed.ends and self._end_call is not None:
+            self._cut.set()
+            self._end_call()
+
+    async def write(self, message: bytes, *, is_response: bool = False) -> None:
+        provoked = self._provoked
+        if provoked is not None:
+            await self._wait()
+            if is_response and self.connected_id and provoked.queue:
+                wish = provoked.take(self._session_id, _is_of_response)
+                if wish is not None:
+                    self.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
+                    await self._wait()
+        if not self._cut.is_set():
+            await self._context.write(message)
+
+    async def _wait(self) -> None:
+        loop = asyncio.get_running_loop()
+        while not self._cut.is_set() and loop.time() < self._until_s:
+            self.is_holding = True
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._cut.wait(), self._until_s - loop.time())
+        self.is_holding = False
+
+    async def abort_if_cut(self) -> None:
+        """Raises: grpc.aio's AbortError."""
+        if self._cut.is_set():
+            await self._context.abort(StatusCode.UNAVAILABLE, _CLOSED)
+
+
+def _is_of_response(wish: Wish) -> bool:
+    return waits_for(wish) == "response"

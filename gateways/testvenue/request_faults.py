@@ -1,0 +1,169 @@
+"""Injects faults into HTTP requests before they are carried out, in the REST API and the dialects.
+
+The server wraps its routes and dialects with these functions, only in test venues. A fault applies
+to a request as the client sent it, after its login, however many routes a dialect calls for it. It
+raises a Refusal, which each API then sends in its own error format.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+
+from oms.gateways.api.calls import Answer, Call, Route, Shared
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.routes import ROUTES
+from oms.gateways.dialects.endpoint import ANYBODY
+from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
+from oms.gateways.testvenue.api_faults import (
+    INJECTED,
+    hide_outcome,
+    request_kind,
+    takes_unknown,
+    with_faults,
+    with_refusals,
+)
+from oms.gateways.testvenue.connection_faults import keyless_session
+from oms.testvenue.faults.kinds import CANCEL_REPLACE, CHANGING_KINDS, REASONS, Wish, is_aimed_at
+from oms.testvenue.faults.wishes import Wishes
+
+_LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
+
+
+class RequestFaults:
+    """The faults of one gateway's requests. Without `wishes`, everything is left as it is."""
+
+    def __init__(self, wishes: Wishes | None, shared: Shared) -> None:
+        self._wishes = wishes
+        self._shared = shared
+
+    def in_route(self, route: Route) -> Route:
+        """The same route of the REST API, with faults."""
+        wishes = self._wishes
+        if wishes is None:
+            return route
+        kind, disturbed = request_kind(route.method, route.path), with_faults(route, wishes)
+
+        async def handle(call: Call) -> Answer:
+            if wishes.is_active and not isinstance(call.who, Refusal):
+                self._admit(wishes, call.asker.session_id, kind)
+            return await disturbed.handle(call)
+
+        return msgspec.structs.replace(route, handle=handle)
+
+    def in_dialect(self, dialect: Dialect) -> Dialect:
+        """The same dialect, with faults in each of its operations."""
+        wishes = self._wishes
+        if wishes is None:
+            return dialect
+        routes = {
+            is_replace: {
+                f"{route.method} {route.path}": with_refusals(route, wishes, is_replace=is_replace)
+                for route in ROUTES
+            }
+            for is_replace in (False, True)
+        }
+
+        def disturb(operations: Mapping[str, Operation]) -> dict[str, Operation]:
+            return {
+                name: self._in_operation(wishes, name, operation, routes)
+                for name, operation in operations.items()
+            }
+
+        return dialect._replace(public=disturb(dialect.public), private=disturb(dialect.private))
+
+    def _in_operation(
+        self,
+        wishes: Wishes,
+        name: str,
+        operation: Operation,
+        routes: Mapping[bool, Mapping[str, Route]],
+    ) -> Operation:
+        """The key of `routes` is whether they serve a replace."""
+        method, path = name.split()
+        refusing_routes = routes[request_kind(method, path) in {"replace", CANCEL_REPLACE}]
+        is_refusable = request_kind(method, path) in CHANGING_KINDS
+
+        async def carry_out(request: DialectRequest) -> object:
+            if callable(operation.answer):
+                return await operation.answer(request)
+            return operation.answer
+
+        async def answer(request: DialectRequest) -> object:
+            if not wishes.is_active:  # The routes also look for faults that were filed meanwhile.
+                return await carry_out(request._replace(routes=refusing_routes))
+            call, kind = request.call, request_kind(method, path, request.parameters)
+            session_id = call.asker.session_id
+            if call.who is ANYBODY:
+                session_id = keyless_session(call.venue.names, call.peer)
+            self._admit(wishes, session_id, kind)
+            if takes_unknown(wishes, session_id, kind):
+                await hide_outcome(call, carry_out(request))
+            attempts = _Attempts()
+            watched = {key: attempts.watch(route) for key, route in refusing_routes.items()}
+            try:
+                response = await carry_out(request._replace(routes=watched))
+            except Refusal:
+                if is_refusable and not attempts.count:
+                    _refuse_unsent(wishes, session_id, kind)
+                raise
+            if is_refusable and not attempts.count:
+                _refuse_unsent(wishes, session_id, kind)
+            return response
+
+        return operation._replace(answer=answer)
+
+    def _admit(self, wishes: Wishes, session_id: int, kind: str) -> None:
+        """Apply a rate limit, or the rejection of a read. Raises: Refusal."""
+        wait_s = wishes.rate_limit_s(session_id, kind, self._shared.clock.monotonic_ns())
+        if wait_s:
+            raise Refusal("TOO_MANY_REQUESTS", _LIMITED.format(wait_s), retry_after_s=wait_s)
+        if kind == "read":
+            wish = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("refuse", kind))
+            if wish is not None:
+                raise Refusal(wish.reason, INJECTED)
+
+
+def _refuse_unsent(wishes: Wishes, session_id: int, kind: str) -> None:
+    """Apply a reason of the gateway to a request that a dialect has ended itself. Raises: Refusal.
+
+    Such a request, for example one with a duplicate ID, has met no route and has had no effect.
+    """
+
+    def is_meant(wish: Wish) -> bool:
+        is_of_gateway = wish.fault == "refuse" and wish.reason not in REASONS
+        return is_of_gateway and wish.order is None and is_aimed_at(wish, kind)
+
+    if (wish := wishes.take(session_id, is_meant)) is not None:
+        raise Refusal(wish.reason, INJECTED)
+
+
+class _Attempts:
+    """The changes that a dialect attempts for one request of a client.
+
+    A dialect answers some rejections with another attempt, which would hide an injected one. A
+    second attempt therefore meets the same fault.
+    """
+
+    def __init__(self) -> None:
+        self.count = 0
+        self._injected: dict[object, Refusal] = {}
+
+    def watch(self, route: Route) -> Route:
+        if route.method == "GET":
+            return route
+
+        async def handle(call: Call) -> Answer:
+            self.count += 1
+            symbol = getattr(call.body, "symbol", None)
+            subject = route.method, route.path, symbol, *call.path.values()
+            if subject in self._injected:
+                raise self._injected[subject]
+            try:
+                return await route.handle(call)
+            except Refusal as refusal:
+                if refusal.detail == INJECTED:
+                    self._injected[subject] = refusal
+                raise
+
+        return msgspec.structs.replace(route, handle=handle)

@@ -1,0 +1,77 @@
+"""Injects faults into the events of WebSockets and of server-sent events, in every API.
+
+`connection_faults.py` puts a `DisturbedStream` around the ASGI function `send`. The
+code that produces the events does not notice a fault. A dropped depth update therefore leaves the
+same gap in the update IDs as one that was lost on the way.
+"""
+
+import asyncio
+from typing import Final
+
+from starlette.types import Message, Send
+
+from oms.gateways.testvenue.faults import Outlet, Provoked
+from oms.gateways.testvenue.stream_events import (
+    DEPTH_UPDATE,
+    server_sent_event_kind,
+    websocket_event_kind,
+)
+from oms.testvenue.faults.kinds import FAULTS, Wish, waits_for
+from oms.testvenue.faults.responses import Passed
+
+_EVENT_STREAM: Final = b"text/event-stream"
+_DROPPING: Final = ("drop-event", "depth-gap")
+
+
+class DisturbedStream:
+    """Sends the ASGI messages of one request, which may turn out to be a stream."""
+
+    def __init__(self, provoked: Provoked, outlet: Outlet, path: str, send: Send) -> None:
+        self._provoked = provoked
+        self._outlet = outlet
+        self._path = path
+        self._send = send
+
+    async def __call__(self, message: Message) -> None:
+        self._note_start_or_end(message)
+        may_have_fault = self._outlet.is_stream and self._provoked.queue
+        wish = self._take_fault(message) if may_have_fault else None
+        if wish is None:
+            await self._send(message)
+        elif wish.fault not in _DROPPING:
+            await self._send_with_fault(message, wish)
+
+    def _note_start_or_end(self, message: Message) -> None:
+        if message["type"] == "websocket.accept":
+            self._outlet.is_stream = True
+        elif message["type"] == "http.response.start":
+            content_type = dict(message["headers"]).get(b"content-type", b"")
+            self._outlet.is_stream = content_type.startswith(_EVENT_STREAM)
+        elif message["type"] == "http.response.body" and not message.get("more_body"):
+            self._outlet.is_stream = False
+
+    def _take_fault(self, message: Message) -> Wish | None:
+        if message["type"] == "websocket.send":
+            kind = websocket_event_kind(self._path, message.get("text"), message.get("bytes"))
+        else:
+            kind = server_sent_event_kind(message.get("body", b""))
+        if not kind:
+            return None
+        return self._provoked.take(self._outlet.connected_id, lambda wish: _is_for(wish, kind))
+
+    async def _send_with_fault(self, message: Message, wish: Wish) -> None:
+        """The connection joins the writes of one turn of the loop, so the event gets its own."""
+        await asyncio.sleep(0)
+        if wish.fault == "half":
+            self._outlet.close_within_next_write()
+        else:
+            self._outlet.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
+        await self._send(message)
+        await asyncio.sleep(0)
+
+
+def _is_for(wish: Wish, kind: str) -> bool:
+    if wish.fault == "depth-gap":
+        return kind == DEPTH_UPDATE
+    aim = "market" if kind == DEPTH_UPDATE else kind
+    return waits_for(wish) == "event" and wish.of in {"stream", aim}

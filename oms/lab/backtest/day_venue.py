@@ -1,0 +1,134 @@
+"""The venue of a recorded day: its instruments, its traders and its fees. Pure."""
+
+from collections.abc import Mapping
+from decimal import Decimal, InvalidOperation
+from typing import Final, NamedTuple
+
+import msgspec
+import numpy as np
+
+from oms.admin.samples import GUEST, GUEST_FIRM, HUGE, replay_config
+from oms.config import FeesConfig, InstrumentConfig, UserConfig, VenueConfig
+from oms.errors import InvalidArgument
+from oms.messages.decimals import SCALE
+from oms.messages.second_symbol import EXCHANGE, EXCHANGE_WITH_SECOND_SYMBOL
+from oms.replay.lobster import DOLLAR, Kind
+from oms.replay.own_venue import CENT, US_EQUITY_TICKS
+from oms.replay.recording import Recording
+
+Tick = str | float | Decimal
+_REFERENCE_MAX: Final = 1_000_000_000  # twice as much is still a valid price
+
+
+class DayInstrument(NamedTuple):
+    """An instrument of a recorded day.
+
+    Attributes:
+        instrument_id: The instrument's number in the venue.
+        symbol: The instrument's symbol.
+        tick: The step between valid prices, in the units of the venue's prices.
+        quantity_scale: The number of decimal places in quantities. Prices have that many fewer than
+            four.
+    """
+
+    instrument_id: int
+    symbol: str
+    tick: int
+    quantity_scale: int
+
+
+class Listing(NamedTuple):
+    """A recording with the terms of its instrument."""
+
+    recorded: Recording
+    instrument: DayInstrument
+    has_us_equity_ticks: bool
+    reference_price: int
+
+    def tick_at(self, price: int) -> int:
+        if self.has_us_equity_ticks:
+            return CENT if price >= DOLLAR else 1
+        return self.instrument.tick
+
+
+def list_instrument(
+    recorded: Recording, instrument_id: int, symbol: str, tick: Tick | None
+) -> Listing:
+    """Find the tick and the reference price. Raises: InvalidArgument if `tick` is invalid."""
+    is_new = recorded.messages["kind"] == Kind.NEW
+    prices = recorded.messages["price"][is_new]
+    step = recorded.tick if tick is None else _tick_units(tick, recorded)
+    has_us_equity_ticks = step is None and not (prices[prices >= DOLLAR] % CENT).any()
+    if has_us_equity_ticks:
+        step = CENT if np.median(prices) >= DOLLAR else 1
+    elif step is None:
+        step = int(np.gcd.reduce(prices, initial=CENT))
+    # The engine needs a price for the collar of a market order. Later prices would tell the future.
+    is_buy = recorded.messages["direction"][is_new] > 0
+    reference_price = int(max(prices[is_buy.argmax()], prices[is_buy.argmin()]))
+    instrument = DayInstrument(instrument_id, symbol, step, recorded.quantity_scale)
+    return Listing(recorded, instrument, has_us_equity_ticks, reference_price)
+
+
+def _tick_units(tick: Tick, recorded: Recording) -> int:
+    decimals = recorded.units.price_decimals
+    try:
+        units = Decimal(str(tick)).scaleb(decimals)
+    except InvalidOperation:
+        units = Decimal(0)
+    if not units.is_finite() or units <= 0 or units != int(units):
+        raise InvalidArgument(
+            what=f"cannot use the tick {tick!r}",
+            why=f"a tick must be a positive multiple of {Decimal(1).scaleb(-decimals):f}",
+            do='give the tick as a price, for example tick="0.25"',
+            read="docs/replay.md, The instrument",
+        )
+    return int(units)
+
+
+def day_config(
+    listings: list[Listing], time_zone: str, fees: Mapping[str, Decimal], *, has_second_symbol: bool
+) -> VenueConfig:
+    """A venue with the sender of the recorded orders, a guest who begins flat, and the exchange.
+
+    `fees` has the guest's rates `maker` and `taker` in basis points.
+    """
+    replace = msgspec.structs.replace
+    config = replay_config(account_count=1)
+    sender, has_fees = config.accounts[0], any(fees.values())
+    account = replace(
+        sender, firm=GUEST_FIRM, participant=GUEST, all_shares=0, short_limit=HUGE << 2,
+        fee_schedule=int(has_fees),
+    )  # fmt: skip
+    guest = replace(config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM])
+    name = EXCHANGE_WITH_SECOND_SYMBOL if has_second_symbol else EXCHANGE
+    exchange = UserConfig(name, sender.participant, guest.password, role="admin")
+    rates = {name: f"{rate:f}" for name, rate in fees.items()}
+    return replace(
+        config,
+        instruments=[_instrument_config(one) for one in listings],
+        tick_tables=[US_EQUITY_TICKS],
+        participants=[*config.participants, GUEST],
+        accounts=[sender, account],
+        users=[*config.users, guest, exchange],
+        fees=[FeesConfig(sender.firm, **rates)] if has_fees else [],
+        capacity=replace(
+            config.capacity, instruments_max=max(config.capacity.instruments_max, len(listings))
+        ),
+        time_zone=time_zone,
+    )
+
+
+def _instrument_config(listing: Listing) -> InstrumentConfig:
+    _, symbol, tick, scale = listing.instrument
+    step = listing.tick_at(listing.reference_price)
+    reference_price = max(min(listing.reference_price, _REFERENCE_MAX) // step, 1) * step
+    return InstrumentConfig(
+        symbol=symbol,
+        reference_price=f"{Decimal(reference_price).scaleb(scale - SCALE):f}",
+        tick_size=f"{Decimal(tick).scaleb(scale - SCALE):f}",
+        tick_table=US_EQUITY_TICKS.name if listing.has_us_equity_ticks else "",
+        quantity_scale=scale,
+        lot_size=f"{Decimal(1).scaleb(-scale):f}",
+        market_collar_bps=10_000,
+    )

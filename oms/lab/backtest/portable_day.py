@@ -1,0 +1,52 @@
+"""A recorded day in a form that can be pickled, for the worker processes of a sweep.
+
+The copy has the day's state and recording, but not its log, so it serves only runs without a log.
+"""
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from oms._core.engine import Tape
+from oms.lab.broker import Broker
+from oms.lab.venue import Venue
+
+if TYPE_CHECKING:
+    from oms.lab.backtest.recorded import RecordedDay
+
+# `Market._use_venue` sets these attributes.
+_MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_wishes", "_counterparty")
+
+
+class PortableDay(NamedTuple):
+    """What a fork of the day consists of."""
+
+    kind: "type[RecordedDay]"
+    attributes: dict[str, object]
+    snapshot: bytes
+    tape: Tape
+    broker: Broker | None
+    numbers: dict[str, int]  # the venue's clocks and counters
+
+    @classmethod
+    def of(cls, day: "RecordedDay") -> "PortableDay":
+        fork = day.fork()
+        attributes = {
+            name: one for name, one in vars(fork).items() if name not in _MADE_WITH_THE_VENUE
+        }
+        numbers = {name: one for name, one in vars(fork._venue).items() if isinstance(one, int)}
+        numbers["now_ns"] = fork._venue.now_ns
+        snapshot = fork._venue.engine.snapshot()
+        return cls(type(fork), attributes, snapshot, fork._tape, fork._venue.broker, numbers)
+
+    def open(self) -> "RecordedDay":
+        venue = Venue(0)
+        venue.engine.restore(self.snapshot)
+        venue.go_on()
+        if self.broker is not None:
+            venue.use_broker(self.broker)
+        for name, number in self.numbers.items():
+            setattr(venue, name, number)
+        venue.tape = self.tape
+        day = self.kind.__new__(self.kind)
+        vars(day).update(self.attributes)
+        day._use_venue(venue)
+        return day

@@ -1,0 +1,343 @@
+"""A recorded day in which a strategy trades: the recorded orders are sent again around it.
+
+Made by `Market.day`. When the strategy takes an execution that another order had in the recording,
+that order would stay in the book for ever and trade with later ones. So one rule is applied after
+each recorded message: no order has more left than it had in the recording, and the excess is
+canceled at once. An order may have less, where the strategy traded with it.
+"""
+
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator
+from contextlib import AbstractContextManager
+from copy import copy
+from functools import partial
+from types import FrameType
+from typing import TYPE_CHECKING, Final, NoReturn
+
+from oms._core.engine import Strategy, Tape
+from oms.admin.samples import GUEST
+from oms.client.blocking import Client
+from oms.config import VenueConfig
+from oms.errors import CommandRejected, InvalidArgument
+from oms.lab.awake import awake
+from oms.lab.backtest.agreement import warn_if_poor
+from oms.lab.backtest.day_report import Report, attach_run, report_of
+from oms.lab.backtest.day_venue import DayInstrument
+from oms.lab.backtest.run import Run
+from oms.lab.backtest.run_of import run_of_events, run_of_record, warn_about_fills
+from oms.lab.backtest.runner import (
+    RUNNING,
+    StrategyFunction,
+    play_backtest,
+    refuse_terms_of_the_day,
+)
+from oms.lab.backtest.seat import SeatHost
+from oms.lab.backtest.timeline import timelines_of
+from oms.lab.backtest.undisturbed import Undisturbed
+from oms.lab.market import Market
+from oms.lab.past import clock
+from oms.lab.trader import Trader
+from oms.lab.venue import Venue
+from oms.lab.wire import Latency, read_latency
+from oms.messages.views import SessionView
+from oms.replay.units import USUAL_DECIMALS, Units
+
+if TYPE_CHECKING:
+    from oms.lab.tables import Table
+
+HOUR_S: Final = 3_600
+STILL_S: Final = 20.0  # of computing between two waits
+
+
+class DayOver(BaseException):
+    """The recording has ended. It passes through the strategy, which need not handle it."""
+
+
+def _refuse_unstarted(result: object) -> NoReturn:
+    if isinstance(result, Coroutine):
+        result.close()
+    raise InvalidArgument(
+        what="the strategy did not run",
+        why="it is defined with `async def` or contains `yield`, but `play` calls a plain function",
+        do="define it with `def`, or run a coroutine with `day.run_async` and `day.async_client`",
+        read="docs/lab.md",
+    )
+
+
+class RecordedDay(Market):
+    """A market that replays a recorded day, in which you backtest a strategy.
+
+    Create it with `Market.day`. It has all methods of `Market`. The recorded orders arrive at their
+    original times, and your orders queue and trade among them. If you take the counterparty of a
+    recorded order, the quantity that this order could not trade is canceled. The recorded orders do
+    not react to your orders in any other way.
+
+    Attributes:
+        instruments: The recorded instruments. The first one is the default wherever a symbol is
+            optional.
+        agreements: For each instrument, how well the replay without a strategy agrees with the
+            file. It is empty for the log of a venue.
+        units: The meaning of the integer prices, quantities and money.
+    """
+
+    def __init__(
+        self, venue: Venue, tape: Tape, config: VenueConfig,
+        latency_ms: float | tuple[float, float], instruments: tuple[DayInstrument, ...],
+        undisturbed: Undisturbed, units: Units,
+    ) -> None:  # fmt: skip
+        self.config = config
+        # The venue's clock is behind the strategy's by the delay back, and commands take the whole
+        # round trip. So everything that reads the venue's present state sees it late enough.
+        self._delays = read_latency(latency_ms)
+        self._latency = Latency(self._delays.to_venue_ns + self._delays.back_ns, 0)
+        venue.lag(self._delays.back_ns)
+        self.instruments = instruments
+        self.units = units
+        self.agreements = undisturbed.agreements
+        self._undisturbed = undisturbed
+        self._timelines = timelines_of(tape, len(instruments), undisturbed.end_ns)
+        venue.tape = tape
+        self._use_venue(venue)
+
+    def __deepcopy__(self, _copies: object) -> "RecordedDay":
+        """Return a fork. Gymnasium copies the arguments of an environment."""
+        return self.fork()
+
+    @property
+    def is_over(self) -> bool:
+        """Whether all recorded messages have been replayed."""
+        return self._tape.is_over
+
+    @property
+    def _tape(self) -> Tape:
+        assert self._venue.tape is not None, "it was given one"
+        return self._venue.tape
+
+    @property
+    def best(self) -> tuple[int, int]:
+        """The best bid and the best ask, in units of 0.0001, not counting your own orders.
+
+        The prices are as old as the delay from the venue. The price of an empty side is 0.
+        """
+        tape = self._seen_venue.tape
+        assert tape is not None, "it was given one"
+        return tape.bid, tape.ask
+
+    @property
+    def _seen_venue(self) -> Venue:
+        """Inside a strategy that `backtest` runs, this is the venue of the fork that it plays."""
+        running = RUNNING.get()
+        day = running[1] if running is not None and running[0] is self else self
+        return day._venue  # noqa: SLF001 - it is of this class
+
+    def backtest(
+        self, strategy: StrategyFunction, /, *, log: bool = True, **parameters: object
+    ) -> Run:
+        """Run a strategy in a fork of the day until the recording ends.
+
+        The day itself does not change, so the call can be repeated. If the strategy returns
+        earlier, the rest of the day is replayed with its open orders in the book.
+
+        Args:
+            strategy: A function that takes a `Strategy` and the parameters. It may be compiled
+                with `numba.njit`.
+            log: Whether the run keeps its log, which needs about 300 bytes for each message. A run
+                without a log has no `why`, `book` and `report`.
+            **parameters: The keyword arguments to pass to the strategy.
+
+        Returns:
+            The result of the run. A `BacktestWarning` is issued if orders were rejected, changed
+            the market, traded with each other, or were filled at an outdated price.
+
+        Raises:
+            CommandRejected: The strategy used 20 seconds of CPU time without a step.
+        """
+        refuse_terms_of_the_day(strategy, parameters)
+        record = play_backtest(self, strategy, parameters, log=log)
+        return run_of_record(record, strategy, parameters)
+
+    def sweep(
+        self, strategy: StrategyFunction, /, *, workers: int | None = None,
+        progress: bool | None = None, **grid: object,
+    ) -> "Table":  # fmt: skip
+        """Backtest a strategy with every combination of parameters, in several processes.
+
+        The runs keep no log, and have the same results as with `backtest`. An exception from the
+        strategy ends the sweep, and is raised again with its parameters attached as a note.
+
+        Args:
+            strategy: A function, as for `backtest`.
+            workers: The maximum number of processes. The default is the number of cores. With 1,
+                the runs are played in this process.
+            progress: Whether to show a progress bar on standard error. By default, it is shown in
+                a terminal and in a notebook.
+            **grid: The values of each parameter, as a list or another iterable. A number, a string
+                or a dictionary is a single value.
+
+        Returns:
+            One row for each run, in which the last parameter varies fastest. The columns are the
+            parameters, the attributes of `Summary`, and `warnings`. A parameter that has the name
+            of another column gets the prefix `parameter_`.
+
+        Raises:
+            ValueError: A parameter has no values, or `workers` is less than 1.
+            TypeError: A parameter is an option of `Market.day`, such as `latency_ms`, and the
+                strategy does not take it.
+        """
+        from oms.lab.backtest.sweep import sweep  # noqa: PLC0415 - it imports process modules
+
+        refuse_terms_of_the_day(strategy, grid)
+        return sweep(self, strategy, grid, workers=workers, progress=progress)
+
+    def result(self) -> Run:
+        """Collect the tables and the summary of a day that you have advanced yourself.
+
+        Returns:
+            The result up to the current simulated time, for all users that you have logged in.
+        """
+        run = run_of_events(self, self._report(), keeps_day=True)
+        warn_about_fills(self)
+        return run
+
+    def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
+        """Log in and return the direct interface, with which you advance this day step by step.
+
+        If the recording has not begun, the day advances to its first price.
+
+        Args:
+            user: The user name.
+            log: Whether the day keeps its log. Without a log, steps are faster and need less
+                memory, but only the strategy can advance the day, and `report`, `why`, `save` and
+                `chart` are not available.
+
+        Returns:
+            The interface for the day's first instrument.
+
+        Raises:
+            InvalidArgument: The user does not exist, or the day already has a strategy.
+        """
+        instruments = [(one, self.units) for one in self.instruments]
+        host = SeatHost(
+            self._venue, user.upper(), self._session_of(user), instruments, self._delays,
+            has_log=log,
+        )  # fmt: skip
+        first = host.seat.strategies[0]
+        if self._tape.at == 0 or self._is_before_the_first_price():
+            first.step(until="best")
+        return first
+
+    def _is_before_the_first_price(self) -> bool:
+        """A log begins with the entries that create its venue, which have no prices."""
+        if any(self.best):
+            return False
+        best = self._undisturbed.best(self.instruments[0].instrument_id)
+        times_ns = best["time_ns"][(best["bid"] > 0) | (best["ask"] > 0)]
+        return len(times_ns) > 0 and self._venue.now_ns < times_ns[0]
+
+    def _scaled_units(self) -> Units | None:
+        scale = self.instruments[0].quantity_scale
+        return None if self.units == Units(USUAL_DECIMALS - scale, scale) else self.units
+
+    def _session_of(self, user: str) -> SessionView:
+        self._check_user(user)
+        views = self._venue.engine.directory()
+        user_id = next(one.user_id for one in views.users if one.name.strip("\0 ") == user.upper())
+        return next(one for one in views.sessions if one.user_id == user_id)
+
+    def trader(self, user: str = GUEST) -> Trader:
+        """Log in and return a trader, which enters orders faster than a client does.
+
+        Args:
+            user: The user name.
+
+        Returns:
+            A trader for the recorded instrument. Its commands have the day's network delay, and it
+            receives no responses.
+
+        Raises:
+            InvalidArgument: The user does not exist.
+        """
+        session = self._session_of(user)
+        return Trader(
+            self._venue, session_id=session.session_id, account_id=session.default_account_id,
+            instrument_id=self._tape.instrument_id, delay_ns=self._latency.to_venue_ns,
+        )  # fmt: skip
+
+    def play(self, strategy: Callable[[Client], object]) -> Report:
+        """Run a strategy as the user GUEST until the recording ends.
+
+        The strategy may loop forever, because it is stopped at its first wait after the end. If it
+        returns earlier, the rest of the day is replayed with its open orders in the book. An
+        exception from the strategy is raised again, with the report so far attached as a note.
+
+        Args:
+            strategy: A function that takes a connected `oms.client.Client`.
+
+        Returns:
+            The report for the complete recording. Its attribute `run` has the tables.
+
+        Raises:
+            CommandRejected: The strategy used 20 seconds of CPU time without waiting.
+            InvalidArgument: The strategy is a coroutine or a generator, which would never run.
+        """
+        client = self.client()
+        self._venue.before_wait = self._end_if_over
+        try:
+            with self._watched("client.sleep(0.1)"):
+                result = strategy(client)
+                if isinstance(result, Coroutine | Generator | AsyncGenerator):
+                    _refuse_unstarted(result)
+        except DayOver:
+            pass
+        except Exception as error:
+            error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self._report()}")
+            raise
+        finally:
+            self._venue.before_wait = None
+        while not self.is_over:
+            self.sleep(HOUR_S)
+        report = self._report()
+        attach_run(report, run_of_events(self, copy(report), keeps_day=False))
+        warn_about_fills(self)
+        return report
+
+    def _end_if_over(self) -> None:
+        if self.is_over:
+            raise DayOver
+
+    def _time_of_day(self) -> str:
+        return clock(self._venue.now_ns - self._venue.engine.directory().midnight_ns)
+
+    def _watched(self, wait: str) -> AbstractContextManager[None]:
+        """Stop a strategy that never lets time pass. `wait` is the call that it should make."""
+        return awake(self._venue, STILL_S, partial(self._refuse_to_stand_still, wait))
+
+    def _refuse_to_stand_still(self, wait: str, frame: FrameType | None) -> NoReturn:
+        """Report the line in which the strategy keeps time from passing. Raises: SettingsError."""
+        caller, starts = frame, (RecordedDay.play.__code__, play_backtest.__code__)
+        while caller is not None and caller.f_code not in starts:
+            if caller.f_globals.get("__name__", "").startswith("oms."):
+                frame = caller.f_back  # the product's caller: at last that is the strategy
+            caller = caller.f_back
+        now = self._time_of_day()
+        at = f"{frame.f_code.co_filename}, line {frame.f_lineno}" if frame else "an unknown line"
+        raise CommandRejected(
+            what=f"the strategy stopped making progress at {now} of the recorded day",
+            why=f"it used {STILL_S:.0f} s of CPU time without letting simulated time pass, at {at}",
+            do=f"add a wait to the loop, for example `{wait}`",
+            read="docs/lab.md, Simulated time",
+        )
+
+    def report(self) -> Report:
+        """Compute the result of the backtest.
+
+        Returns:
+            The report up to the current simulated time, for all users that you have logged in. A
+            `BacktestWarning` is issued for self-trades and for fills at an outdated price.
+        """
+        report = self._report()
+        warn_about_fills(self)
+        return report
+
+    def _report(self) -> Report:
+        warn_if_poor(self.agreements, stacklevel=3)
+        return report_of(self._venue, self._undisturbed, self.instruments, self.units)

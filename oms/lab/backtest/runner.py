@@ -1,0 +1,121 @@
+"""Runs a strategy in a fork of a recorded day, and returns the raw record of the run.
+
+Called by `RecordedDay.backtest` and by sweeps. The record has the same orders and fills whether or
+not the run keeps a log. The day that was forked never changes.
+"""
+
+# ruff: noqa: SLF001 - These functions are parts of `RecordedDay`.
+
+import inspect
+from collections.abc import Callable, Iterable, Mapping
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+import numpy.typing as npt
+
+from oms._core.engine import Strategy
+from oms.lab.backtest.seat import FILL, ORDER, SeatHost
+
+if TYPE_CHECKING:
+    from oms.lab.backtest.recorded import RecordedDay
+
+StrategyFunction = Callable[..., object]  # type: ignore[explicit-any]  # It has any parameters.
+
+ORDER_STATES: Final = ("under way", "open", "filled", "canceled", "rejected")  # by `state`
+TERMS_OF_THE_DAY: Final = ("latency_ms", "maker_bps", "taker_bps", "queue")
+REST_STEP_S: Final = 10  # The rest of a day is played in such steps after the strategy returns.
+
+# The day whose backtest is running in this thread, and the fork that is being played.
+RUNNING: Final[ContextVar["tuple[RecordedDay, RecordedDay] | None"]] = ContextVar(
+    "running", default=None
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """What a strategy did. Times are those of the venue, and prices and fees are in its units."""
+
+    day: "RecordedDay"  # The day that was played. Its report, `why` and `save` need the log.
+    has_log: bool
+    user: str
+    start_ns: int
+    end_ns: int
+    symbols: tuple[str, ...]  # by instrument id, from 1
+    ticks: tuple[int, ...]
+    first_rejection: str
+    fills: npt.NDArray[np.void]  # FILL; `side` is 1 or -1.
+    # ORDER. `sent_ns` is on the strategy's clock, `time_ns` and `cancel_ns` are the arrivals of the
+    # order and its cancel, the price of a market order is 0, and `reason` is a `RejectReason`.
+    # `kept_qty` is the last quantity given to `keep`, and `reduced_to` the total after a reduction.
+    orders: npt.NDArray[np.void]
+
+    @property
+    def rejections(self) -> npt.NDArray[np.void]:
+        rows: npt.NDArray[np.void] = self.orders[
+            self.orders["state"] == ORDER_STATES.index("rejected")
+        ]
+        return rows
+
+
+def refuse_terms_of_the_day(strategy: StrategyFunction, names: Iterable[str]) -> None:
+    """Raise TypeError for a parameter that was meant for `Market.day`."""
+    for name in names:
+        if name not in TERMS_OF_THE_DAY:
+            continue
+        try:
+            inspect.signature(strategy).bind_partial(**{name: None})
+        except TypeError:
+            raise TypeError(
+                f"the strategy has no parameter {name}, and a backtest or sweep cannot change the "
+                f"terms of its day: load one day for each value with Market.day(..., {name}=value)"
+            ) from None
+
+
+def play_backtest(
+    day: "RecordedDay", strategy: StrategyFunction, parameters: Mapping[str, object], *,
+    log: bool,
+) -> Record:  # fmt: skip
+    """Play a fork of the day to its end. If the strategy returns early, its orders stay open."""
+    if inspect.iscoroutinefunction(strategy) or inspect.isgeneratorfunction(strategy):
+        raise TypeError(
+            "a strategy must be an ordinary function that calls s.step(...), without async or yield"
+        )
+    fork = day.fork()
+    s = fork.strategy(log=log)
+    token = RUNNING.set((day, fork))
+    try:
+        with fork._watched("s.step(ms=100)"):
+            strategy(s, **parameters)
+    except Exception as error:
+        error.add_note(_progress(fork, s))
+        raise
+    finally:
+        RUNNING.reset(token)
+    while not fork.is_over:
+        s.step(REST_STEP_S)
+    s.step(ns=fork._latency.to_venue_ns + 1)  # Commands that are under way still arrive.
+    return record_of(fork, s)
+
+
+def _progress(day: "RecordedDay", s: Strategy) -> str:
+    positions = ", ".join(f"{s[symbol].position:+,} {symbol}" for symbol in s.symbols)
+    text = f"The backtest stopped at {day._time_of_day()} with a position of {positions}."
+    return f"{text} Earlier, {s.first_rejection}." if s.rejected else text
+
+
+def record_of(day: "RecordedDay", s: Strategy) -> Record:
+    """Return what the strategy of this day has done so far."""
+    venue = day._venue
+    host = venue.strategy_host
+    assert isinstance(host, SeatHost), "the day has a strategy"
+    views = venue.directory.views.instruments
+    ticks = {one.instrument_id: one.tick for one in day.instruments}
+    return Record(
+        day=day, has_log=venue.has_log, user=host.user, start_ns=host.start_ns, end_ns=venue.now_ns,
+        symbols=tuple(one.symbol.strip("\0 ") for one in views),
+        ticks=tuple(ticks.get(one.instrument_id, one.tick_size) for one in views),
+        first_rejection=s.first_rejection, fills=np.frombuffer(host.seat.fills(), FILL),
+        orders=np.frombuffer(host.seat.orders(), ORDER),
+    )  # fmt: skip

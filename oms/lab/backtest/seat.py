@@ -1,0 +1,139 @@
+"""Connects the compiled `Strategy` objects (oms/_core/backtest/strategy.pxi) to a venue.
+
+Called by `RecordedDay.strategy`, and by the compiled code for everything that needs Python objects:
+arrays, texts, the venue's log, and a step during which other connections must be served.
+"""
+
+from collections.abc import Sequence
+from typing import Final
+
+import numpy as np
+import numpy.typing as npt
+
+from oms._core.engine import Seat, Strategy
+from oms.errors import CommandRejected, InvalidArgument
+from oms.lab.backtest.day_venue import DayInstrument
+from oms.lab.venue import Member, Venue
+from oms.lab.wire import Latency
+from oms.messages.enums import OUCH_POLICY
+from oms.messages.refusals import refusal_at
+from oms.messages.views import SessionView
+from oms.replay.units import Units
+
+PRINT: Final = np.dtype([(name, "<i8") for name in ("time_ns", "id", "side", "price", "qty")])
+ORDER: Final = np.dtype(  # `SentOrder` of oms/_core/backtest/seat.pxi
+    [
+        (name, "<i8")
+        for name in (
+            "id", "sent_ns", "time_ns", "instrument_id", "side", "price", "qty", "tif", "post_only",
+            "filled", "state", "ended_ns", "reason", "order_id", "cancel_ns", "kept_qty",
+            "reduced_to",
+        )
+    ]
+)  # fmt: skip
+FILL: Final = np.dtype(  # `OwnFill` of oms/_core/backtest/seat.pxi
+    [
+        (name, "<i8")
+        for name in (
+            "time_ns", "id", "instrument_id", "side", "price", "qty", "fee", "is_passive",
+            "match_id",
+        )
+    ]
+)  # fmt: skip
+READ: Final = "docs/backtesting.md"
+
+
+class SeatHost(Member):
+    """The login of a strategy. A day has at most one."""
+
+    def __init__(
+        self, venue: Venue, user: str, session: SessionView,
+        instruments: Sequence[tuple[DayInstrument, Units]], latency: Latency, *, has_log: bool,
+    ) -> None:  # fmt: skip
+        assert venue.tape is not None, "a strategy trades in a recorded day"
+        if venue.tape.seat is not None:
+            raise InvalidArgument(
+                what="this day already has a strategy",
+                why="the orders and the position of a day belong to one strategy",
+                do="use day.fork().strategy() or day.backtest(...) for each run",
+                read=READ,
+            )
+        has_log = has_log and venue.has_log
+        calls, members = venue.others()
+        if not has_log and (calls or members):
+            raise InvalidArgument(
+                what="a strategy with log=False must be alone in its day",
+                why="the day has a client or a trader, which reads the events of the log",
+                do="pass log=True, or use day.fork().strategy(log=False)",
+                read=READ,
+            )
+        self._venue = venue
+        self._instruments = {one.instrument_id: (one, units) for one, units in instruments}
+        self.user = user
+        self.start_ns = venue.now_ns
+        venue.log_in(session.session_id, self)
+        self.seat = Seat(
+            venue.engine, venue.tape, venue, self, calls, members,
+            session_id=session.session_id, account_id=session.default_account_id,
+            policy=OUCH_POLICY, round_trip_ns=latency.to_venue_ns + latency.back_ns,
+            back_ns=latency.back_ns, has_log=has_log,
+        )  # fmt: skip
+        self.seat.strategies = tuple(self._strategy_in(*pair) for pair in instruments)
+        self.seat.aliases = venue.broker.aliases if venue.broker else {}
+        venue.strategy_host = self
+        if not has_log:
+            venue.stop_logging()
+
+    def _strategy_in(self, instrument: DayInstrument, units: Units) -> Strategy:
+        return Strategy(
+            self.seat, instrument.instrument_id, instrument.symbol, instrument.tick,
+            tick=units.price(float(instrument.tick)), money_scale=10.0**units.money_decimals,
+        )  # fmt: skip
+
+    def voided(self, reason: str) -> None:
+        self.seat.failure = CommandRejected(
+            what=f"the strategy is no longer logged in as {self.user}",
+            why=reason,
+            do="log in clients and traders as another user, or in a fork of the day",
+            read=READ,
+        )
+
+    def run_with_others(self, until_ns: int) -> None:
+        self._venue.run(until_ns, self.seat.is_step_over)
+
+    def open_log(self) -> tuple[bytearray, bytearray]:
+        """The arrays to which the compiled loop appends entries and events."""
+        return self._venue.log, self._venue.events.open()
+
+    def close_log(self) -> None:
+        self._venue.events.event_seq = self._venue.engine.event_seq
+        self._venue.keep_moment()
+
+    def describe_first_rejection(self) -> str:
+        if self.seat.first_rejection is None:
+            return ""
+        number, events, offset = self.seat.first_rejection
+        orders = np.frombuffer(self.seat.orders(), ORDER)
+        order = orders[number - orders["id"][0]]
+        instrument, units = self._instruments[int(order["instrument_id"])]
+        refusal = refusal_at(events, offset, (units.price_decimals, units.quantity_decimals))
+        side = "BUY" if order["side"] > 0 else "SELL"
+        price = f"{order['price'] // instrument.tick:,} ticks" if order["price"] else "the market"
+        return (
+            f"order {number} ({side} {order['qty']:,} {instrument.symbol} at {price}) was rejected "
+            f"with {refusal.reason}: {refusal.text}"
+        )
+
+    @staticmethod
+    def new_depth(levels: int) -> npt.NDArray[np.int64]:
+        return np.zeros((4, levels), np.int64)
+
+    @staticmethod
+    def read_prints(rows: bytearray) -> npt.NDArray[np.void]:
+        return np.frombuffer(rows, PRINT)
+
+    @staticmethod
+    def numba_type() -> object:
+        from oms.lab.compiled import STRATEGY  # noqa: PLC0415 - numba is optional
+
+        return STRATEGY

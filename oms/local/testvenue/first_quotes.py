@@ -1,0 +1,45 @@
+"""Finds out whether the simulated traders have filled the books of their instruments.
+
+Called by `LocalVenue` after a start and after a reset, so that a test's first order finds a
+counterparty. It only reads, and a node that is busy counts as not ready yet.
+"""
+
+from pathlib import Path
+from typing import Final
+
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.config import RobotsConfig, load
+from oms.datadir.folder import DataFolder
+from oms.messages.enums import Phase
+from oms.messages.link import GetBook, GetDirectory
+from oms.messages.views import BookView, Directory
+from oms.testvenue.price_paths import client as path_host
+
+MARKET_QTY: Final = 1_000  # Each side of a book must have at least this quantity.
+_DEPTH: Final = 9
+_READ_WITHIN_S: Final = 0.5
+
+
+class FirstQuotes:
+    """`settings` is the traders' settings file."""
+
+    def __init__(self, folder: DataFolder, settings: Path) -> None:
+        self._folder = folder
+        self._unquoted = {one.symbol for one in load(settings, RobotsConfig).instruments}
+
+    def are_complete(self, asks: NodeRequests, leader: str) -> bool:
+        """Whether each open instrument has had both sides. A price path may keep a book empty."""
+        wanted = self._unquoted - path_host.running_symbols(self._folder)
+        try:
+            for view in asks.ask(leader, GetDirectory(), Directory, _READ_WITHIN_S).instruments:
+                symbol = view.symbol.strip("\0 ")
+                if view.phase != Phase.CONTINUOUS or symbol not in wanted:
+                    continue
+                request = GetBook(view.instrument_id, _DEPTH)
+                book = asks.ask(leader, request, BookView, _READ_WITHIN_S)
+                if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
+                    return False
+                self._unquoted.remove(symbol)
+        except (NoAnswer, RequestRefused):
+            return False
+        return True

@@ -1,0 +1,231 @@
+"""Reads a CSV file of candles, as exchanges, data vendors and spreadsheets export it.
+
+Called by `steps.py`. This file finds the table and its columns, and `cells.py` reads the numbers
+and times. A file that could mean two things is rejected, with its line and the value concerned.
+"""
+
+import codecs
+import csv
+import re
+from collections import Counter
+from collections.abc import Sequence
+from decimal import Decimal
+from itertools import dropwhile, pairwise
+from typing import Final, NamedTuple
+
+import msgspec
+
+from oms.errors import InvalidArgument
+from oms.testvenue.price_paths.cells import Cell, CellError, is_time, read_prices, read_times
+from oms.testvenue.price_paths.results import READ
+
+CANDLES_MAX: Final = 50_000
+FILE_BYTES_MAX: Final = 32 << 20
+_HOUR_NS: Final = 3_600 * 10**9
+_DAY_NS: Final = 24 * _HOUR_NS
+_TITLE_ROWS_MAX: Final = 30
+_DELIMITERS: Final = ",;\t|"
+# The names are in lower case and have only letters. An earlier name is preferred to a later one.
+_PRICE_NAMES: Final = (
+    ("open", "openprice", "priceopen", "o"),
+    ("high", "highprice", "pricehigh", "h"),
+    ("low", "lowprice", "pricelow", "l"),
+    ("close", "closeprice", "priceclose", "closelast", "c", "last", "price"),
+)
+_TIME_NAMES: Final = (
+    "opentime", "timeopen", "timestamp", "unix", "datetime", "date", "time", "tsevent", "t",
+)  # fmt: skip
+_MISSING: Final = frozenset({"", "null", "nan", "na", "n/a", "#n/a", "-"})
+_TIME_OF_DAY: Final = re.compile(r"\d{1,2}:\d\d(:\d\d)?( ?[AP]M)?", re.IGNORECASE)
+# A title has a single cell, which does not begin with a digit.
+_TITLE: Final = re.compile(r'sep=.|"?[^\d,;\t|"][^,;\t|]*[,;\t|]*')
+_ARCHIVES: Final = (b"PK\x03\x04", b"\x1f\x8b", b"\xd0\xcf\x11\xe0")
+
+
+class Candle(msgspec.Struct, frozen=True, array_like=True):
+    """The four prices of one period."""
+
+    open: Decimal
+    high: Decimal
+    low: Decimal
+    close: Decimal
+
+
+class _Row(NamedTuple):
+    line: int
+    cells: list[str]
+
+
+class _Table(NamedTuple):
+    rows: list[_Row]
+    time_columns: list[int]  # There are two if the date and the time of day are separate.
+    price_columns: list[int]  # They are in the order open, high, low and close.
+    delimiter: str
+    width: int
+
+
+def read_candles(content: bytes, name: str) -> tuple[list[Candle], int]:
+    """Return the candles, oldest first, and their interval in ns, which is 0 for a single candle.
+
+    Raises: InvalidArgument.
+    """
+    try:
+        return _read(_find_table(_decode(content)))
+    except CellError as error:
+        raise InvalidArgument(
+            what=f"cannot read the candles in {name}", why=error.why, do=error.do, read=READ
+        ) from None
+
+
+def _decode(content: bytes) -> str:
+    if len(content) > FILE_BYTES_MAX:
+        raise CellError(f"the file is larger than {FILE_BYTES_MAX >> 20} MB", "use a shorter file")
+    if content.startswith(_ARCHIVES):
+        why = "the file is an archive or a workbook"
+        raise CellError(why, "unpack the archive, or save the sheet as a CSV file")
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return content.decode("utf-16", errors="replace")
+    try:
+        return content.decode("utf-8-sig")
+    except UnicodeDecodeError:
+        return content.decode("cp1252", errors="replace")
+
+
+def _find_table(text: str) -> _Table:
+    """Find the header. Without one, the columns are in the order of Binance's kline files."""
+    lines = [
+        (number, line)
+        for number, line in enumerate(text.rstrip("\x1a").splitlines(), 1)
+        if line.strip(_DELIMITERS + ' "') and not line.startswith("#")
+    ]
+    for index, first in enumerate(lines[:_TITLE_ROWS_MAX]):
+        for delimiter in _DELIMITERS:
+            cells = _split(first, delimiter).cells
+            if columns := _named_columns(cells, first[0]):
+                rows = [_split(line, delimiter) for line in lines[index + 1 :]]
+                # yfinance writes two more header rows, and joined files repeat the header.
+                rows = [
+                    row
+                    for row in rows
+                    if row.cells != cells and row.cells[0] not in {"Ticker", "Date", "Datetime"}
+                ]
+                return _Table(rows, *columns, delimiter, len(cells))
+    return _table_without_header(list(dropwhile(lambda line: _TITLE.fullmatch(line[1]), lines)))
+
+
+def _table_without_header(lines: Sequence[tuple[int, str]]) -> _Table:
+    for delimiter in _DELIMITERS:
+        cells = _split(lines[0], delimiter).cells if lines else []
+        times = [0, 1] if cells[1:] and _TIME_OF_DAY.fullmatch(cells[1]) else [0]
+        prices = list(range(len(times), len(times) + len(_PRICE_NAMES)))
+        if len(cells) > prices[-1] and is_time(cells[0]):
+            rows = [_split(line, delimiter) for line in lines]
+            return _Table(rows, times, prices, delimiter, len(cells))
+    raise CellError(
+        "the file has no header with the columns open, high, low and close, and it does not begin"
+        " with a time and four prices",
+        "begin the file with a header such as time,open,high,low,close",
+    )
+
+
+def _split(line: tuple[int, str], delimiter: str) -> _Row:
+    number, text = line
+    try:
+        cells = next(csv.reader([text], delimiter=delimiter, skipinitialspace=True))
+    except csv.Error as error:
+        raise CellError(f"line {number}: {error}", "save the file as CSV") from None
+    return _Row(number, [cell.strip() for cell in cells])
+
+
+def _named_columns(header: Sequence[str], line: int) -> tuple[list[int], list[int]] | None:
+    """Return the columns of the time and of the prices, or None if the row is not a header."""
+    names = [re.sub(r"\(.*\)|[^a-z]", "", cell.lower()) for cell in header]
+    found = [next((name for name in known if name in names), "") for known in _PRICE_NAMES]
+    if not all(found):
+        return None
+    for name in found:
+        if names.count(name) > 1:
+            why = f"line {line}: the header has the column {name!r} more than once"
+            raise CellError(why, "keep the columns of one instrument")
+    prices = [names.index(name) for name in found]
+    if "date" in names and "time" in names:
+        return [names.index("date"), names.index("time")], prices
+    time = next((names.index(name) for name in _TIME_NAMES if name in names), 0)
+    if time in prices:
+        raise CellError(f"line {line}: the header has no column for the time", "add a column time")
+    return [time], prices
+
+
+def _read(table: _Table) -> tuple[list[Candle], int]:
+    rows = [row for row in table.rows if _has_prices(row, table)]
+    if not 1 <= len(rows) <= CANDLES_MAX:
+        why = f"the file has {len(rows):,} candles"
+        raise CellError(why, f"use a file with 1 to {CANDLES_MAX:,} candles")
+    cells = [Cell(row.line, row.cells[column]) for row in rows for column in table.price_columns]
+    prices = iter(read_prices(cells, has_comma_delimiter=table.delimiter == ","))
+    candles = [Candle(next(prices), next(prices), next(prices), next(prices)) for _ in rows]
+    for row, candle in zip(rows, candles, strict=True):
+        _check_candle(candle, row.line)
+    times = [
+        Cell(row.line, " ".join(row.cells[column] for column in table.time_columns)) for row in rows
+    ]
+    first, *others = (_in_order(times, reading, candles) for reading in read_times(times))
+    if any(other != first for other in others):
+        raise CellError(
+            f"line {times[0].line}: {times[0].text!r} can begin with the day or with the month",
+            "write the dates as YYYY-MM-DD",
+        )
+    return first
+
+
+def _has_prices(row: _Row, table: _Table) -> bool:
+    """Yahoo writes a row of nulls for a day without trading, which is skipped."""
+    is_too_long = any(row.cells[table.width :])
+    if is_too_long or len(row.cells) <= max(*table.time_columns, *table.price_columns):
+        raise CellError(
+            f"line {row.line} has {len(row.cells)} columns instead of {table.width}",
+            "correct or remove that line",
+        )
+    return any(row.cells[column].lower() not in _MISSING for column in table.price_columns)
+
+
+def _check_candle(candle: Candle, line: int) -> None:
+    lower, upper = sorted((candle.open, candle.close))
+    if not 0 < candle.low <= lower <= upper <= candle.high:
+        raise CellError(
+            f"line {line}: open {candle.open}, high {candle.high}, low {candle.low} and close"
+            f" {candle.close} are not a candle",
+            "correct that line; prices must be positive, and between the low and the high",
+        )
+
+
+def _in_order(
+    cells: Sequence[Cell], times_ns: Sequence[int], candles: Sequence[Candle]
+) -> tuple[list[Candle], int]:
+    order = sorted(range(len(candles)), key=times_ns.__getitem__)
+    distances: Counter[int] = Counter()
+    for earlier, later in pairwise(order):
+        if times_ns[earlier] == times_ns[later]:
+            raise CellError(
+                f"lines {cells[earlier].line} and {cells[later].line} have the same time,"
+                f" {cells[later].text!r}",
+                "keep one row for each period of one instrument, and export times in full",
+            )
+        distances[times_ns[later] - times_ns[earlier]] += 1
+    distances = _without_clock_changes(distances)
+    interval_ns = min(distances, default=0)
+    if any(distance % interval_ns for distance in distances):
+        # Months differ in length, and so do periods in which the clocks change.
+        interval_ns = max(sorted(distances), key=distances.__getitem__)
+    return [candles[index] for index in order], interval_ns
+
+
+def _without_clock_changes(distances: Counter[int]) -> Counter[int]:
+    """Round the distances to whole days, if daylight saving time explains all the differences."""
+    rounded: Counter[int] = Counter()
+    for distance, count in distances.items():
+        days = round(distance / _DAY_NS)
+        if not days or abs(distance - days * _DAY_NS) > _HOUR_NS:
+            return distances
+        rounded[days * _DAY_NS] += count
+    return rounded
