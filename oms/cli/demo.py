@@ -181,7 +181,7 @@ class Screen:
             say(f"{start}{line.last_kill}")
         is_new = bool(line.ending) and not last.ending
         if is_new:
-            say(f"{start}stopping; press q or Ctrl-C again to skip the final audit")
+            say(f"{start}stopping; press q or Ctrl-C to skip the final audit")
         if self._is_terminal:
             columns = os.get_terminal_size(sys.stderr.fileno()).columns
             text = line.ending or (
