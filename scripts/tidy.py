@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent.parent))  # `scripts` is no package that is installed
 
-from scripts.house_rules import documents, files, folders, wording
+from scripts.house_rules import documents, files, folders, layers, wording
 from scripts.house_rules.findings import Finding
 from scripts.house_rules.sources import Source, read_sources
 
@@ -25,6 +25,7 @@ def check_source(source: Source, table: folders.Table) -> list[Finding]:
         *files.check_text(source),
         *files.check_venues(source),
         *folders.check_imports(source, table),
+        *layers.check_layers(source, table),
         *folders.check_pysyncobj(source),
         *folders.check_pickle(source),
         *files.check_cython(source),
@@ -61,6 +62,7 @@ def check_tree(root: Path, *, is_documents_only: bool = False) -> list[Finding]:
         if source.path.startswith(wording.PLAIN):
             found += wording.check_wording(source)
             found += wording.check_message_terms(source)
+    found += layers.check_cycles(sources)
     found += folders.check_unused(sources, table)
     found += folders.check_allowed(sources, table)
     signed = root / "tests" / "golden" / "signatures.toml"

@@ -22,6 +22,7 @@ from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
 from oms.lab.feed import Feed, LabMarketData
+from oms.lab.lookup import number_of
 from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.venue import Venue, open_venue
@@ -558,7 +559,7 @@ class Market:
         Raises:
             QuorateError: The log cannot be read, or does not cover the time `at`.
         """
-        from oms.lab.past import PastMarket  # noqa: PLC0415 - it is a market itself
+        from oms.lab.past_market import PastMarket  # noqa: PLC0415 - it is a market itself
 
         return PastMarket(Path(log), at)
 
@@ -574,15 +575,3 @@ class Market:
         wire = Wire(self._venue, self._latency, self._wishes)
         self._wires.add(wire)
         return wire
-
-
-def number_of(name: str, known: Mapping[bytes, int], what: str) -> int:
-    number = known.get(name.encode())
-    if number is None:
-        raise InvalidArgument(
-            what=f"there is no {what} {name!r} in this market",
-            why=f"the available {what}s are: {', '.join(one.decode() for one in known) or 'none'}",
-            do=f"use one of these {what}s, or add the {what} to the market's configuration",
-            read=_READ,
-        )
-    return number

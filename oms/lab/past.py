@@ -20,16 +20,14 @@ import msgspec
 from oms._core.engine import Engine, Tape
 from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
-from oms.config import SettingsError, VenueConfig
+from oms.config import SettingsError
 from oms.datadir.folder import load_node, open_folder
 from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
 from oms.lab.broker import broker_for
 from oms.lab.events import Events
-from oms.lab.market import Market
 from oms.lab.moments import Moment
 from oms.lab.venue import Venue
-from oms.lab.wire import Latency
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION
 from oms.node.event_file import ARCHIVE
 from oms.replication.journal_reader import JournalReader
@@ -141,18 +139,6 @@ def moment_of(at: object, midnight_ns: int, between: tuple[int, int], recorded_i
             why = f"the recording has entries from {began} to {ended} ({recorded_in})"
         raise _no_such_moment(at, why, is_recording=bool(recorded_in))
     return moment_ns
-
-
-class PastMarket(Market):
-    """The `Market` that `Market.open` returns: a venue as it was at a given time of its log."""
-
-    def __init__(self, path: Path, at: str | None) -> None:
-        """`at`: a time of the log's last day. Raises: SettingsError."""
-        self.config = VenueConfig(instruments=[], participants=[], accounts=[], users=[])
-        self._latency = Latency()
-        past = Past(path)
-        venue, _ = past.open(FOREVER_NS if at is None else past.moment_ns(at))
-        self._use_venue(venue)
 
 
 def is_log(path: Path) -> bool:

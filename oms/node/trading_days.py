@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from oms.bounds import EVENT_BYTES
-from oms.messages.enums import CommandKind, EventKind
+from oms.messages.enums import EventKind
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_index import EventIndex
@@ -21,7 +21,6 @@ from oms.node.old_days import OldDays, archived_days
 from oms.node.snapshots import Snapshots, Taken
 from oms.runtime.process_log import Log
 
-_START_DAY: Final = int(CommandKind.START_DAY)
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
 
 

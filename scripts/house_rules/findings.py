@@ -6,7 +6,11 @@ Called by every file of this folder.
 from dataclasses import dataclass
 
 MESSAGES = {
-    "folders": "no folder of the import table (scripts/tidy.toml) has this module: give it a row",
+    "folders": "this package is in no layer: add it to `layers` in scripts/tidy.toml",
+    "layers": "{folder} may not import {name}, which is not in a lower layer (scripts/tidy.toml):"
+    " move the code down, or pass the value in",
+    "separation": "this package must not depend on {name} (scripts/tidy.toml)",
+    "cycle": "too many files import each other: {name}; move what they share to a new file",
     "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it"
     " may import {ours}; move the code to the folder it belongs to, or hand the value in",
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"

@@ -34,6 +34,9 @@ class Table:
     folders: tuple[Folder, ...]
     entry_points: frozenset[str]
     allowed: dict[tuple[str, str], str] = field(default_factory=dict)
+    layers: dict[str, int] = field(default_factory=dict)  # The lowest layer has the number 0.
+    upward_imports: dict[str, str] = field(default_factory=dict)
+    separations: dict[str, list[str]] = field(default_factory=dict)
 
     def folder_of(self, module: str) -> Folder | None:
         """The folder with the longest matching name."""
@@ -47,19 +50,25 @@ def load_table(path: Path) -> Table:
     pure = frozenset(document["pure"]["modules"])
     folders = tuple(
         Folder(
-            name=row["name"],
-            ours=tuple(row["ours"]),
-            libraries=tuple(row["libraries"]),
-            never=pure if row.get("pure", False) else frozenset(),
+            name=row["name"], ours=tuple(row["ours"]), libraries=tuple(row["libraries"]), never=pure
         )
-        for row in document["folder"]
+        for row in document["pure"]["folder"]
     )
+    folders += tuple(Folder(name, (), tuple(row)) for name, row in document["libraries"].items())
     allowed = {(row["rule"], row["path"]): row["why"] for row in document["allowed"]}
     allowed |= {
         ("own-venue", f"tests/integration/{name}.py"): why
         for name, why in document["own_venues"].items()
     }
-    return Table(folders, frozenset(document["entry_points"]["modules"]), allowed)
+    rules = document["imports"]
+    return Table(
+        folders,
+        frozenset(document["entry_points"]["modules"]),
+        allowed,
+        layers={name: number for number, row in enumerate(rules["layers"]) for name in row},
+        upward_imports=rules["upward"],
+        separations=rules["separations"],
+    )
 
 
 def is_within(module: str, folder: str) -> bool:
@@ -68,35 +77,25 @@ def is_within(module: str, folder: str) -> bool:
 
 
 def check_imports(source: Source, table: Table) -> Iterator[Finding]:
-    """The import table, in .py, .pyi, .pyx, .pxd and .pxi alike."""
+    """Check libraries and the imports of pure code, in .py, .pyi, .pyx, .pxd and .pxi alike."""
     folder = table.folder_of(source.module)
     if folder is None:
-        if source.module.startswith("oms."):
-            yield finding(source.path, 1, "folders")
         return
     words = {
         "folder": folder.name,
         "ours": ", ".join(folder.ours) or "nothing of ours",
         "libraries": ", ".join(folder.libraries) or "no library",
     }
-    homes = (folder.name, *folder.ours, *_own_package(source, folder))
-    if not folder.never:
-        homes += ("oms.runtime.system",)
+    homes = (folder.name, *folder.ours)
     for line, name in imports(source):
         first = name.split(".")[0]
         if first in {"oms", "pytest_quorate"}:
-            if name != "oms" and not any(is_within(name, home) for home in homes):
+            if folder.never and name != "oms" and not any(is_within(name, home) for home in homes):
                 yield finding(source.path, line, "imports", name=name, **words)
         elif first in folder.never:
             yield finding(source.path, line, "pure", name=first, **words)
         elif first not in sys.stdlib_module_names and first not in folder.libraries:
             yield finding(source.path, line, "libraries", name=first, **words)
-
-
-def _own_package(source: Source, folder: Folder) -> tuple[str, ...]:
-    # A file with a row of its own still sees its package's other pure files through `ours` only;
-    # a gateway's IO files see their whole package, which is the folder `gateways`.
-    return (source.package,) if folder.name == "oms.gateways" else ()
 
 
 def check_pysyncobj(source: Source) -> Iterator[Finding]:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from oms._core.engine import Engine, Tape
-from oms.lab.market import number_of
+from oms.lab.lookup import number_of
 from oms.lab.performance import Nanoseconds, Performance
 from oms.lab.tables import Column, Table, Times
 from oms.lab.venue import Venue

@@ -30,7 +30,7 @@ from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.backtest.recorded_book import Counts, RecordedBook
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.broker import broker_for
-from oms.lab.market import number_of
+from oms.lab.lookup import number_of
 from oms.lab.past import Past, is_log, moment_of
 from oms.lab.steps import EXCHANGE_SESSION_ID, SESSION_ID, STEP, StepWriter, forms_of
 from oms.lab.tape import play_alone

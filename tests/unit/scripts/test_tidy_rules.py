@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from scripts import tidy
-from scripts.house_rules import documents, folders, wording
+from scripts.house_rules import documents, folders, layers, wording
 from scripts.house_rules.findings import MESSAGES
 from scripts.house_rules.sources import Source
 
@@ -26,8 +26,18 @@ def rules(path: str, text: str) -> list[str]:
         ("oms/_core/ladder.pyx", "from oms.node cimport loop", "imports"),
         ("oms/_core/books/ladder.pxd", "cimport oms.node.loop as loop", "imports"),
         ("oms/_core/ladder.pxi", "from oms.node.loop cimport (run,\n    stop)", "imports"),
-        ("oms/client/aio.py", "import oms._core.engine", "imports"),
-        ("gateways/binary/server.py", "def f():\n    from oms.replication import port", "imports"),
+        ("oms/client/aio.py", "import oms._core.engine", "separation"),
+        ("oms/check/judge.py", "from oms.node import loop", "separation"),
+        ("oms/node/loop.py", "from oms.testvenue import controls", "layers"),
+        ("oms/node/loop.py", "from oms import timetable", "layers"),
+        ("oms/plane/node.pyx", "from oms.node cimport loop", "layers"),
+        ("oms/lab/market.py", "import oms.cli.admin.administrator", "layers"),
+        ("oms/reference/day.py", "import oms._core.engine", "layers"),
+        (
+            "gateways/binary/server.py",
+            "def f():\n    from oms.replication import port",
+            "separation",
+        ),
         ("oms/_core/ladder.pyx", "import time", "pure"),
         ("oms/wire/soupbin.py", "from os import path", "pure"),
         ("gateways/binary/session.py", "import asyncio", "pure"),
@@ -199,3 +209,15 @@ def test_nonstandard_words_are_found_in_pages_and_in_messages():
     assert [one.line for one in wording.check_page_terms("docs/a.md", page)] == [1]
     code = '"""Each verb."""\nMODULE = "verbs"\nHINT = f"make {MODULE} anew"\n'
     assert [one.line for one in wording.check_message_terms(Source("oms/a.py", code))] == [3]
+
+
+@pytest.mark.parametrize(
+    ("count", "guard", "expected"),
+    [(4, "def f():", []), (5, "def f():", ["cycle"]), (5, "if TYPE_CHECKING:", [])],
+)
+def test_a_long_cycle_of_files_is_found(count, guard, expected):
+    sources = [
+        Source(f"oms/lab/m{at}.py", f"{guard}\n    from oms.lab.m{(at + 1) % count} import x\n")
+        for at in range(count)
+    ]
+    assert [one.rule for one in layers.check_cycles(sources)] == expected
