@@ -10,7 +10,7 @@ from oms.datadir import history_on_demand
 from oms.datadir.folder import VENUE_FILE, read_venue
 from oms.datadir.processes import TIMETABLE
 from oms.gateways import process
-from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
 from oms.link.directory import DirectoryIndex
@@ -30,8 +30,6 @@ class ApiProcess(process.GatewayProcess):
         self._secret = keys.load(self._keys, keys.Role.GATEWAY).secret
         self.data = self._keys.parent
         super().__init__(settings, log)
-        if self.provoked is not None:
-            self.provoked.reasons = CODES
 
     def secret_of(self, number: bytes, user_id: int, key_id: str) -> str:
         """The secret of an API key. Raises: Refusal, if this machine lacks the file for it."""

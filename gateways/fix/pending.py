@@ -13,12 +13,11 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.rejects import NO_TAG
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, Fields, Translator
+from oms.gateways.hooks import NO_HOOKS
 from oms.gateways.tcp.actions import Action
 from oms.messages.commands import Meant, Named, OrderStatusQuery, SessionMessage
 from oms.messages.enums import EventKind, NameOption, NameRole
 from oms.messages.event_records import lead_of, pick, place_of
-from oms.testvenue.faults.kinds import Wish
-from oms.testvenue.faults.wishes import Wishes
 from oms.wire.fix import Field
 
 Numbered = tuple[Message, int]  # The number is the MsgSeqNum.
@@ -32,10 +31,10 @@ _ROLE_AT, _NAME_AT = place_of("role"), place_of("client_order_id")
 
 
 class PendingReports:
-    """The pending reports of one login. Without `wishes`, there are never any."""
+    """The pending reports of one login. Only the hooks of a test venue ask for any."""
 
     def __init__(self, reporter: Reporter, *, session_id: int, conn_epoch: int) -> None:
-        self.wishes: Wishes | None = None
+        self.hooks = NO_HOOKS
         self.is_active = False  # While it is set, every new event must pass through `apply`.
         self._reporter = reporter
         self._session_id, self._conn_epoch = session_id, conn_epoch
@@ -45,10 +44,9 @@ class PendingReports:
     @property
     def is_wanted(self) -> bool:
         """Whether a fault waits that has no request yet."""
-        if self.wishes is None or not self.wishes.queue:
-            return False
-        waiting = list(filter(_is_pending, self.wishes.waiting_for(self._session_id)))
-        return len(waiting) > len(self._requests) or any(wish.rate for wish in waiting)
+        return self.hooks.injects_faults and self.hooks.wants_pending_report(
+            self._session_id, len(self._requests)
+        )
 
     def reserve(
         self, request: Fields, translator: Translator, not_after_ns: int, actions: list[Action]
@@ -116,11 +114,7 @@ class PendingReports:
         return _report(fields, changes)
 
     def _take_fault(self) -> bool:
-        return self.wishes is not None and bool(self.wishes.take(self._session_id, _is_pending))
-
-
-def _is_pending(wish: Wish) -> bool:
-    return wish.fault == "pending"
+        return self.hooks.take_pending_report(self._session_id)
 
 
 def _report(fields: list[Field], changes: dict[bytes, bytes]) -> Message:

@@ -29,6 +29,7 @@ from oms.gateways.fix.pulse import Due, Pulse
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.translate import Fields, Translator
 from oms.gateways.fix.versions import SUPPORTED
+from oms.gateways.hooks import NO_HOOKS, Hooks
 from oms.gateways.session_stream import BrokenStream
 from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
@@ -36,7 +37,6 @@ from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.link import Orders
-from oms.testvenue.faults.wishes import Wishes
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
 
@@ -77,7 +77,7 @@ class Session(tcp.Session):
         self._now = Now(now_ns, 0, 0)
         self._pulse = Pulse(0, now_ns)
         self._terms = Terms()
-        self._wishes: Wishes | None = None  # Only a test venue has faults.
+        self._hooks = NO_HOOKS
         self._awaited: AwaitedLogout | None = None
         self.conversation: Conversation | None = None  # from the login on
 
@@ -225,7 +225,7 @@ class Session(tcp.Session):
             time_digits=self._terms.time_digits, unnamed=self._shared.unnamed,
             security_ids=self._shared.listing.reported(self._logon[b"8"]),
         )  # fmt: skip
-        outbound.pending.wishes = self._wishes
+        outbound.pending.hooks = self._hooks
         proposal = self._proposal
         expected = login.client_msg_seq + 1
         texts = wording_at(login.timestamp_ns, self._directory.views).logon
@@ -345,8 +345,8 @@ class Session(tcp.Session):
         if self.conversation is not None:
             self.conversation.use_names(directory)
 
-    def use_faults(self, wishes: Wishes) -> None:
-        self._wishes = wishes
+    def use_hooks(self, hooks: Hooks) -> None:
+        self._hooks = hooks
 
     def begin_logout(self, now_ns: int) -> list[Action]:
         actions: list[Action] = []

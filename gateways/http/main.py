@@ -9,16 +9,14 @@ from pathlib import Path
 
 from oms.admin.operation import ApiSecrets
 from oms.config import GatewaySettings
-from oms.datadir import control_on_demand, reset_mark
+from oms.datadir import reset_mark
 from oms.gateways import process
 from oms.gateways.api.own_key import OwnKey
 from oms.gateways.api.process import ApiProcess
 from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.server import HttpServer
-from oms.gateways.testvenue.control_client import ControlClient
 from oms.link.directory import DirectoryIndex
 from oms.runtime.process_log import Log
-from oms.testvenue.controls import SOCKET
 
 
 class Gateway(ApiProcess):
@@ -41,16 +39,9 @@ class Gateway(ApiProcess):
         host = HostFacts(self.time_zone, self._api_secrets, partial(reset_mark.current, self.data))
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
-            controls=self._controls(), tls=self.certificate, provoked=self.provoked,
+            tls=self.certificate, hooks=self.hooks,
             secret_of=self.secret_of, host=host,
         )  # fmt: skip
-
-    def _controls(self) -> ControlClient | None:
-        if not control_on_demand.is_offered(self.data):
-            return None
-        return ControlClient(
-            self.data / "run" / SOCKET, partial(control_on_demand.start, self.data)
-        )
 
     def _api_secrets(self) -> ApiSecrets | None:
         number = self.newest_api_keys()

@@ -15,7 +15,6 @@ from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.operation_routes import operation_routes
 from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.reports.routes import report_routes
-from oms.gateways.testvenue.control_routes import ControlRoutes
 
 _FOLDER: Final = Path(__file__).with_name("web")
 _TYPES: Final = {
@@ -49,7 +48,9 @@ PAGES: Final = {
 
 @cache
 def openapi_json() -> bytes:
-    """The body of `/openapi.json`."""
+    """The body of `/openapi.json`, which describes `/v1/test` on every venue."""
+    from oms.gateways.testvenue.control_routes import ControlRoutes  # noqa: PLC0415 - on first use
+
     routes = (
         *ROUTES,
         *report_routes(),

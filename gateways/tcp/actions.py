@@ -9,11 +9,11 @@ from typing import Protocol
 
 import msgspec
 
+from oms.gateways.hooks import Hooks
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders
-from oms.testvenue.faults.wishes import Wishes
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):
@@ -129,9 +129,9 @@ class Session(Protocol):
     def use_directory(self, directory: DirectoryIndex) -> None:
         """The directory changed."""
 
-    def use_faults(self, wishes: Wishes) -> None:
-        """Receive the faults of a test venue. Most protocols need nothing but their transport."""
-        del wishes
+    def use_hooks(self, hooks: Hooks) -> None:
+        """Receive the gateway's hooks. Most protocols need nothing but their transport."""
+        del hooks
 
     def begin_logout(self, now_ns: int) -> list[Action]:
         """Carry out the fault `logout`. Returns no action if that is not possible."""

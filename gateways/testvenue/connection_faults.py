@@ -1,6 +1,6 @@
 """Finds the session of an HTTP connection, so that faults reach it however its client logged in.
 
-The server uses it, only in test venues. A stream belongs to the login that was made on it. Any
+`http_hooks.py` uses it. A stream belongs to the login that was made on it. Any
 other connection belongs to the token, signature or API key of its latest request. A client that
 reads a dialect's public data without a key is anonymous, unless `oms run-bot` runs it.
 """
@@ -30,9 +30,9 @@ Peer = tuple[object, ...]  # The client's host and port.
 
 
 class ConnectionFaults:
-    """The faults of one gateway's connections. Without `provoked`, there are never any."""
+    """The faults of one gateway's connections."""
 
-    def __init__(self, provoked: Provoked | None, shared: Shared, streams: Streams) -> None:
+    def __init__(self, provoked: Provoked, shared: Shared, streams: Streams) -> None:
         self._provoked = provoked
         self._shared = shared
         self._streams = streams
@@ -40,8 +40,6 @@ class ConnectionFaults:
 
     def outlet(self, transport: asyncio.Transport, latest: LatestRequest) -> asyncio.Transport:
         """The transport to which a new connection writes."""
-        if self._provoked is None:
-            return transport
         peer = tuple(transport.get_extra_info("peername") or ())[:2]
         outlet = self._provoked.outlet(
             transport,
@@ -53,8 +51,6 @@ class ConnectionFaults:
 
     def around_send(self, scope: Scope, send: Send) -> Send:
         """The function that sends a request's response, or the messages of its stream."""
-        if self._provoked is None:
-            return send
         outlet = self._outlets.get(tuple(scope.get("client") or ()))
         if outlet is None:  # The client disconnected before its address was known.
             return send

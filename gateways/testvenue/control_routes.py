@@ -32,10 +32,6 @@ BEGIN_WITHIN_MS: Final = 30_000  # how long a control waits for earlier controls
 REPLY_WITHIN_S: Final = 120.0
 CATCH_UP_S: Final = 10.0
 _POLL_S: Final = 0.002
-NO_TEST_VENUE: Final = (
-    "the test controls exist only on a test venue that runs on one host; create one with"
-    " `test_venue = true` in its configuration"
-)
 _PROBLEMS: Final = (
     "FORBIDDEN", "ADMINISTRATION_OFF", "NOT_FOUND", "CONTROL_FAILED", "OUTCOME_UNKNOWN",
 )  # fmt: skip

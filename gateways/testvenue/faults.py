@@ -1,6 +1,6 @@
 """Fault injection at a gateway: receives the requests of tests, and disturbs a client's responses.
 
-`process.py` creates it, only in test venues, and the connections of each protocol use it. It
+`hooks.py` creates it, only in test venues, and the connections of each protocol use it. It
 listens at a Unix socket in the venue's directory, so access to the directory is the permission to
 use it. A fault affects one user or session, and the responses to all others pass unchanged.
 """

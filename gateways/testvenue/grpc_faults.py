@@ -13,9 +13,12 @@ from typing import Final
 from grpc import StatusCode
 from grpc.aio import ServicerContext
 
-from oms.gateways.api.problems import Refusal
-from oms.gateways.testvenue.api_faults import INJECTED
-from oms.gateways.testvenue.faults import Provoked
+from oms.gateways.api.calls import Route
+from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.hooks import StreamOutlet
+from oms.gateways.testvenue.api_faults import INJECTED, with_faults
+from oms.gateways.testvenue.faults import Provoked, SessionOf
+from oms.gateways.testvenue.hooks import FaultHooks
 from oms.messages.commands import OrderCommand
 from oms.testvenue.faults.kinds import FAULTS, REASONS, Wish, waits_for
 from oms.testvenue.faults.refusals import refused
@@ -25,25 +28,35 @@ from oms.testvenue.faults.wishes import Way
 _CLOSED: Final = "injected fault; the connection was closed"
 
 
-async def disturb_response(provoked: Provoked, session_id: int, context: ServicerContext) -> None:
-    """Delay or lose the response of a unary call. Raises: grpc.aio's AbortError."""
-    wish = provoked.take(session_id, _is_of_response)
-    if wish is not None and FAULTS[wish.fault].ends:
-        await context.abort(StatusCode.UNAVAILABLE, _CLOSED)
-    elif wish is not None:
-        await asyncio.sleep(wish.ms / 1_000)
+class GrpcFaultHooks(FaultHooks):
+    """Attaches fault injection to a gRPC gateway."""
+
+    reasons = CODES
+
+    def wrap_route(self, route: Route) -> Route:
+        return with_faults(route, self._injector)
+
+    async def before_grpc_response(self, session_of: SessionOf, context: ServicerContext) -> None:
+        """Delay or lose the response of a unary call. Raises: grpc.aio's AbortError."""
+        if not self._injector.queue or not (session_id := session_of()):
+            return
+        wish = self._injector.take(session_id, _is_of_response)
+        if wish is not None and FAULTS[wish.fault].ends:
+            await context.abort(StatusCode.UNAVAILABLE, _CLOSED)
+        elif wish is not None:
+            await asyncio.sleep(wish.ms / 1_000)
+
+    def grpc_stream(self, session_id: int, context: ServicerContext) -> StreamOutlet:
+        return DisturbedOutlet(self._injector, session_id, context)
 
 
-class StreamOutlet(Way):
-    """The messages of one streaming call. `provoked` is None unless the venue is a test venue."""
+class DisturbedOutlet(StreamOutlet, Way):
+    """The messages of one streaming call, which faults can delay or cut off."""
 
-    def __init__(
-        self, provoked: Provoked | None, session_id: int, context: ServicerContext
-    ) -> None:
-        self.is_holding = False  # A message waits for the end of a delay.
+    def __init__(self, provoked: Provoked, session_id: int, context: ServicerContext) -> None:
+        super().__init__(context)
         self._provoked = provoked
         self._session_id = session_id
-        self._context = context
         self._end_call: Callable[[], None] | None = None  # It is set while the call is open.
         self._until_s = 0.0
         self._cut = asyncio.Event()
@@ -52,8 +65,7 @@ class StreamOutlet(Way):
     def connected(self, end_call: Callable[[], None]) -> Iterator[None]:
         """Let the faults `cut` and `stall` reach the call. `end_call` ends its loop of writes."""
         self._end_call = end_call
-        if self._provoked is not None:
-            self._provoked.ways.add(self)
+        self._provoked.ways.add(self)
         try:
             yield
         finally:
@@ -65,7 +77,7 @@ class StreamOutlet(Way):
 
     @property
     def has_faults(self) -> bool:
-        return self._provoked is not None and bool(self._provoked.waiting_for(self._session_id))
+        return bool(self._provoked.waiting_for(self._session_id))
 
     def with_fault(
         self, command: OrderCommand, withdraw: Callable[[], None]
@@ -75,8 +87,7 @@ class StreamOutlet(Way):
 
         Raises: Refusal, after calling `withdraw`, if the log has no code for the fault's reason.
         """
-        provoked = self._provoked
-        wish = None if provoked is None else provoked.take_for_command(self._session_id, command)
+        wish = self._provoked.take_for_command(self._session_id, command)
         if wish is None or wish.fault == "unknown":
             return command, wish is not None
         if wish.reason in REASONS:
@@ -92,14 +103,12 @@ class StreamOutlet(Way):
             self._end_call()
 
     async def write(self, message: bytes, *, is_response: bool = False) -> None:
-        provoked = self._provoked
-        if provoked is not None:
-            await self._wait()
-            if is_response and self.connected_id and provoked.queue:
-                wish = provoked.take(self._session_id, _is_of_response)
-                if wish is not None:
-                    self.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
-                    await self._wait()
+        await self._wait()
+        if is_response and self.connected_id and self._provoked.queue:
+            wish = self._provoked.take(self._session_id, _is_of_response)
+            if wish is not None:
+                self.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
+                await self._wait()
         if not self._cut.is_set():
             await self._context.write(message)
 

@@ -31,17 +31,15 @@ _LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
 
 
 class RequestFaults:
-    """The faults of one gateway's requests. Without `wishes`, everything is left as it is."""
+    """The faults of one gateway's requests."""
 
-    def __init__(self, wishes: Wishes | None, shared: Shared) -> None:
+    def __init__(self, wishes: Wishes, shared: Shared) -> None:
         self._wishes = wishes
         self._shared = shared
 
     def in_route(self, route: Route) -> Route:
         """The same route of the REST API, with faults."""
         wishes = self._wishes
-        if wishes is None:
-            return route
         kind, disturbed = request_kind(route.method, route.path), with_faults(route, wishes)
 
         async def handle(call: Call) -> Answer:
@@ -54,8 +52,6 @@ class RequestFaults:
     def in_dialect(self, dialect: Dialect) -> Dialect:
         """The same dialect, with faults in each of its operations."""
         wishes = self._wishes
-        if wishes is None:
-            return dialect
         routes = {
             is_replace: {
                 f"{route.method} {route.path}": with_refusals(route, wishes, is_replace=is_replace)

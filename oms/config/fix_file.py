@@ -12,6 +12,7 @@ import msgspec
 from oms.config import GatewaySettings
 from oms.config.fix import DEFAULT_COMP_ID, FILE_NAME, FixSettings
 from oms.config.toml_files import convert, parse_toml, read_utf8
+from oms.config.venue_kind import is_test_venue
 from oms.errors import InvalidConfiguration
 
 READ: Final = "docs/fix-configuration.md"
@@ -26,19 +27,14 @@ def read_fix_settings(data: Path) -> FixSettings:
         settings = convert(parse_toml(read_utf8(path)), FixSettings)
     except (OSError, ValueError) as error:
         raise _unusable(path, str(error)) from error
-    if settings.without_password and not has_test_controls(data):
+    if settings.without_password and not is_test_venue(data):
         why = "without_password: only a test venue on one host accepts a Logon without a password"
         raise _unusable(path, why)
     return settings
 
 
-def has_test_controls(data: Path) -> bool:
-    """Whether the gateways of this data directory belong to a test venue on one host."""
-    return (data / "reset.bin").exists()
-
-
 def has_wire_log(data: Path, settings: FixSettings) -> bool:
-    return has_test_controls(data) if settings.wire_log is None else settings.wire_log
+    return is_test_venue(data) if settings.wire_log is None else settings.wire_log
 
 
 def with_fix_settings(gateway: GatewaySettings, fix: FixSettings) -> GatewaySettings:

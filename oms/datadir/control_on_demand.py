@@ -7,6 +7,7 @@ whole venue stops it too.
 from pathlib import Path
 from typing import Final
 
+from oms.config.venue_kind import is_test_venue
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import CONTROL, Processes, Program
 
@@ -15,7 +16,7 @@ _MODULE: Final = "oms.cli.control"
 
 def is_offered(data: Path) -> bool:
     """Whether this is the directory of a test venue that runs entirely on this host."""
-    return (data / "reset.bin").exists() and not is_of_several(data)
+    return is_test_venue(data) and not is_of_several(data)
 
 
 def start(data: Path) -> int:

@@ -41,6 +41,7 @@ from oms.config import (
     read_utf8,
 )
 from oms.config.fix_file import read_fix_settings, with_fix_settings
+from oms.config.venue_kind import RESET_FILE
 from oms.datadir.cluster_file import place, read_cluster
 from oms.errors import InvalidArgument, InvalidConfiguration, StorageError
 from oms.messages.enums import CommandKind
@@ -122,7 +123,7 @@ class DataFolder:
         self.unusable: dict[str, SettingsError] = {}  # by process: why its settings cannot be used
         self.keys = path / "keys"
         self.genesis = path / "genesis.bin"
-        self.reset = path / "reset.bin"
+        self.reset = path / RESET_FILE
         self.run = path / "run"
         self.logs = path / "logs"
 

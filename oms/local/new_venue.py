@@ -24,6 +24,7 @@ from oms.bounds import ELECTION_TIMEOUT_MAX_MS, ELECTION_TIMEOUT_MS
 from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
 from oms.config.standing_rules import StandingRules
 from oms.config.timeouts import ElectionTimeout
+from oms.config.venue_kind import RESET_FILE
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
 from oms.datadir.folder import (
     HOST,
@@ -83,7 +84,7 @@ def new_venue(
     try_genesis(genesis)
     beginning = {GENESIS: b"".join(genesis)}
     if is_test or config.test_venue:
-        beginning["reset.bin"] = reset.encode_beginning(commands)
+        beginning[RESET_FILE] = reset.encode_beginning(commands)
     cluster, secret = with_keys(f"{cluster_id:016x}", nodes, roles, config.time_zone)
     return NewVenue(cluster, beginning, secret)
 
@@ -145,7 +146,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
     venue = VenueFile(*whose, cluster.addresses, gateways, config.time_zone)
     files = files_of_one_host(
         config.fix,
-        is_test="reset.bin" in beginning,
+        is_test=RESET_FILE in beginning,
         hosts=[split(one.listen)[0] for one in gateways],
     )
     if config.robots:

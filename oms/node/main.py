@@ -19,6 +19,7 @@ from oms.bounds import ELECTION_TIMEOUT_MS, STATUS_PERIOD_NS
 from oms.config import NodeSettings, SettingsError, load
 from oms.config.signaled import SignaledProcesses
 from oms.config.timeouts import gateway_lease_ns
+from oms.config.venue_kind import is_test_venue
 from oms.errors import StorageError, VenueUnavailable
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
@@ -176,7 +177,7 @@ class Node:
             standby=StandbyGateways(egress, leases, clock),
             not_leader=status.not_leader,
             say=say,
-            is_test_venue=Path(settings.genesis).with_name("reset.bin").exists(),
+            is_test_venue=is_test_venue(Path(settings.genesis).parent),
         )
         replica = Replica(
             engine=engine,

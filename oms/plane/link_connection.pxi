@@ -14,7 +14,7 @@ cdef object signed_command = Signed
 cdef class ConnectionBase(RunListener):
     cdef public VenueLinkBase _link
     cdef public bytearray _read_buffer
-    cdef public object _provoked, _transport, _window, session
+    cdef public object _edit_commands, _transport, _window, session
     cdef public list _out
 
     def get_buffer(self, sizehint):
@@ -53,8 +53,8 @@ cdef class ConnectionBase(RunListener):
 
     cpdef object _submit(self, list commands):
         if commands and self._window is not None:
-            if self._provoked is not None:
-                self._provoked.submit(self.session.session_id, commands)
+            if self._edit_commands is not None:
+                self._edit_commands(self.session.session_id, commands)
             self._link.submit(self._window, commands)
         del commands[:]
 

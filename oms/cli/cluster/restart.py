@@ -78,6 +78,7 @@ def restart(
 def _restart(venue: LocalVenue, names: Sequence[str], timeout_s: float) -> None:
     with venue.restarting():
         rolling.require_healthy(venue, _NOTHING)
+        venue.stop_control_process()  # An earlier release's process imports modules by old paths.
         for name in rolling.restart_each(venue, names, timeout_s):
             statuses = venue.statuses(releases.ANSWER_S)
             release = releases.of_this_host(venue, statuses).by_name[name] or releases.UNKNOWN

@@ -6,6 +6,7 @@ from typing import Final
 
 import msgspec
 
+from oms.config.venue_kind import is_test_venue
 from oms.datadir.folder import DataFolder, open_unchecked
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.runtime.system import short_socket_path
@@ -45,7 +46,7 @@ class NotInjected(Exception):
 
 def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
     """Inject a fault at the gateway `at`, and describe its effect. Raises: QuorateError."""
-    if not folder.reset.exists():
+    if not is_test_venue(folder.path):
         raise refused(wish, *_NO_TEST_VENUE)
     try:
         gateway, effect = inject(folder, wish, at)
@@ -93,7 +94,7 @@ def waiting(folder: DataFolder) -> list[str]:
 
 def count(folder: DataFolder, wish: Wish, at: str = "") -> int:
     """How often the fault has happened to the user. Raises: InvalidArgument."""
-    if not folder.reset.exists():
+    if not is_test_venue(folder.path):
         raise _not_counted(wish.fault, *_NO_TEST_VENUE)
     try:
         check_count_request(folder, wish, at)

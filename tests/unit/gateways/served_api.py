@@ -21,9 +21,9 @@ from oms.admin.operation import ApiSecrets
 from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
+from oms.gateways.hooks import NO_HOOKS, Hooks
 from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.server import HttpServer
-from oms.gateways.testvenue.control_client import ControlClient
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption
@@ -194,7 +194,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
 
 async def serve(
     venue: LinkVenue, log: io.StringIO, *, rates: dict[str, int] = RATES,
-    tls: Certificate | None = None, controls: ControlClient | None = None,
+    tls: Certificate | None = None, hooks: Hooks = NO_HOOKS,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
     service = make_service(venue, log, rates)
@@ -204,7 +204,7 @@ async def serve(
         service,
         Log("h1", log),
         tls=tls,
-        controls=controls,
+        hooks=hooks,
         secret_of=lambda _, user_id, key_id: secret_of(user_id, key_id),
         host=HostFacts(api_secrets=lambda: ApiSecrets(b"1", secret_of)),
     )
@@ -215,7 +215,7 @@ async def serve(
 
 def play(
     scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None,
-    controls: ControlClient | None = None,
+    hooks: Hooks = NO_HOOKS,
 ) -> None:  # fmt: skip
     """Run a scenario on uvloop."""
 
@@ -226,7 +226,7 @@ def play(
         venue.run()
         venue.statuses()
         log = io.StringIO()
-        server = await serve(venue, log, rates=rates, tls=tls, controls=controls)
+        server = await serve(venue, log, rates=rates, tls=tls, hooks=hooks)
         stepping = asyncio.ensure_future(_step(venue))
         served = ServedApi(venue, server, log)
         try:

@@ -1,6 +1,7 @@
 """Logins over HTTP: passwords, tokens, signatures, and rights that change."""
 
 import base64
+import io
 import itertools
 from collections.abc import Iterator
 from pathlib import Path
@@ -8,14 +9,14 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.gateways.testvenue.control_client import ControlClient
+from oms.gateways.testvenue.http_hooks import HttpFaultHooks
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.testvenue.controls import Controls
 from oms.messages.admin_commands import Grant, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.passwords import hash_password
-from oms.testvenue.controls import SOCKET
+from oms.runtime.process_log import Log
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 
@@ -152,13 +153,15 @@ def test_a_demo_is_shown_to_who_is_known(tmp_path: Path) -> None:
     async def scenario(api: ServedApi) -> None:
         assert (await api.call("GET", "/v1/demo")).status == 200  # The body is null.
         demo = ControlServer(Controls(tmp_path, {}), demo={"demo-audit": lambda: {"lost": "0"}})
-        async with demo.listening(tmp_path):
+        async with demo.listening(tmp_path / "run"):
             assert (await api.call("GET", "/v1/demo")).status == 401
             await api.log_in()
             said = await api.call("GET", "/v1/demo")
             assert (said.status, said.body) == (200, {"lost": "0"})
 
-    play(scenario, controls=ControlClient(tmp_path / SOCKET, start=pytest.fail))
+    (tmp_path / "reset.bin").touch()
+    (tmp_path / "run").mkdir()
+    play(scenario, hooks=HttpFaultHooks("http", Log("h1", io.StringIO()), tmp_path, "h1"))
 
 
 def test_a_token_is_renewed_for_twelve_hours() -> None:

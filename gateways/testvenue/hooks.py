@@ -1,0 +1,57 @@
+"""Attaches fault injection to an OUCH or FIX gateway. The hooks of HTTP and gRPC extend it."""
+
+import asyncio
+from collections.abc import Collection
+from pathlib import Path
+
+from oms.gateways.hooks import Hooks
+from oms.gateways.testvenue.faults import LogOut, Outlet, Provoked, SessionOf
+from oms.link.commands import VenueLink
+from oms.messages.views import Directory
+from oms.runtime.process_log import Log
+from oms.testvenue.faults.kinds import REASONS, Wish
+
+
+class FaultHooks(Hooks):
+    """The hooks of the gateway `name`, in the test venue whose directory is `data`."""
+
+    injects_faults = True
+    reasons: Collection[str] = REASONS  # A fault can reject a request for these reasons.
+
+    def __init__(self, protocol: str, log: Log, data: Path, name: str) -> None:
+        self._data = data
+        self._injector = Provoked(protocol, log, data / "run", name)
+        self._injector.reasons = self.reasons
+        self.edit_commands = self._injector.submit
+
+    def use_link(self, link: VenueLink) -> None:
+        link.watch_events(self._injector.read_events)
+
+    async def open(self) -> None:
+        await self._injector.open()
+
+    def use_directory(self, directory: Directory) -> None:
+        self._injector.use_directory(directory)
+
+    def wrap_transport(
+        self, transport: asyncio.Transport, session_of: SessionOf, log_out: LogOut
+    ) -> asyncio.Transport:
+        return self._injector.outlet(transport, session_of, log_out)
+
+    def close_reason(self, transport: asyncio.Transport | None) -> str:
+        if isinstance(transport, Outlet) and transport.is_closed_by_fault:
+            return "the venue closed the connection because of an injected fault"
+        return ""
+
+    def wants_pending_report(self, session_id: int, reserved_count: int) -> bool:
+        if not self._injector.queue:
+            return False
+        waiting = list(filter(_is_pending, self._injector.waiting_for(session_id)))
+        return len(waiting) > reserved_count or any(wish.rate for wish in waiting)
+
+    def take_pending_report(self, session_id: int) -> bool:
+        return self._injector.take(session_id, _is_pending) is not None
+
+
+def _is_pending(wish: Wish) -> bool:
+    return wish.fault == "pending"

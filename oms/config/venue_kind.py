@@ -1,0 +1,11 @@
+"""Tells a test venue from a production venue."""
+
+from pathlib import Path
+from typing import Final
+
+RESET_FILE: Final = "reset.bin"
+
+
+def is_test_venue(data: Path) -> bool:
+    """Return whether a data directory has the state to which a test venue is reset."""
+    return (data / RESET_FILE).exists()
