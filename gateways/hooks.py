@@ -58,7 +58,7 @@ class Hooks:
         del session_of, log_out
         return transport
 
-    def close_reason(self, transport: asyncio.Transport | None) -> str:
+    def close_reason(self, transport: object) -> str:
         """Return why the hooks closed a transport, or an empty string if they did not."""
         del transport
         return ""

@@ -19,13 +19,13 @@ from oms.testvenue.faults.kinds import (
     CANCEL_REPLACE,
     REASONS,
     REQUESTS,
-    Wish,
+    FaultRequest,
     is_aimed_at,
 )
-from oms.testvenue.faults.wishes import Wishes
+from oms.testvenue.faults.queue import FaultQueue
 
 INJECTED: Final = "injected fault; nothing was sent"
-_REFUSABLE: Final = {  # The values are those of `Wish.of`.
+_REFUSABLE: Final = {  # The values are those of `FaultRequest.of`.
     "POST /v1/orders": "order",
     "POST /v1/links": "order",
     "POST /v1/orders/cancel": "cancel",
@@ -42,8 +42,8 @@ _PARTS_OF_OTHER_PATHS: Final = frozenset(("test", "admin"))  # Binance's test or
 def request_kind(method: str, path: str, parameters: Mapping[str, str] | None = None) -> str:
     """The kind of a request to any of the APIs, or an empty string if it has none.
 
-    A kind is a value of `Wish.of`, CANCEL_REPLACE or CANCEL_AND_CLOSE. The path can have variables
-    or their values.
+    A kind is a value of `FaultRequest.of`, CANCEL_REPLACE or CANCEL_AND_CLOSE. The path can have
+    variables or their values.
     """
     if method in {"GET", "HEAD"}:
         return "read"
@@ -60,22 +60,22 @@ def request_kind(method: str, path: str, parameters: Mapping[str, str] | None = 
     return "cancel" if method == "DELETE" or "cancel" in parts else "order"
 
 
-def with_faults(route: Route, wishes: Wishes) -> Route:
+def with_faults(route: Route, faults: FaultQueue) -> Route:
     """The same route, with the faults `refuse` and `unknown` for its kind of request."""
     kind = request_kind(route.method, route.path)
     if kind not in REQUESTS:
         return route
-    refusing = with_refusals(route, wishes)
+    refusing = with_refusals(route, faults)
 
     async def handle(call: Call) -> Answer:
-        if wishes.queue and takes_unknown(wishes, call.asker.session_id, kind):
+        if faults.queue and takes_unknown(faults, call.asker.session_id, kind):
             await hide_outcome(call, route.handle(call))
         return await refusing.handle(call)
 
     return msgspec.structs.replace(route, handle=handle)
 
 
-def with_refusals(route: Route, wishes: Wishes, *, is_replace: bool = False) -> Route:
+def with_refusals(route: Route, faults: FaultQueue, *, is_replace: bool = False) -> Route:
     """The same route, with the fault `refuse`.
 
     With `is_replace`, a dialect calls the route for a client's replace. If it does that with a
@@ -88,48 +88,48 @@ def with_refusals(route: Route, wishes: Wishes, *, is_replace: bool = False) -> 
 
     async def handle(call: Call) -> Answer:
         if kind != "order":
-            wishes.update_order_faults()
-        wish = await _take_refusal(wishes, call, kind, aim) if wishes.queue else None
-        if wish is not None:
-            raise Refusal(wish.reason, INJECTED)
+            faults.update_order_faults()
+        request = await _take_refusal(faults, call, kind, aim) if faults.queue else None
+        if request is not None:
+            raise Refusal(request.reason, INJECTED)
         return await route.handle(call)
 
     return msgspec.structs.replace(route, handle=handle)
 
 
-async def _take_refusal(wishes: Wishes, call: Call, kind: str, aim: str) -> Wish | None:
+async def _take_refusal(faults: FaultQueue, call: Call, kind: str, aim: str) -> FaultRequest | None:
     """Return the oldest `refuse` fault that happens to this request."""
 
-    def is_for_kind(wish: Wish) -> bool:
-        is_for_this_step = wish.of == kind and wish.order is not None
-        return wish.fault == "refuse" and (wish.of == aim or is_for_this_step)
+    def is_for_kind(request: FaultRequest) -> bool:
+        is_for_this_step = request.of == kind and request.order is not None
+        return request.fault == "refuse" and (request.of == aim or is_for_this_step)
 
     session_id, subject = call.asker.session_id, Subject()
-    waiting = filter(is_for_kind, wishes.waiting_for(session_id))
-    if any(wish.order or wish.reason in REASONS for wish in waiting):
+    waiting = filter(is_for_kind, faults.waiting_for(session_id))
+    if any(request.order or request.reason in REASONS for request in waiting):
         subject = await subject_of(call, kind)
 
-    def is_meant(wish: Wish) -> bool:
-        if not is_for_kind(wish) or (wish.reason in REASONS and not subject.has_effect):
+    def is_meant(request: FaultRequest) -> bool:
+        if not is_for_kind(request) or (request.reason in REASONS and not subject.has_effect):
             return False
-        return wish.order is None or wishes.order_id_of(wish) in subject.order_ids
+        return request.order is None or faults.order_id_of(request) in subject.order_ids
 
-    return wishes.take(session_id, is_meant)
+    return faults.take(session_id, is_meant)
 
 
-def takes_unknown(wishes: Wishes, session_id: int, kind: str) -> bool:
+def takes_unknown(faults: FaultQueue, session_id: int, kind: str) -> bool:
     """Whether the fault `unknown` happens to a request. An older `refuse` fault goes first."""
     single_faults = (
-        wish.fault
-        for wish in wishes.waiting_for(session_id)
-        if wish.fault in {"refuse", "unknown"}
-        and is_aimed_at(wish, kind)
-        and not (wish.rate or wish.order)
+        request.fault
+        for request in faults.waiting_for(session_id)
+        if request.fault in {"refuse", "unknown"}
+        and is_aimed_at(request, kind)
+        and not (request.rate or request.order)
     )
     if next(single_faults, "") == "refuse":
         return False
-    taken = wishes.take(
-        session_id, lambda wish: wish.fault == "unknown" and is_aimed_at(wish, kind)
+    taken = faults.take(
+        session_id, lambda request: request.fault == "unknown" and is_aimed_at(request, kind)
     )
     return taken is not None
 

@@ -20,7 +20,7 @@ from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.http.protocol import LatestRequest
 from oms.gateways.testvenue.api_faults import request_kind
-from oms.gateways.testvenue.faults import Outlet, Provoked
+from oms.gateways.testvenue.faults import FaultInjector, Outlet
 from oms.gateways.testvenue.stream_faults import DisturbedStream
 from oms.testvenue.faults.anonymous import ANONYMOUS_ID, source_address
 
@@ -32,8 +32,8 @@ Peer = tuple[object, ...]  # The client's host and port.
 class ConnectionFaults:
     """The faults of one gateway's connections."""
 
-    def __init__(self, provoked: Provoked, shared: Shared, streams: Streams) -> None:
-        self._provoked = provoked
+    def __init__(self, injector: FaultInjector, shared: Shared, streams: Streams) -> None:
+        self._injector = injector
         self._shared = shared
         self._streams = streams
         self._outlets: WeakValueDictionary[Peer, Outlet] = WeakValueDictionary()
@@ -41,7 +41,7 @@ class ConnectionFaults:
     def outlet(self, transport: asyncio.Transport, latest: LatestRequest) -> asyncio.Transport:
         """The transport to which a new connection writes."""
         peer = tuple(transport.get_extra_info("peername") or ())[:2]
-        outlet = self._provoked.outlet(
+        outlet = self._injector.outlet(
             transport,
             lambda: self._session_of(peer, latest()),
             kind_of_request=lambda: _kind_of(latest()),
@@ -54,7 +54,7 @@ class ConnectionFaults:
         outlet = self._outlets.get(tuple(scope.get("client") or ()))
         if outlet is None:  # The client disconnected before its address was known.
             return send
-        return DisturbedStream(self._provoked, outlet, scope["path"], send)
+        return DisturbedStream(self._injector, outlet, scope["path"], send)
 
     def _session_of(self, peer: Peer, request: HttpRequest) -> int:
         """The ID of the connection's session, or 0. Signatures and secrets are not checked."""

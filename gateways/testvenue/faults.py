@@ -20,24 +20,24 @@ from oms.messages.views import Directory
 from oms.runtime.process_log import Log
 from oms.runtime.system import short_socket_path
 from oms.testvenue.faults.files import FaultFiles, Filed
-from oms.testvenue.faults.kinds import FAULTS, InvalidWish, Reply, Wish, read_wish
+from oms.testvenue.faults.kinds import FAULTS, FaultRequest, InvalidFault, Reply, read_request
+from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
-from oms.testvenue.faults.wishes import Way, Wishes
 
 DIRECTORY_WITHIN_S: Final = 1.0  # to learn of a user whom another gateway has just added
 _POLL_S: Final = 0.005
 SessionOf = Callable[[], int]  # It returns the ID of the session that is logged in, or 0.
 KindOfRequest = Callable[[], str]  # It returns the kind of the request that is being answered.
-LogOut = Callable[[], bool]  # It has the contract of `Way.log_out`.
+LogOut = Callable[[], bool]  # It has the contract of `FaultConnection.log_out`.
 
 
-class Provoked(Wishes):
+class FaultInjector(FaultQueue):
     """The faults that tests have requested at a gateway, and its connections."""
 
     def __init__(self, protocol: str, log: Log, run: Path, name: str) -> None:
         self._files = FaultFiles(run)
         super().__init__(protocol, self._files)
-        self.ways: WeakSet[Way] = WeakSet()
+        self.connections: WeakSet[FaultConnection] = WeakSet()
         self._log = log
         self._name = name
         self._path = run / f"{name}.sock"
@@ -66,11 +66,13 @@ class Provoked(Wishes):
         unseen, self._seen_tickets = tickets - self._seen_tickets, tickets
         for filed in self._files.waiting(unseen):
             if self._protocol in filed.protocols:
-                with contextlib.suppress(InvalidWish):  # The queue is full; the test gets an error.
+                with contextlib.suppress(
+                    InvalidFault
+                ):  # The queue is full; the test gets an error.
                     self._queue_filed(filed)
 
     def _queue_filed(self, filed: Filed) -> None:
-        self.add(read_wish(filed.wish, self._protocol, [filed.wish.reason.upper()]))
+        self.add(read_request(filed.request, self._protocol, [filed.request.reason.upper()]))
 
     async def _serve_test(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, ValueError):  # the test has gone, or sends no line
@@ -81,21 +83,25 @@ class Provoked(Wishes):
 
     async def _answer(self, line: bytes) -> Reply:
         try:
-            wish = msgspec.json.decode(line, type=Wish)
+            request = msgspec.json.decode(line, type=FaultRequest)
         except msgspec.DecodeError as error:
             return Reply(why_not=str(error))
-        if wish.is_for_all and wish.is_question:
-            return Reply(session_ids=tuple(sorted({way.connected_id for way in self.ways} - {0})))
-        if wish.is_for_all:
+        if request.is_for_all and request.is_question:
+            return Reply(
+                session_ids=tuple(
+                    sorted({connection.connected_id for connection in self.connections} - {0})
+                )
+            )
+        if request.is_for_all:
             self.cancel_all()
             return Reply(does=FAULTS["none"].does)
         for _ in range(int(DIRECTORY_WITHIN_S / _POLL_S)):
-            if self._directory_version >= wish.directory_version:
+            if self._directory_version >= request.directory_version:
                 break
             await asyncio.sleep(_POLL_S)
-        reply = self.hear(wish, list(self.ways))
-        if not wish.is_question and not reply.why_not:
-            self._log.info("provoked", user=wish.user.strip().upper(), fault=wish.fault)
+        reply = self.accept(request, list(self.connections))
+        if not request.is_question and not reply.why_not:
+            self._log.info("provoked", user=request.user.strip().upper(), fault=request.fault)
         return reply
 
     def use_directory(self, directory: Directory) -> None:
@@ -110,11 +116,11 @@ class Provoked(Wishes):
         kind_of_request: KindOfRequest = lambda: "",
     ) -> asyncio.Transport:
         outlet = Outlet(self, transport, session_of, log_out, kind_of_request)
-        self.ways.add(outlet)
+        self.connections.add(outlet)
         return cast("asyncio.Transport", outlet)
 
 
-class Outlet(Way):
+class Outlet(FaultConnection):
     """A client's transport, whose writing and closing can be disturbed.
 
     Writes that wait behind a delay meet their own faults only when the delay is over. If the client
@@ -123,13 +129,13 @@ class Outlet(Way):
 
     def __init__(
         self,
-        wishes: Wishes,
+        faults: FaultQueue,
         transport: asyncio.Transport,
         session_of: SessionOf,
         log_out: LogOut,
         kind_of_request: KindOfRequest,
     ) -> None:
-        self._wishes = wishes
+        self._faults = faults
         self._transport = transport
         self._session_of = session_of
         self._log_out = log_out
@@ -162,7 +168,7 @@ class Outlet(Way):
         if self._halves_next_write:
             self.do(Passed(data[: len(data) // 2], ends=True))
             return
-        if self._timer is None and not self._wishes.queue:
+        if self._timer is None and not self._faults.queue:
             self._transport.write(data)
             return
         self._behind.append(data)
@@ -174,7 +180,7 @@ class Outlet(Way):
     def _write_behind(self) -> None:
         while self._behind and self._timer is None and not self._transport.is_closing():
             data = self._behind.popleft()
-            passed = self._wishes.pass_on(self._session_of(), data, self._kind_of_request())
+            passed = self._faults.pass_on(self._session_of(), data, self._kind_of_request())
             self._behind_bytes -= len(data) - len(passed.rest)
             if passed.rest:
                 self._behind.appendleft(passed.rest)

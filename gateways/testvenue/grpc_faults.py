@@ -17,13 +17,13 @@ from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.hooks import StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
-from oms.gateways.testvenue.faults import Provoked, SessionOf
+from oms.gateways.testvenue.faults import FaultInjector, SessionOf
 from oms.gateways.testvenue.hooks import FaultHooks
 from oms.messages.commands import OrderCommand
-from oms.testvenue.faults.kinds import FAULTS, REASONS, Wish, waits_for
+from oms.testvenue.faults.kinds import FAULTS, REASONS, FaultRequest, waits_for
+from oms.testvenue.faults.queue import FaultConnection
 from oms.testvenue.faults.refusals import refused
 from oms.testvenue.faults.responses import Passed
-from oms.testvenue.faults.wishes import Way
 
 _CLOSED: Final = "injected fault; the connection was closed"
 
@@ -40,22 +40,22 @@ class GrpcFaultHooks(FaultHooks):
         """Delay or lose the response of a unary call. Raises: grpc.aio's AbortError."""
         if not self._injector.queue or not (session_id := session_of()):
             return
-        wish = self._injector.take(session_id, _is_of_response)
-        if wish is not None and FAULTS[wish.fault].ends:
+        request = self._injector.take(session_id, _is_of_response)
+        if request is not None and FAULTS[request.fault].ends:
             await context.abort(StatusCode.UNAVAILABLE, _CLOSED)
-        elif wish is not None:
-            await asyncio.sleep(wish.ms / 1_000)
+        elif request is not None:
+            await asyncio.sleep(request.ms / 1_000)
 
     def grpc_stream(self, session_id: int, context: ServicerContext) -> StreamOutlet:
         return DisturbedOutlet(self._injector, session_id, context)
 
 
-class DisturbedOutlet(StreamOutlet, Way):
+class DisturbedOutlet(StreamOutlet, FaultConnection):
     """The messages of one streaming call, which faults can delay or cut off."""
 
-    def __init__(self, provoked: Provoked, session_id: int, context: ServicerContext) -> None:
+    def __init__(self, injector: FaultInjector, session_id: int, context: ServicerContext) -> None:
         super().__init__(context)
-        self._provoked = provoked
+        self._injector = injector
         self._session_id = session_id
         self._end_call: Callable[[], None] | None = None  # It is set while the call is open.
         self._until_s = 0.0
@@ -65,7 +65,7 @@ class DisturbedOutlet(StreamOutlet, Way):
     def connected(self, end_call: Callable[[], None]) -> Iterator[None]:
         """Let the faults `cut` and `stall` reach the call. `end_call` ends its loop of writes."""
         self._end_call = end_call
-        self._provoked.ways.add(self)
+        self._injector.connections.add(self)
         try:
             yield
         finally:
@@ -77,7 +77,7 @@ class DisturbedOutlet(StreamOutlet, Way):
 
     @property
     def has_faults(self) -> bool:
-        return bool(self._provoked.waiting_for(self._session_id))
+        return bool(self._injector.waiting_for(self._session_id))
 
     def with_fault(
         self, command: OrderCommand, withdraw: Callable[[], None]
@@ -87,13 +87,13 @@ class DisturbedOutlet(StreamOutlet, Way):
 
         Raises: Refusal, after calling `withdraw`, if the log has no code for the fault's reason.
         """
-        wish = self._provoked.take_for_command(self._session_id, command)
-        if wish is None or wish.fault == "unknown":
-            return command, wish is not None
-        if wish.reason in REASONS:
-            return refused(command, REASONS[wish.reason]), False
+        request = self._injector.take_for_command(self._session_id, command)
+        if request is None or request.fault == "unknown":
+            return command, request is not None
+        if request.reason in REASONS:
+            return refused(command, REASONS[request.reason]), False
         withdraw()
-        raise Refusal(wish.reason, INJECTED)
+        raise Refusal(request.reason, INJECTED)
 
     def do(self, passed: Passed) -> None:
         now_s = asyncio.get_running_loop().time()
@@ -104,10 +104,10 @@ class DisturbedOutlet(StreamOutlet, Way):
 
     async def write(self, message: bytes, *, is_response: bool = False) -> None:
         await self._wait()
-        if is_response and self.connected_id and self._provoked.queue:
-            wish = self._provoked.take(self._session_id, _is_of_response)
-            if wish is not None:
-                self.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
+        if is_response and self.connected_id and self._injector.queue:
+            request = self._injector.take(self._session_id, _is_of_response)
+            if request is not None:
+                self.do(Passed(wait_ms=request.ms, ends=FAULTS[request.fault].ends))
                 await self._wait()
         if not self._cut.is_set():
             await self._context.write(message)
@@ -126,5 +126,5 @@ class DisturbedOutlet(StreamOutlet, Way):
             await self._context.abort(StatusCode.UNAVAILABLE, _CLOSED)
 
 
-def _is_of_response(wish: Wish) -> bool:
-    return waits_for(wish) == "response"
+def _is_of_response(request: FaultRequest) -> bool:
+    return waits_for(request) == "response"

@@ -5,11 +5,11 @@ from collections.abc import Collection
 from pathlib import Path
 
 from oms.gateways.hooks import Hooks
-from oms.gateways.testvenue.faults import LogOut, Outlet, Provoked, SessionOf
+from oms.gateways.testvenue.faults import FaultInjector, LogOut, Outlet, SessionOf
 from oms.link.commands import VenueLink
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
-from oms.testvenue.faults.kinds import REASONS, Wish
+from oms.testvenue.faults.kinds import REASONS, FaultRequest
 
 
 class FaultHooks(Hooks):
@@ -20,7 +20,7 @@ class FaultHooks(Hooks):
 
     def __init__(self, protocol: str, log: Log, data: Path, name: str) -> None:
         self._data = data
-        self._injector = Provoked(protocol, log, data / "run", name)
+        self._injector = FaultInjector(protocol, log, data / "run", name)
         self._injector.reasons = self.reasons
         self.edit_commands = self._injector.submit
 
@@ -38,7 +38,7 @@ class FaultHooks(Hooks):
     ) -> asyncio.Transport:
         return self._injector.outlet(transport, session_of, log_out)
 
-    def close_reason(self, transport: asyncio.Transport | None) -> str:
+    def close_reason(self, transport: object) -> str:
         if isinstance(transport, Outlet) and transport.is_closed_by_fault:
             return "the venue closed the connection because of an injected fault"
         return ""
@@ -47,11 +47,11 @@ class FaultHooks(Hooks):
         if not self._injector.queue:
             return False
         waiting = list(filter(_is_pending, self._injector.waiting_for(session_id)))
-        return len(waiting) > reserved_count or any(wish.rate for wish in waiting)
+        return len(waiting) > reserved_count or any(request.rate for request in waiting)
 
     def take_pending_report(self, session_id: int) -> bool:
         return self._injector.take(session_id, _is_pending) is not None
 
 
-def _is_pending(wish: Wish) -> bool:
-    return wish.fault == "pending"
+def _is_pending(request: FaultRequest) -> bool:
+    return request.fault == "pending"

@@ -24,8 +24,14 @@ from oms.gateways.testvenue.api_faults import (
     with_refusals,
 )
 from oms.gateways.testvenue.connection_faults import keyless_session
-from oms.testvenue.faults.kinds import CANCEL_REPLACE, CHANGING_KINDS, REASONS, Wish, is_aimed_at
-from oms.testvenue.faults.wishes import Wishes
+from oms.testvenue.faults.kinds import (
+    CANCEL_REPLACE,
+    CHANGING_KINDS,
+    REASONS,
+    FaultRequest,
+    is_aimed_at,
+)
+from oms.testvenue.faults.queue import FaultQueue
 
 _LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
 
@@ -33,28 +39,28 @@ _LIMITED: Final = "injected fault; the rate limit is exceeded for another {} s"
 class RequestFaults:
     """The faults of one gateway's requests."""
 
-    def __init__(self, wishes: Wishes, shared: Shared) -> None:
-        self._wishes = wishes
+    def __init__(self, faults: FaultQueue, shared: Shared) -> None:
+        self._faults = faults
         self._shared = shared
 
     def in_route(self, route: Route) -> Route:
         """The same route of the REST API, with faults."""
-        wishes = self._wishes
-        kind, disturbed = request_kind(route.method, route.path), with_faults(route, wishes)
+        faults = self._faults
+        kind, disturbed = request_kind(route.method, route.path), with_faults(route, faults)
 
         async def handle(call: Call) -> Answer:
-            if wishes.is_active and not isinstance(call.who, Refusal):
-                self._admit(wishes, call.asker.session_id, kind)
+            if faults.is_active and not isinstance(call.who, Refusal):
+                self._admit(faults, call.asker.session_id, kind)
             return await disturbed.handle(call)
 
         return msgspec.structs.replace(route, handle=handle)
 
     def in_dialect(self, dialect: Dialect) -> Dialect:
         """The same dialect, with faults in each of its operations."""
-        wishes = self._wishes
+        faults = self._faults
         routes = {
             is_replace: {
-                f"{route.method} {route.path}": with_refusals(route, wishes, is_replace=is_replace)
+                f"{route.method} {route.path}": with_refusals(route, faults, is_replace=is_replace)
                 for route in ROUTES
             }
             for is_replace in (False, True)
@@ -62,7 +68,7 @@ class RequestFaults:
 
         def disturb(operations: Mapping[str, Operation]) -> dict[str, Operation]:
             return {
-                name: self._in_operation(wishes, name, operation, routes)
+                name: self._in_operation(faults, name, operation, routes)
                 for name, operation in operations.items()
             }
 
@@ -70,7 +76,7 @@ class RequestFaults:
 
     def _in_operation(
         self,
-        wishes: Wishes,
+        faults: FaultQueue,
         name: str,
         operation: Operation,
         routes: Mapping[bool, Mapping[str, Route]],
@@ -86,14 +92,14 @@ class RequestFaults:
             return operation.answer
 
         async def answer(request: DialectRequest) -> object:
-            if not wishes.is_active:  # The routes also look for faults that were filed meanwhile.
+            if not faults.is_active:  # The routes also look for faults that were filed meanwhile.
                 return await carry_out(request._replace(routes=refusing_routes))
             call, kind = request.call, request_kind(method, path, request.parameters)
             session_id = call.asker.session_id
             if call.who is ANYBODY:
                 session_id = keyless_session(call.venue.names, call.peer)
-            self._admit(wishes, session_id, kind)
-            if takes_unknown(wishes, session_id, kind):
+            self._admit(faults, session_id, kind)
+            if takes_unknown(faults, session_id, kind):
                 await hide_outcome(call, carry_out(request))
             attempts = _Attempts()
             watched = {key: attempts.watch(route) for key, route in refusing_routes.items()}
@@ -101,37 +107,40 @@ class RequestFaults:
                 response = await carry_out(request._replace(routes=watched))
             except Refusal:
                 if is_refusable and not attempts.count:
-                    _refuse_unsent(wishes, session_id, kind)
+                    _refuse_unsent(faults, session_id, kind)
                 raise
             if is_refusable and not attempts.count:
-                _refuse_unsent(wishes, session_id, kind)
+                _refuse_unsent(faults, session_id, kind)
             return response
 
         return operation._replace(answer=answer)
 
-    def _admit(self, wishes: Wishes, session_id: int, kind: str) -> None:
+    def _admit(self, faults: FaultQueue, session_id: int, kind: str) -> None:
         """Apply a rate limit, or the rejection of a read. Raises: Refusal."""
-        wait_s = wishes.rate_limit_s(session_id, kind, self._shared.clock.monotonic_ns())
+        wait_s = faults.rate_limit_s(session_id, kind, self._shared.clock.monotonic_ns())
         if wait_s:
             raise Refusal("TOO_MANY_REQUESTS", _LIMITED.format(wait_s), retry_after_s=wait_s)
         if kind == "read":
-            wish = wishes.take(session_id, lambda wish: (wish.fault, wish.of) == ("refuse", kind))
-            if wish is not None:
-                raise Refusal(wish.reason, INJECTED)
+            fault_request = faults.take(
+                session_id,
+                lambda fault_request: (fault_request.fault, fault_request.of) == ("refuse", kind),
+            )
+            if fault_request is not None:
+                raise Refusal(fault_request.reason, INJECTED)
 
 
-def _refuse_unsent(wishes: Wishes, session_id: int, kind: str) -> None:
+def _refuse_unsent(faults: FaultQueue, session_id: int, kind: str) -> None:
     """Apply a reason of the gateway to a request that a dialect has ended itself. Raises: Refusal.
 
     Such a request, for example one with a duplicate ID, has met no route and has had no effect.
     """
 
-    def is_meant(wish: Wish) -> bool:
-        is_of_gateway = wish.fault == "refuse" and wish.reason not in REASONS
-        return is_of_gateway and wish.order is None and is_aimed_at(wish, kind)
+    def is_meant(fault_request: FaultRequest) -> bool:
+        is_of_gateway = fault_request.fault == "refuse" and fault_request.reason not in REASONS
+        return is_of_gateway and fault_request.order is None and is_aimed_at(fault_request, kind)
 
-    if (wish := wishes.take(session_id, is_meant)) is not None:
-        raise Refusal(wish.reason, INJECTED)
+    if (fault_request := faults.take(session_id, is_meant)) is not None:
+        raise Refusal(fault_request.reason, INJECTED)
 
 
 class _Attempts:

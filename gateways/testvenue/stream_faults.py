@@ -10,13 +10,13 @@ from typing import Final
 
 from starlette.types import Message, Send
 
-from oms.gateways.testvenue.faults import Outlet, Provoked
+from oms.gateways.testvenue.faults import FaultInjector, Outlet
 from oms.gateways.testvenue.stream_events import (
     DEPTH_UPDATE,
     server_sent_event_kind,
     websocket_event_kind,
 )
-from oms.testvenue.faults.kinds import FAULTS, Wish, waits_for
+from oms.testvenue.faults.kinds import FAULTS, FaultRequest, waits_for
 from oms.testvenue.faults.responses import Passed
 
 _EVENT_STREAM: Final = b"text/event-stream"
@@ -26,20 +26,20 @@ _DROPPING: Final = ("drop-event", "depth-gap")
 class DisturbedStream:
     """Sends the ASGI messages of one request, which may turn out to be a stream."""
 
-    def __init__(self, provoked: Provoked, outlet: Outlet, path: str, send: Send) -> None:
-        self._provoked = provoked
+    def __init__(self, injector: FaultInjector, outlet: Outlet, path: str, send: Send) -> None:
+        self._injector = injector
         self._outlet = outlet
         self._path = path
         self._send = send
 
     async def __call__(self, message: Message) -> None:
         self._note_start_or_end(message)
-        may_have_fault = self._outlet.is_stream and self._provoked.queue
-        wish = self._take_fault(message) if may_have_fault else None
-        if wish is None:
+        may_have_fault = self._outlet.is_stream and self._injector.queue
+        request = self._take_fault(message) if may_have_fault else None
+        if request is None:
             await self._send(message)
-        elif wish.fault not in _DROPPING:
-            await self._send_with_fault(message, wish)
+        elif request.fault not in _DROPPING:
+            await self._send_with_fault(message, request)
 
     def _note_start_or_end(self, message: Message) -> None:
         if message["type"] == "websocket.accept":
@@ -50,28 +50,30 @@ class DisturbedStream:
         elif message["type"] == "http.response.body" and not message.get("more_body"):
             self._outlet.is_stream = False
 
-    def _take_fault(self, message: Message) -> Wish | None:
+    def _take_fault(self, message: Message) -> FaultRequest | None:
         if message["type"] == "websocket.send":
             kind = websocket_event_kind(self._path, message.get("text"), message.get("bytes"))
         else:
             kind = server_sent_event_kind(message.get("body", b""))
         if not kind:
             return None
-        return self._provoked.take(self._outlet.connected_id, lambda wish: _is_for(wish, kind))
+        return self._injector.take(
+            self._outlet.connected_id, lambda request: _is_for(request, kind)
+        )
 
-    async def _send_with_fault(self, message: Message, wish: Wish) -> None:
+    async def _send_with_fault(self, message: Message, request: FaultRequest) -> None:
         """The connection joins the writes of one turn of the loop, so the event gets its own."""
         await asyncio.sleep(0)
-        if wish.fault == "half":
+        if request.fault == "half":
             self._outlet.close_within_next_write()
         else:
-            self._outlet.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
+            self._outlet.do(Passed(wait_ms=request.ms, ends=FAULTS[request.fault].ends))
         await self._send(message)
         await asyncio.sleep(0)
 
 
-def _is_for(wish: Wish, kind: str) -> bool:
-    if wish.fault == "depth-gap":
+def _is_for(request: FaultRequest, kind: str) -> bool:
+    if request.fault == "depth-gap":
         return kind == DEPTH_UPDATE
     aim = "market" if kind == DEPTH_UPDATE else kind
-    return waits_for(wish) == "event" and wish.of in {"stream", aim}
+    return waits_for(request) == "event" and request.of in {"stream", aim}

@@ -82,8 +82,8 @@ def provoke(
     """
     from oms.local.venue import LocalVenue
     from oms.testvenue.faults import client as faults
-    from oms.testvenue.faults.kinds import Wish
+    from oms.testvenue.faults.kinds import FaultRequest
 
-    wish = Wish(user, fault, ms, reason, of=of, rate=rate, seed=seed)
+    request = FaultRequest(user, fault, ms, reason, of=of, rate=rate, seed=seed)
     carry_out = faults.count if count else faults.provoke
-    typer.echo(carry_out(LocalVenue.open(data).folder, wish, at))
+    typer.echo(carry_out(LocalVenue.open(data).folder, request, at))

@@ -21,7 +21,7 @@ from oms.testvenue.counterparty.interface import Counterparty
 from oms.testvenue.counterparty.results import READ
 from oms.testvenue.counterparty.rules import RuleRunner
 from oms.testvenue.faults.kinds import Target
-from oms.testvenue.faults.wishes import Wishes
+from oms.testvenue.faults.queue import FaultQueue
 
 
 class Provoke(Protocol):
@@ -35,7 +35,7 @@ def counterparty_of(
     venue: Venue,
     host: MarketHost,
     provoke: Provoke,
-    wishes: Wishes,
+    faults: FaultQueue,
     rules: Sequence[CounterpartyRule],
 ) -> Counterparty:
     """Return the market's counterparty, and start its rules. Raises: CommandRejected."""
@@ -46,7 +46,7 @@ def counterparty_of(
             do="use a Market that was created from a configuration",
             read=READ,
         )
-    actions = Actions(LabHost(venue, host, provoke, wishes))
+    actions = Actions(LabHost(venue, host, provoke, faults))
     if rules:
         venue.after_events = RuleTimer(venue, actions, rules).wake
         venue.after_events()
@@ -56,11 +56,13 @@ def counterparty_of(
 class LabHost:
     """The `oms.testvenue.counterparty.actions.Host` of a market."""
 
-    def __init__(self, venue: Venue, host: MarketHost, provoke: Provoke, wishes: Wishes) -> None:
+    def __init__(
+        self, venue: Venue, host: MarketHost, provoke: Provoke, faults: FaultQueue
+    ) -> None:
         self._venue = venue
         self._host = host
         self._provoke = provoke
-        self._wishes = wishes
+        self._faults = faults
         self._noted_ids: set[int] = set()
 
     @property
@@ -88,7 +90,7 @@ class LabHost:
 
     def drop_cancel_rejections(self, order_ids: list[int]) -> None:
         self._noted_ids.difference_update(order_ids)
-        self._wishes.drop_cancel_rejections(order_ids)
+        self._faults.drop_cancel_rejections(order_ids)
 
     def monotonic_ns(self) -> int:
         return self._venue.now_ns

@@ -29,8 +29,8 @@ from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Wire, read_latency
 from oms.messages.views import AccountView, BookView, print_with_scale
 from oms.testvenue.faults.client import check_countable, refused
-from oms.testvenue.faults.kinds import Target, Wish, describe
-from oms.testvenue.faults.wishes import Wishes
+from oms.testvenue.faults.kinds import FaultRequest, Target, describe
+from oms.testvenue.faults.queue import FaultQueue
 from oms.testvenue.price_paths.interface import PricePaths
 
 SEED: Final = 1  # of the sample venue's prices
@@ -105,14 +105,14 @@ class Market:
         self._host = MarketHost(venue, self.config.time_zone)
         self._wires: WeakSet[Wire] = WeakSet()
         self._paths = PricePaths(NoTraders())
-        self._wishes = Wishes("binary")
+        self._faults = FaultQueue("binary")
         self._counterparty = self._new_counterparty() if self.config.counterparty else None
 
     def _new_counterparty(self) -> "Counterparty":
         from oms.lab.counterparty import counterparty_of  # noqa: PLC0415 - few callers need it
 
         rules = self.config.counterparty
-        return counterparty_of(self._venue, self._host, self.provoke, self._wishes, rules)
+        return counterparty_of(self._venue, self._host, self.provoke, self._faults, rules)
 
     @property
     def _seen_venue(self) -> Venue:
@@ -232,13 +232,13 @@ class Market:
                 connection and the user has none.
         """
         self._check_user(user)
-        wish = Wish(user, fault, ms, reason, of=of, order=order, rate=rate, seed=seed)
-        self._wishes.use_directory(self._venue.directory.views)
-        self._venue.before_events = self._wishes.read_events
-        told = self._wishes.hear(wish, self._wires)
+        request = FaultRequest(user, fault, ms, reason, of=of, order=order, rate=rate, seed=seed)
+        self._faults.use_directory(self._venue.directory.views)
+        self._venue.before_events = self._faults.read_events
+        told = self._faults.accept(request, self._wires)
         if told.why_not:
             raise refused(
-                wish,
+                request,
                 told.why_not,
                 "check the fault and its arguments, and that the user is connected",
             )
@@ -259,7 +259,7 @@ class Market:
         """
         self._check_user(user)
         check_countable(fault)
-        return self._wishes.times_happened(user, fault)
+        return self._faults.times_happened(user, fault)
 
     def waiting_faults(self) -> list[str]:
         """List the injected faults that have not happened yet, and the rates that never did.
@@ -267,7 +267,7 @@ class Market:
         Returns:
             A description of each fault, oldest first.
         """
-        return [f"{wish.user}: {describe(wish)}" for wish in self._wishes.unused()]
+        return [f"{request.user}: {describe(request)}" for request in self._faults.unused()]
 
     @property
     def administrator(self) -> "Administrator":
@@ -572,6 +572,6 @@ class Market:
         return self._dial()
 
     def _dial(self) -> Wire:
-        wire = Wire(self._venue, self._latency, self._wishes)
+        wire = Wire(self._venue, self._latency, self._faults)
         self._wires.add(wire)
         return wire

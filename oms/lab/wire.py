@@ -1,7 +1,7 @@
 """One connection in memory: the client's end, and the gateway's end with the product's session.
 
 Called by clients in place of a socket (oms/client/outside.py), and by the venue with the session's
-events. Bytes travel both ways in order, as on TCP, each with the delay `latency`.
+events. Bytes travel both connections in order, as on TCP, each with the delay `latency`.
 """
 
 from functools import partial
@@ -18,8 +18,8 @@ from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
+from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
-from oms.testvenue.faults.wishes import Way, Wishes
 from oms.transport.keys import Role
 from oms.wire.event_runs import numbered
 
@@ -49,15 +49,15 @@ def read_latency(latency_ms: float | tuple[float, float]) -> Latency:
     )
 
 
-class Wire(Way, Member):
-    """See the module's header. `wishes`: faults on demand."""
+class Wire(FaultConnection, Member):
+    """See the module's header. `faults`: faults on demand."""
 
-    def __init__(self, venue: Venue, latency: Latency, wishes: Wishes | None = None) -> None:
+    def __init__(self, venue: Venue, latency: Latency, faults: FaultQueue | None = None) -> None:
         self._venue = venue
         self._latency = latency
         self._session = Session(self._seen(venue.directory), venue.now_ns)
-        self._wishes = wishes or Wishes("binary")
-        self._wishes.use_directory(venue.directory.views)
+        self._faults = faults or FaultQueue("binary")
+        self._faults.use_directory(venue.directory.views)
         self._inbox: list[bytes] = []
         self._is_over = False  # the end of the connection was sent to the client
         self._is_cut = False  # bytes under way never arrive
@@ -153,7 +153,7 @@ class Wire(Way, Member):
                 self._venue.leave(self._session.session_id, self)
                 self._send_back(b"")
         if commands:
-            self._wishes.submit(self._session.session_id, commands)
+            self._faults.submit(self._session.session_id, commands)
             self._venue.submit(commands)
 
     def _replay(self, wanted: Replay) -> None:
@@ -182,7 +182,7 @@ class Wire(Way, Member):
     def _write_to_client(self, data: bytes) -> None:
         self._session.sent(self._venue.now_ns)
         while data:
-            passed = self._wishes.pass_on(self._session.session_id, data)
+            passed = self._faults.pass_on(self._session.session_id, data)
             self.do(passed)
             data = passed.rest
 
@@ -222,5 +222,5 @@ class Wire(Way, Member):
                 self._carry_out(self._session.deliver(data, offset, out_seq))
 
     def use_directory(self, directory: DirectoryIndex) -> None:
-        self._wishes.use_directory(directory.views)
+        self._faults.use_directory(directory.views)
         self._session.use_directory(self._seen(directory))

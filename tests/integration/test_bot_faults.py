@@ -13,7 +13,7 @@ import pytest
 
 from oms.errors import InvalidArgument, QuorateError
 from oms.testvenue.faults import client as provoke
-from oms.testvenue.faults.kinds import Wish
+from oms.testvenue.faults.kinds import FaultRequest
 from oms.testvenue.faults.ledger import is_hit
 from tests.support import fault_streams as streams
 from tests.support.controlled import until
@@ -233,8 +233,8 @@ def test_a_client_that_waits_for_retry_after_is_served(venue, person):
 
 
 def test_polling_does_not_change_which_orders_a_rate_selects(venue, person):
-    wish = Wish("", "lost", of="order", rate=0.4, seed=5)
-    expected = ["closed" if is_hit(wish, chance) else "ok" for chance in range(1, 13)]
+    fault_request = FaultRequest("", "lost", of="order", rate=0.4, seed=5)
+    expected = ["closed" if is_hit(fault_request, chance) else "ok" for chance in range(1, 13)]
     assert set(expected) == {"closed", "ok"}
     for reads in (0, 2):
         with contextlib.closing(Alpaca(person)) as client:

@@ -15,7 +15,7 @@ from websockets.sync.client import connect
 
 from oms.errors import QuorateError
 from oms.testvenue.faults import client as provoke
-from oms.testvenue.faults.kinds import FAULTS, Target, Wish
+from oms.testvenue.faults.kinds import FAULTS, FaultRequest, Target
 from oms.testvenue.faults.ledger import is_hit
 from oms.wire.fix import parse
 from tests.support.controlled import until
@@ -172,11 +172,12 @@ def test_any_fault_can_have_a_rate(venue, person, login):
         more = {"late": {"ms": 1}, "stall": {"ms": 1}, "refuse": {"reason": "HALTED"}}.get(
             fault, {}
         )
-        wish = Wish("", fault, of=FAULTS[fault].default_aim, rate=0.5)
+        fault_request = FaultRequest("", fault, of=FAULTS[fault].default_aim, rate=0.5)
         seed = next(
             seed
             for seed in itertools.count()
-            if [is_hit(replace(wish, seed=seed), chance) for chance in (1, 2)] == [False, True]
+            if [is_hit(replace(fault_request, seed=seed), chance) for chance in (1, 2)]
+            == [False, True]
         )
         with contextlib.closing(log_in(person)) as client:
             venue.provoke(person.user, fault, at=client.gateway, rate=0.5, seed=seed, **more)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
 
 # `Market._use_venue` sets these attributes.
-_MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_wishes", "_counterparty")
+_MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_faults", "_counterparty")
 
 
 class PortableDay(NamedTuple):

@@ -22,7 +22,7 @@ from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from oms.testvenue.controls import LEADER, InjectedFault, Process, Processes, Reply, Request
 from oms.testvenue.faults import client as provoke
-from oms.testvenue.faults.kinds import Wish
+from oms.testvenue.faults.kinds import FaultRequest
 
 _ONLY_COUNTED: Final = "no fault was injected"
 
@@ -98,7 +98,7 @@ def _list(venue: LocalVenue, request: Request) -> Reply:
 def _provoke(venue: LocalVenue, request: Request) -> Reply:
     asked = request.fault
     assert asked is not None
-    wish = Wish(
+    fault_request = FaultRequest(
         asked.user, asked.fault, asked.ms or 0, asked.reason or "",
         directory_version=request.directory_version, of=asked.of or "", rate=asked.rate or 0.0,
         seed=asked.seed or 0,
@@ -107,10 +107,10 @@ def _provoke(venue: LocalVenue, request: Request) -> Reply:
     carrier = request.gateway if user == request.user.upper() else ""
     try:
         if asked.count:
-            provoke.check_count_request(venue.folder, wish, asked.gateway or "")
-            count = provoke.times_happened(venue.folder, wish)
+            provoke.check_count_request(venue.folder, fault_request, asked.gateway or "")
+            count = provoke.times_happened(venue.folder, fault_request)
             return _reply(InjectedFault(user=user, gateway="", effect=_ONLY_COUNTED, count=count))
-        gateway, effect = provoke.inject(venue.folder, wish, asked.gateway or "", carrier)
+        gateway, effect = provoke.inject(venue.folder, fault_request, asked.gateway or "", carrier)
     except provoke.NotInjected as error:
         code = "WRONG_STATE" if error.is_temporary else "MALFORMED"
         raise _Refused(code, error.why, error.field) from None

@@ -84,14 +84,14 @@ class CounterpartyHost:
     def note_order(self, order_ids: list[int], order: Target) -> None:
         files = FaultFiles(self._venue.folder.run)
         for filed in files.waiting():
-            if filed.wish.order is not None and filed.wish.order.order_id in order_ids:
-                files.note_order(filed.wish, order)
+            if filed.request.order is not None and filed.request.order.order_id in order_ids:
+                files.note_order(filed.request, order)
 
     def has_rule_rejection(self, order_ids: list[int]) -> bool:
         """A waiting fault also counts, because the process can be killed before it notes one."""
         files = FaultFiles(self._venue.folder.run)
         return any(files.rule_mark(one).exists() for one in order_ids) or any(
-            rejects_cancel_of(filed.wish, order_ids) for filed in files.waiting()
+            rejects_cancel_of(filed.request, order_ids) for filed in files.waiting()
         )
 
     def note_rule_rejection(self, order_id: int) -> None:
@@ -102,8 +102,8 @@ class CounterpartyHost:
         for order_id in order_ids:
             files.rule_mark(order_id).unlink(missing_ok=True)
         for filed in files.waiting():
-            if rejects_cancel_of(filed.wish, order_ids):
-                files.remove(filed.wish)
+            if rejects_cancel_of(filed.request, order_ids):
+                files.remove(filed.request)
 
     def monotonic_ns(self) -> int:
         return time.monotonic_ns()

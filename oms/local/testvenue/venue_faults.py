@@ -2,7 +2,7 @@
 
 from oms.local.venue_layout import VenueLayout
 from oms.testvenue.faults import client as provoke
-from oms.testvenue.faults.kinds import Target, Wish
+from oms.testvenue.faults.kinds import FaultRequest, Target
 
 
 class VenueFaults(VenueLayout):
@@ -38,8 +38,8 @@ class VenueFaults(VenueLayout):
             oms.errors.CommandRejected: The venue is not a test venue, or the gateway rejected the
             request or did not respond.
         """
-        wish = Wish(user, fault, ms, reason, of=of, order=order, rate=rate, seed=seed)
-        return provoke.provoke(self.folder, wish, at)
+        request = FaultRequest(user, fault, ms, reason, of=of, order=order, rate=rate, seed=seed)
+        return provoke.provoke(self.folder, request, at)
 
     def fault_count(self, user: str, fault: str) -> int:
         """Count how often a fault has happened. The `venue` fixture starts each test at 0.
@@ -54,7 +54,7 @@ class VenueFaults(VenueLayout):
         Raises:
             oms.errors.InvalidArgument: The user or the fault does not exist.
         """
-        return provoke.count(self.folder, Wish(user, fault))
+        return provoke.count(self.folder, FaultRequest(user, fault))
 
     def waiting_faults(self) -> list[str]:
         """List the injected faults that have not happened yet, and the rates that never did.

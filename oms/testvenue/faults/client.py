@@ -15,9 +15,9 @@ from oms.testvenue.faults.kinds import (
     FAULTS,
     PROTOCOL_NAMES,
     REASONS,
-    InvalidWish,
+    FaultRequest,
+    InvalidFault,
     Reply,
-    Wish,
     check_fault_name,
     needs_http,
     waits_for,
@@ -44,47 +44,55 @@ class NotInjected(Exception):
     is_temporary: bool = False
 
 
-def provoke(folder: DataFolder, wish: Wish, at: str = "") -> str:
+def provoke(folder: DataFolder, request: FaultRequest, at: str = "") -> str:
     """Inject a fault at the gateway `at`, and describe its effect. Raises: QuorateError."""
     if not is_test_venue(folder.path):
-        raise refused(wish, *_NO_TEST_VENUE)
+        raise refused(request, *_NO_TEST_VENUE)
     try:
-        gateway, effect = inject(folder, wish, at)
+        gateway, effect = inject(folder, request, at)
     except NotInjected as error:
-        raise refused(wish, error.why, error.do, error.kind) from None
+        raise refused(request, error.why, error.do, error.kind) from None
     place = f" at {gateway}" if gateway else ""
-    return f"{wish.user.upper()}{place}: {effect}"
+    return f"{request.user.upper()}{place}: {effect}"
 
 
-def inject(folder: DataFolder, wish: Wish, at: str, carrier: str = "") -> tuple[str, str]:
+def inject(
+    folder: DataFolder, request: FaultRequest, at: str, carrier: str = ""
+) -> tuple[str, str]:
     """Inject a fault, and return the gateway and the effect. Raises: NotInjected.
 
     The gateway is an empty string if "none" has applied to all of them.
 
     `carrier` is a gateway at which the same user is waiting for the response to this very request.
     """
-    if wish.order is not None:  # A gateway may have been added since the directory was opened.
+    if request.order is not None:  # A gateway may have been added since the directory was opened.
         folder = open_unchecked(folder.path)
-    found, effect = _choose_gateways(folder, wish, at)
-    when = waits_for(wish)
-    if carrier in found and wish.fault != "none" and when in {"response", "now"} and not wish.of:
+    found, effect = _choose_gateways(folder, request, at)
+    when = waits_for(request)
+    if (
+        carrier in found
+        and request.fault != "none"
+        and when in {"response", "now"}
+        and not request.of
+    ):
         why = (
-            f"the fault {wish.fault} would affect the response to this request; choose a user other"
+            f"the fault {request.fault} would affect the response to this request;"
+            " choose a user other"
             " than the caller, or another gateway"
         )
         raise NotInjected("user", why)
     files = FaultFiles(folder.run)
     if when != "now":
-        wish = files.add(wish, found, effect, () if at else _protocols_of(wish))
-    elif wish.fault == "none" and not at:  # A gateway that is down would resume these faults.
+        request = files.add(request, found, effect, () if at else _protocols_of(request))
+    elif request.fault == "none" and not at:  # A gateway that is down would resume these faults.
         for filed in files.waiting():
-            if _name_of(filed.wish) == _name_of(wish):
-                files.cancel(filed.wish)
-    for reply in [_ask_gateway(folder, name, wish) for name in found]:
+            if _name_of(filed.request) == _name_of(request):
+                files.cancel(filed.request)
+    for reply in [_ask_gateway(folder, name, request) for name in found]:
         if reply.why_not:
-            files.remove(wish)
+            files.remove(request)
             raise _not_injected(reply)
-    return at if wish.fault == "none" else found[0], effect
+    return at if request.fault == "none" else found[0], effect
 
 
 def waiting(folder: DataFolder) -> list[str]:
@@ -92,22 +100,22 @@ def waiting(folder: DataFolder) -> list[str]:
     return [_describe(filed) for filed in FaultFiles(folder.run).unused()]
 
 
-def count(folder: DataFolder, wish: Wish, at: str = "") -> int:
+def count(folder: DataFolder, request: FaultRequest, at: str = "") -> int:
     """How often the fault has happened to the user. Raises: InvalidArgument."""
     if not is_test_venue(folder.path):
-        raise _not_counted(wish.fault, *_NO_TEST_VENUE)
+        raise _not_counted(request.fault, *_NO_TEST_VENUE)
     try:
-        check_count_request(folder, wish, at)
+        check_count_request(folder, request, at)
     except NotInjected as error:
-        raise _not_counted(wish.fault, error.why, error.do) from None
-    return times_happened(folder, wish)
+        raise _not_counted(request.fault, error.why, error.do) from None
+    return times_happened(folder, request)
 
 
 def check_countable(fault: str) -> None:
     """Raises: InvalidArgument, if there is no fault with this name."""
     try:
         check_fault_name(fault)
-    except InvalidWish as error:
+    except InvalidFault as error:
         raise _not_counted(fault, str(error), "use one of these names") from None
 
 
@@ -115,17 +123,17 @@ def _not_counted(fault: str, why: str, do: str) -> InvalidArgument:
     return InvalidArgument(what=f"the fault {fault} cannot be counted", why=why, do=do, read=_READ)
 
 
-def check_count_request(folder: DataFolder, wish: Wish, at: str) -> None:
+def check_count_request(folder: DataFolder, request: FaultRequest, at: str) -> None:
     """Reject arguments that a count would ignore, and misspelled names. Raises: NotInjected."""
     do = "give only the user and the fault, as they were written when the fault was injected"
     try:
-        check_fault_name(wish.fault)
-    except InvalidWish as error:
+        check_fault_name(request.fault)
+    except InvalidFault as error:
         raise NotInjected(error.field, str(error), do) from None
-    plain = Wish(wish.user, wish.fault, directory_version=wish.directory_version)
-    if at or wish != plain:
+    plain = FaultRequest(request.user, request.fault, directory_version=request.directory_version)
+    if at or request != plain:
         raise NotInjected("count", "a count takes no argument besides the user and the fault", do)
-    if times_happened(folder, wish):
+    if times_happened(folder, request):
         return
     question = msgspec.structs.replace(plain, fault="none", is_question=True)
     replies = [_ask_gateway(folder, one.name, question) for one in folder.venue.gateways]
@@ -134,27 +142,27 @@ def check_count_request(folder: DataFolder, wish: Wish, at: str) -> None:
         raise NotInjected("user", unknown[0], do)
 
 
-def times_happened(folder: DataFolder, wish: Wish) -> int:
-    return FaultFiles(folder.run).counts()[_name_of(wish), wish.fault]
+def times_happened(folder: DataFolder, request: FaultRequest) -> int:
+    return FaultFiles(folder.run).counts()[_name_of(request), request.fault]
 
 
 def cancel_all(folder: DataFolder) -> list[str]:
     """End the faults of all users and reset their counts. Describes those that never happened."""
     files = FaultFiles(folder.run)
     unused = files.unused()
-    canceled = [filed for filed in files.waiting() if files.remove(filed.wish)]
+    canceled = [filed for filed in files.waiting() if files.remove(filed.request)]
     may_limit_rate = any(fault == "rate-limit" for _, fault in files.counts())
     for gateway in folder.venue.gateways:
         has_faults = any(gateway.name in filed.gateways for filed in canceled)
         if has_faults or (may_limit_rate and gateway.protocol == "http"):
-            _ask_gateway(folder, gateway.name, Wish("", "none", is_for_all=True))
+            _ask_gateway(folder, gateway.name, FaultRequest("", "none", is_for_all=True))
     files.forget_past()
     return [_describe(filed) for filed in unused]
 
 
 def fix_sessions(folder: DataFolder) -> set[int]:
     """The IDs of the sessions that are connected to the FIX gateways."""
-    question = Wish("", "none", is_question=True, is_for_all=True)
+    question = FaultRequest("", "none", is_question=True, is_for_all=True)
     return {
         session_id
         for gateway in folder.venue.gateways
@@ -163,46 +171,46 @@ def fix_sessions(folder: DataFolder) -> set[int]:
     }
 
 
-def _protocols_of(wish: Wish) -> tuple[str, ...]:
+def _protocols_of(request: FaultRequest) -> tuple[str, ...]:
     """The protocols in which a fault for one order waits, because any of them can cancel it."""
-    if wish.order is None:
+    if request.order is None:
         return ()
-    return tuple(PROTOCOL_NAMES) if wish.reason.upper() in REASONS else _OF_API
+    return tuple(PROTOCOL_NAMES) if request.reason.upper() in REASONS else _OF_API
 
 
 def _describe(filed: Filed) -> str:
-    return f"{_name_of(filed.wish)} at {' or '.join(filed.gateways)}: {filed.effect}"
+    return f"{_name_of(filed.request)} at {' or '.join(filed.gateways)}: {filed.effect}"
 
 
-def _name_of(wish: Wish) -> str:
-    return wish.user.strip().upper()
+def _name_of(request: FaultRequest) -> str:
+    return request.user.strip().upper()
 
 
-def _choose_gateways(folder: DataFolder, wish: Wish, at: str) -> tuple[list[str], str]:
+def _choose_gateways(folder: DataFolder, request: FaultRequest, at: str) -> tuple[list[str], str]:
     """The gateways for a fault, and its effect. Raises: NotInjected.
 
     There is one gateway, except for "none" and for a fault that waits for a particular order.
     """
-    gateways, fault = folder.venue.gateways, FAULTS.get(wish.fault)
+    gateways, fault = folder.venue.gateways, FAULTS.get(request.fault)
     if not at and fault is not None:
         gateways = [one for one in gateways if one.protocol in fault.protocols]
-        if needs_http(wish):  # Other gateways would hide the objection that matters.
+        if needs_http(request):  # Other gateways would hide the objection that matters.
             gateways = [one for one in gateways if one.protocol == "http"] or gateways
     protocols = {one.name: one.protocol for one in gateways if at in {"", one.name}}
     if not protocols:
         why = f"the venue has no gateway {at or 'that supports this fault'}"
         do = "`oms status` lists the gateways"
         raise NotInjected("gateway" if at else "fault", why, do, InvalidArgument)
-    asked = msgspec.structs.replace(wish, is_question=True)
+    asked = msgspec.structs.replace(request, is_question=True)
     replies = {name: _ask_gateway(folder, name, asked) for name in protocols}
     able = [name for name, reply in replies.items() if not reply.why_not]
     unavailable = [reply.why_not for reply in replies.values() if reply.is_temporary]
-    if not able and unavailable and wish.order is not None:
+    if not able and unavailable and request.order is not None:
         # The other gateways can only say that the order was not entered through them.
         raise NotInjected("gateway", "; ".join(unavailable), is_temporary=True)
     if not able:
         raise _not_injected(min(replies.values(), key=lambda one: _VAGUE.get(one.field, 0)))
-    if wish.fault == "none" or wish.order is not None:
+    if request.fault == "none" or request.order is not None:
         return able, replies[able[0]].does
     found = [name for name in able if replies[name].is_here] or able
     # REST and gRPC share a session, so every user of REST would otherwise need to name a gateway.
@@ -221,7 +229,7 @@ def _not_injected(reply: Reply) -> NotInjected:
     return error
 
 
-def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:
+def _ask_gateway(folder: DataFolder, gateway: str, request: FaultRequest) -> Reply:
     try:
         with (
             short_socket_path(folder.run / f"{gateway}.sock") as name,
@@ -229,7 +237,7 @@ def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:
         ):
             connection.settimeout(_WITHIN_S)
             connection.connect(name)
-            connection.sendall(msgspec.json.encode(wish) + b"\n")
+            connection.sendall(msgspec.json.encode(request) + b"\n")
             return msgspec.json.decode(connection.makefile("rb").readline(), type=Reply)
     except (OSError, msgspec.DecodeError):
         why_not = f"gateway {gateway} does not respond, or cannot inject faults"
@@ -238,6 +246,6 @@ def _ask_gateway(folder: DataFolder, gateway: str, wish: Wish) -> Reply:
 
 
 def refused(
-    wish: Wish, why: str, do: str, kind: type[QuorateError] = CommandRejected
+    request: FaultRequest, why: str, do: str, kind: type[QuorateError] = CommandRejected
 ) -> QuorateError:
-    return kind(what=f"the fault {wish.fault} was not injected", why=why, do=do, read=_READ)
+    return kind(what=f"the fault {request.fault} was not injected", why=why, do=do, read=_READ)

@@ -19,7 +19,7 @@ from typing import Final
 
 import msgspec
 
-from oms.testvenue.faults.kinds import Target, Wish
+from oms.testvenue.faults.kinds import FaultRequest, Target
 from oms.testvenue.faults.ledger import Ledger
 
 _HAPPENED: Final = "happened.log"
@@ -31,7 +31,7 @@ class Filed(msgspec.Struct, frozen=True):
     The fault also waits at each gateway of `protocols` that starts later.
     """
 
-    wish: Wish
+    request: FaultRequest = msgspec.field(name="wish")
     gateways: list[str]
     effect: str
     protocols: tuple[str, ...] = ()
@@ -45,15 +45,19 @@ class FaultFiles(Ledger):
         self._folder = run / "faults"
 
     def add(
-        self, wish: Wish, gateways: list[str], effect: str, protocols: tuple[str, ...] = ()
-    ) -> Wish:
+        self,
+        request: FaultRequest,
+        gateways: list[str],
+        effect: str,
+        protocols: tuple[str, ...] = (),
+    ) -> FaultRequest:
         """Record a fault, and return it with its ticket."""
-        wish = msgspec.structs.replace(wish, ticket=f"{time.time_ns()}-{os.getpid()}")
+        request = msgspec.structs.replace(request, ticket=f"{time.time_ns()}-{os.getpid()}")
         self._folder.mkdir(exist_ok=True)
-        draft = self._folder / f"{wish.ticket}.new"
-        draft.write_bytes(msgspec.json.encode(Filed(wish, gateways, effect, protocols)))
-        draft.rename(self._path(wish))
-        return wish
+        draft = self._folder / f"{request.ticket}.new"
+        draft.write_bytes(msgspec.json.encode(Filed(request, gateways, effect, protocols)))
+        draft.rename(self._path(request))
+        return request
 
     def tickets(self) -> set[str]:
         """The tickets of all waiting faults."""
@@ -72,52 +76,52 @@ class FaultFiles(Ledger):
                 found.append(msgspec.json.decode(text, type=Filed))
         return found
 
-    def has(self, wish: Wish) -> bool:
-        return not wish.ticket or self._path(wish).exists()
+    def has(self, request: FaultRequest) -> bool:
+        return not request.ticket or self._path(request).exists()
 
-    def remove(self, wish: Wish) -> bool:
+    def remove(self, request: FaultRequest) -> bool:
         try:
-            if wish.ticket:  # A program of an older release sends none.
-                self._path(wish).unlink()
+            if request.ticket:  # A program of an older release sends none.
+                self._path(request).unlink()
         except FileNotFoundError:
             return False
-        if wish.order is not None:
-            self._names_path(wish).unlink(missing_ok=True)
+        if request.order is not None:
+            self._names_path(request).unlink(missing_ok=True)
         return True
 
-    def order_of(self, wish: Wish) -> Target | None:
-        if wish.order is None:
+    def order_of(self, request: FaultRequest) -> Target | None:
+        if request.order is None:
             return None
         try:
-            *lines, _incomplete = self._names_path(wish).read_bytes().split(b"\n")
+            *lines, _incomplete = self._names_path(request).read_bytes().split(b"\n")
         except FileNotFoundError:
-            return wish.order
+            return request.order
         noted = (msgspec.json.decode(line, type=Target) for line in lines)
-        return max((wish.order, *noted), key=lambda order: order.event_seq)
+        return max((request.order, *noted), key=lambda order: order.event_seq)
 
-    def note_order(self, wish: Wish, order: Target) -> None:
-        if wish.ticket and self.has(wish):
-            with self._names_path(wish).open("ab") as file:
+    def note_order(self, request: FaultRequest, order: Target) -> None:
+        if request.ticket and self.has(request):
+            with self._names_path(request).open("ab") as file:
                 file.write(msgspec.json.encode(order) + b"\n")
 
-    def cancel(self, wish: Wish) -> None:
-        if wish.rate and not self.has_happened(wish):
+    def cancel(self, request: FaultRequest) -> None:
+        if request.rate and not self.has_happened(request):
             with contextlib.suppress(FileNotFoundError):  # Another process has canceled it.
-                self._path(wish).rename(self._path(wish).with_suffix(".unused"))
-        self.remove(wish)
+                self._path(request).rename(self._path(request).with_suffix(".unused"))
+        self.remove(request)
 
-    def count_chance(self, wish: Wish) -> int:
-        with self._path(wish).with_suffix(".chances").open("ab") as file:
+    def count_chance(self, request: FaultRequest) -> int:
+        with self._path(request).with_suffix(".chances").open("ab") as file:
             file.write(b".")
             return file.tell()
 
-    def record(self, wish: Wish) -> None:
+    def record(self, request: FaultRequest) -> None:
         self._folder.mkdir(exist_ok=True)
         with (self._folder / _HAPPENED).open("ab") as file:
-            file.write(msgspec.json.encode((wish.ticket, wish.user, wish.fault)) + b"\n")
+            file.write(msgspec.json.encode((request.ticket, request.user, request.fault)) + b"\n")
 
-    def has_happened(self, wish: Wish) -> bool:
-        return any(ticket == wish.ticket for ticket, _, _ in self._happened_lines())
+    def has_happened(self, request: FaultRequest) -> bool:
+        return any(ticket == request.ticket for ticket, _, _ in self._happened_lines())
 
     def counts(self) -> Counter[tuple[str, str]]:
         return Counter((name, fault) for _, name, fault in self._happened_lines())
@@ -125,12 +129,14 @@ class FaultFiles(Ledger):
     def unused(self) -> list[Filed]:
         """The faults that have not happened, oldest first, including rates that were ended."""
         found = [
-            one for one in self.waiting() if not (one.wish.rate and self.has_happened(one.wish))
+            one
+            for one in self.waiting()
+            if not (one.request.rate and self.has_happened(one.request))
         ]
         for path in self._folder.glob("*.unused"):
             with contextlib.suppress(FileNotFoundError):  # A reset has just removed it.
                 found.append(msgspec.json.decode(path.read_bytes(), type=Filed))
-        return sorted(found, key=lambda filed: filed.wish.ticket)
+        return sorted(found, key=lambda filed: filed.request.ticket)
 
     def forget_past(self) -> None:
         """Remove the counts, and what remains of the faults that have ended."""
@@ -150,8 +156,8 @@ class FaultFiles(Ledger):
         """The file that exists once a standing rule has injected its fault for an open order."""
         return self._folder / f"order-{order_id}.rule"
 
-    def _names_path(self, wish: Wish) -> Path:
-        return self._path(wish).with_suffix(".names")
+    def _names_path(self, request: FaultRequest) -> Path:
+        return self._path(request).with_suffix(".names")
 
-    def _path(self, wish: Wish) -> Path:
-        return self._folder / f"{Path(wish.ticket).name}.json"
+    def _path(self, request: FaultRequest) -> Path:
+        return self._folder / f"{Path(request.ticket).name}.json"

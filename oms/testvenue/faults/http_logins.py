@@ -9,10 +9,10 @@ from typing import Final
 import msgspec
 
 from oms.testvenue.faults.anonymous import ANONYMOUS, ANONYMOUS_ID
-from oms.testvenue.faults.kinds import REQUESTS, InvalidWish, Wish
+from oms.testvenue.faults.kinds import REQUESTS, FaultRequest, InvalidFault
 from oms.testvenue.faults.logins import Logins
 
-_NEED_AN_ACCOUNT: Final = (*REQUESTS, "balance")  # These are values of `Wish.of`.
+_NEED_AN_ACCOUNT: Final = (*REQUESTS, "balance")  # These are values of `FaultRequest.of`.
 
 
 class HttpLogins(Logins):
@@ -28,19 +28,19 @@ class HttpLogins(Logins):
         if name != ANONYMOUS:
             super().check_name(name)
 
-    def check(self, wish: Wish) -> None:
-        if self._means_anonymous(wish.user):
-            if wish.of in _NEED_AN_ACCOUNT:
+    def check(self, request: FaultRequest) -> None:
+        if self._means_anonymous(request.user):
+            if request.of in _NEED_AN_ACCOUNT:
                 text = (
-                    f"anonymous clients have no account, so the fault {wish.fault} with"
-                    f" of={wish.of} cannot happen to them"
+                    f"anonymous clients have no account, so the fault {request.fault} with"
+                    f" of={request.of} cannot happen to them"
                 )
-                raise InvalidWish("of", text)
-        elif wish.of in REQUESTS:
-            super().check(wish)
+                raise InvalidFault("of", text)
+        elif request.of in REQUESTS:
+            super().check(request)
         else:
             # A fault for reads needs no right to trade. Like `late`, it only needs a login.
-            super().check(msgspec.structs.replace(wish, fault="late"))
+            super().check(msgspec.structs.replace(request, fault="late"))
 
     def _means_anonymous(self, name: str) -> bool:
         return name == ANONYMOUS and name not in self._all_names

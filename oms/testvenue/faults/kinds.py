@@ -1,7 +1,7 @@
 """The kinds of faults, a request for a fault, and the checks of its arguments.
 
 `FAULTS` is the matrix of faults and protocols that docs/fault-injection.md describes. A request
-that passes `read_wish` has no argument without an effect.
+that passes `read_request` has no argument without an effect.
 """
 
 import math
@@ -19,7 +19,11 @@ CANCEL_AND_CLOSE: Final = "cancel-and-close"  # This kind is a mass cancel and n
 WAITING_MAX: Final = 1_000  # The faults that can wait for one user or session at one gateway.
 REASONS: Final = {reason.name: int(reason) for reason in OUCH_REJECT_CODE}
 SEED_MAX: Final = (1 << 63) - 1
-REQUESTS: Final = ("order", "cancel", "replace")  # The values of `Wish.of` that change an order.
+REQUESTS: Final = (
+    "order",
+    "cancel",
+    "replace",
+)  # The values of `FaultRequest.of` that change an order.
 _AIMS_OF_KINDS: Final = {
     CANCEL_REPLACE: ("order", "replace"),
     CANCEL_AND_CLOSE: ("order", "cancel"),
@@ -40,7 +44,7 @@ class Target(msgspec.Struct, frozen=True):
     is_over: bool = False
 
 
-class Wish(msgspec.Struct, frozen=True):
+class FaultRequest(msgspec.Struct, frozen=True):
     """A request for a fault. `user` is the name of a user or of a session."""
 
     user: str
@@ -68,7 +72,7 @@ class Reply(msgspec.Struct, frozen=True):
     session_ids: tuple[int, ...] = ()  # Only for all users: the sessions that are connected.
 
 
-class InvalidWish(ValueError):
+class InvalidFault(ValueError):
     """A request for a fault cannot be carried out because of one of its arguments."""
 
     def __init__(self, field: str, text: str, *, is_temporary: bool = False) -> None:
@@ -87,7 +91,7 @@ class Fault(NamedTuple):
     does: str
     protocols: tuple[str, ...] = tuple(PROTOCOL_NAMES)
     ends: bool = False  # The connection closes.
-    aims: tuple[str, ...] = ()  # The values that `Wish.of` can have.
+    aims: tuple[str, ...] = ()  # The values that `FaultRequest.of` can have.
     default_aim: str = ""
     does_later: str = ""  # The description of an immediate fault that has a rate or an aim.
 
@@ -166,116 +170,122 @@ FAULTS: Final = {
 }
 
 
-def is_aimed_at(wish: Wish, request_kind: str) -> bool:
+def is_aimed_at(request: FaultRequest, request_kind: str) -> bool:
     """Whether a fault's `of` includes a kind of request."""
-    return not wish.of or wish.of in _AIMS_OF_KINDS.get(request_kind, (request_kind,))
+    return not request.of or request.of in _AIMS_OF_KINDS.get(request_kind, (request_kind,))
 
 
-def waits_for(wish: Wish) -> Trigger:
+def waits_for(request: FaultRequest) -> Trigger:
     """What a requested fault waits for. A rate or an aim makes an immediate fault wait."""
-    when, of = FAULTS[wish.fault].when, wish.of.lower()
+    when, of = FAULTS[request.fault].when, request.of.lower()
     if of == "stream":
-        return "now" if when == "now" and not wish.rate else "event"
-    return "response" if when == "now" and (wish.rate or of) else when
+        return "now" if when == "now" and not request.rate else "event"
+    return "response" if when == "now" and (request.rate or of) else when
 
 
-def needs_http(wish: Wish) -> bool:
+def needs_http(request: FaultRequest) -> bool:
     """Whether a fault is aimed at something that only the HTTP gateway can tell apart."""
-    of = wish.of.lower()
-    return bool(of) and (FAULTS[wish.fault].when != "request" or of not in REQUESTS)
+    of = request.of.lower()
+    return bool(of) and (FAULTS[request.fault].when != "request" or of not in REQUESTS)
 
 
 def check_fault_name(name: str) -> None:
-    """Raises: InvalidWish."""
+    """Raises: InvalidFault."""
     if name not in FAULTS:
-        raise InvalidWish("fault", f"unknown fault {name!r}; the faults are {', '.join(FAULTS)}")
+        raise InvalidFault("fault", f"unknown fault {name!r}; the faults are {', '.join(FAULTS)}")
 
 
-def read_wish(wish: Wish, protocol: str, reasons: Collection[str]) -> Wish:
-    """Check a request and add its defaults. Raises: InvalidWish."""
-    check_fault_name(wish.fault)
-    protocols = FAULTS[wish.fault].protocols
+def read_request(request: FaultRequest, protocol: str, reasons: Collection[str]) -> FaultRequest:
+    """Check a request and add its defaults. Raises: InvalidFault."""
+    check_fault_name(request.fault)
+    protocols = FAULTS[request.fault].protocols
     if protocol not in protocols:
         names = ", ".join(PROTOCOL_NAMES[one] for one in protocols)
-        raise InvalidWish("fault", f"the fault {wish.fault} is available only for {names}")
-    _check_rate(wish)
+        raise InvalidFault("fault", f"the fault {request.fault} is available only for {names}")
+    _check_rate(request)
     return msgspec.structs.replace(
-        wish,
-        user=wish.user.strip().upper(),
-        ms=_read_duration(wish),
-        reason=_read_reason(wish, reasons),
-        of=_read_aim(wish, protocol),
+        request,
+        user=request.user.strip().upper(),
+        ms=_read_duration(request),
+        reason=_read_reason(request, reasons),
+        of=_read_aim(request, protocol),
     )
 
 
-def _check_rate(wish: Wish) -> None:
-    if not 0 <= wish.rate <= 1:
-        raise InvalidWish("rate", f"rate must be above 0 and at most 1, not {wish.rate}")
-    if not 0 <= wish.seed <= SEED_MAX:
-        raise InvalidWish("seed", f"seed must be from 0 to {SEED_MAX}, not {wish.seed}")
-    if wish.seed and not wish.rate:
-        raise InvalidWish("seed", "seed applies only together with rate")
-    if wish.rate and wish.fault == "none":
-        raise InvalidWish("rate", "rate does not apply to none")
-    if wish.rate and wish.order is not None:
-        raise InvalidWish("rate", "rate does not apply to a fault for one order")
+def _check_rate(request: FaultRequest) -> None:
+    if not 0 <= request.rate <= 1:
+        raise InvalidFault("rate", f"rate must be above 0 and at most 1, not {request.rate}")
+    if not 0 <= request.seed <= SEED_MAX:
+        raise InvalidFault("seed", f"seed must be from 0 to {SEED_MAX}, not {request.seed}")
+    if request.seed and not request.rate:
+        raise InvalidFault("seed", "seed applies only together with rate")
+    if request.rate and request.fault == "none":
+        raise InvalidFault("rate", "rate does not apply to none")
+    if request.rate and request.order is not None:
+        raise InvalidFault("rate", "rate does not apply to a fault for one order")
 
 
-def _read_duration(wish: Wish) -> int:
-    if "{ms" not in FAULTS[wish.fault].does:
-        if wish.ms:
-            text = f"ms applies only to the faults late, stall and rate-limit, not to {wish.fault}"
-            raise InvalidWish("ms", text)
+def _read_duration(request: FaultRequest) -> int:
+    if "{ms" not in FAULTS[request.fault].does:
+        if request.ms:
+            text = (
+                f"ms applies only to the faults late, stall and rate-limit, not to {request.fault}"
+            )
+            raise InvalidFault("ms", text)
         return 0
-    if not 0 <= wish.ms <= MS_MAX:
-        raise InvalidWish("ms", f"ms must be from 1 to {MS_MAX:,}, not {wish.ms}")
-    ms = wish.ms or SECOND_MS
+    if not 0 <= request.ms <= MS_MAX:
+        raise InvalidFault("ms", f"ms must be from 1 to {MS_MAX:,}, not {request.ms}")
+    ms = request.ms or SECOND_MS
     # Retry-After can only name whole seconds.
-    return math.ceil(ms / SECOND_MS) * SECOND_MS if wish.fault == "rate-limit" else ms
+    return math.ceil(ms / SECOND_MS) * SECOND_MS if request.fault == "rate-limit" else ms
 
 
-def _read_reason(wish: Wish, reasons: Collection[str]) -> str:
-    reason = wish.reason.upper()
-    if reason and wish.fault != "refuse":
-        raise InvalidWish("reason", f"reason applies only to the fault refuse, not to {wish.fault}")
-    if wish.fault == "refuse" and reason not in reasons:
+def _read_reason(request: FaultRequest, reasons: Collection[str]) -> str:
+    reason = request.reason.upper()
+    if reason and request.fault != "refuse":
+        raise InvalidFault(
+            "reason", f"reason applies only to the fault refuse, not to {request.fault}"
+        )
+    if request.fault == "refuse" and reason not in reasons:
         choices = ", ".join(reasons)
         if not reason:
-            raise InvalidWish(
+            raise InvalidFault(
                 "reason", f"reason is required for the fault refuse; use one of {choices}"
             )
-        raise InvalidWish("reason", f"reason must be one of {choices}, not {reason!r}")
+        raise InvalidFault("reason", f"reason must be one of {choices}, not {reason!r}")
     return reason
 
 
-def _read_aim(wish: Wish, protocol: str) -> str:
-    fault = FAULTS[wish.fault]
-    of = wish.of.lower() or fault.default_aim
+def _read_aim(request: FaultRequest, protocol: str) -> str:
+    fault = FAULTS[request.fault]
+    of = request.of.lower() or fault.default_aim
     if of and not fault.aims:
-        raise InvalidWish("of", f"of does not apply to the fault {wish.fault}")
+        raise InvalidFault("of", f"of does not apply to the fault {request.fault}")
     if of and of not in fault.aims:
-        raise InvalidWish("of", f"of must be one of {', '.join(fault.aims)}, not {wish.of!r}")
-    if protocol != "http" and needs_http(wish):
-        raise InvalidWish("of", f"the fault {wish.fault} with of={of} is available only for REST")
-    if wish.order is not None and (wish.fault != "refuse" or of not in {"cancel", "replace"}):
-        raise InvalidWish("order", "order applies only to the rejection of a cancel or a replace")
+        raise InvalidFault("of", f"of must be one of {', '.join(fault.aims)}, not {request.of!r}")
+    if protocol != "http" and needs_http(request):
+        raise InvalidFault(
+            "of", f"the fault {request.fault} with of={of} is available only for REST"
+        )
+    if request.order is not None and (request.fault != "refuse" or of not in {"cancel", "replace"}):
+        raise InvalidFault("order", "order applies only to the rejection of a cancel or a replace")
     return of
 
 
-def describe(wish: Wish) -> str:
-    """The effect of a request that has passed `read_wish`, as a sentence."""
-    fault, of = FAULTS[wish.fault], wish.of
-    is_deferred = fault.when == "now" and waits_for(wish) != "now"
+def describe(request: FaultRequest) -> str:
+    """The effect of a request that has passed `read_request`, as a sentence."""
+    fault, of = FAULTS[request.fault], request.of
+    is_deferred = fault.when == "now" and waits_for(request) != "now"
     effect = (fault.does_later if is_deferred else fault.does).format(
-        ms=wish.ms,
-        reason=wish.reason,
-        request=f"{of} of order {wish.order.order_id}" if wish.order else of or "request",
+        ms=request.ms,
+        reason=request.reason,
+        request=f"{of} of order {request.order.order_id}" if request.order else of or "request",
         response="stream event" if of == "stream" else f"{of} response".lstrip(),
         event=f"{of} event",
         connection="stream" if of == "stream" else "connection",
         carried_out="entered" if of == "order" else "carried out",
     )
-    if not wish.rate:
+    if not request.rate:
         return effect
     effect = effect.replace("the next ", "each ")
-    return f"with probability {wish.rate:g} (seed {wish.seed}), {effect}"
+    return f"with probability {request.rate:g} (seed {request.seed}), {effect}"

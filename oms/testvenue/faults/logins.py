@@ -10,7 +10,7 @@ from typing import Final
 from oms.messages.enums import Entitlement, Protocol, SessionOption
 from oms.messages.records import RULES_OF_REFUSED_CANCELS
 from oms.messages.views import Directory, SessionView
-from oms.testvenue.faults.kinds import FAULTS, PROTOCOL_NAMES, InvalidWish, Wish
+from oms.testvenue.faults.kinds import FAULTS, PROTOCOL_NAMES, FaultRequest, InvalidFault
 
 _PROTOCOLS: Final = {
     "binary": Protocol.OUCH, "fix": Protocol.FIX, "http": Protocol.HTTP, "grpc": Protocol.HTTP,
@@ -50,40 +50,43 @@ class Logins:
         return "user" if is_user else "session"
 
     def check_name(self, name: str) -> None:
-        """Raises: InvalidWish."""
+        """Raises: InvalidFault."""
         if name not in self._all_names:
-            raise InvalidWish("user", f"unknown user or session {name}")
+            raise InvalidFault("user", f"unknown user or session {name}")
 
-    def check(self, wish: Wish) -> None:
-        """Reject a fault that could never happen at this gateway. Raises: InvalidWish."""
+    def check(self, request: FaultRequest) -> None:
+        """Reject a fault that could never happen at this gateway. Raises: InvalidFault."""
         protocol = PROTOCOL_NAMES[self._protocol]
         sessions = [
             view
             for view in self._directory.sessions
-            if wish.user in self.names_of(view.session_id)
+            if request.user in self.names_of(view.session_id)
             and view.protocol == _PROTOCOLS[self._protocol]
             and not view.options & SessionOption.ASKS_FOR_OTHERS
         ]
         if not sessions:
-            raise InvalidWish("user", f"{wish.user} cannot log in by {protocol}")
-        if FAULTS[wish.fault].when != "request":
+            raise InvalidFault("user", f"{request.user} cannot log in by {protocol}")
+        if FAULTS[request.fault].when != "request":
             return
-        if not any(self._may_send(view, wish) for view in sessions):
-            verb = "cancel" if wish.of == "cancel" else "enter"
-            text = f"the fault {wish.fault} affects an order, but {wish.user} may not {verb} orders"
-            raise InvalidWish("user", text)
-        order = wish.order
+        if not any(self._may_send(view, request) for view in sessions):
+            verb = "cancel" if request.of == "cancel" else "enter"
+            text = (
+                f"the fault {request.fault} affects an order,"
+                f" but {request.user} may not {verb} orders"
+            )
+            raise InvalidFault("user", text)
+        order = request.order
         if order is not None and all(view.session_id != order.session_id for view in sessions):
-            text = f"order {order.order_id} was not entered by {wish.user} over {protocol}"
-            raise InvalidWish("order", text)
-        is_logged = wish.of == "cancel" and self._protocol != "http"
+            text = f"order {order.order_id} was not entered by {request.user} over {protocol}"
+            raise InvalidFault("order", text)
+        is_logged = request.of == "cancel" and self._protocol != "http"
         if is_logged and self._directory.rule_version < RULES_OF_REFUSED_CANCELS:
             text = f"the rejection of a cancel requires rule version {RULES_OF_REFUSED_CANCELS}"
-            raise InvalidWish("of", text)
+            raise InvalidFault("of", text)
 
-    def _may_send(self, session: SessionView, wish: Wish) -> bool:
+    def _may_send(self, session: SessionView, request: FaultRequest) -> bool:
         needed = Entitlement.ENTER
-        if wish.of == "cancel" or wish.fault == "pending":
+        if request.of == "cancel" or request.fault == "pending":
             needed |= Entitlement.CANCEL
         granted = self._users[session.user_id].entitlements.values()
         is_drop_copy = session.options & SessionOption.READS_COPIES

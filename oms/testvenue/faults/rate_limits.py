@@ -7,7 +7,7 @@ long as any of its responses asks is therefore served, and one that retries earl
 from collections.abc import Callable, Collection
 from typing import Final, NamedTuple
 
-from oms.testvenue.faults.kinds import Wish, is_aimed_at
+from oms.testvenue.faults.kinds import FaultRequest, is_aimed_at
 
 _NS: Final = 1_000_000_000
 _NS_PER_MS: Final = 1_000_000
@@ -16,7 +16,7 @@ _NS_PER_MS: Final = 1_000_000
 class RateLimit(NamedTuple):
     """A limit that is in force, and the fault that started it."""
 
-    wish: Wish
+    request: FaultRequest
     until_ns: int
 
     def retry_after_s(self, now_ns: int) -> int:
@@ -29,9 +29,9 @@ class RateLimits:
     def __init__(self) -> None:
         self.active: list[RateLimit] = []
 
-    def start(self, wish: Wish, now_ns: int) -> RateLimit:
+    def start(self, request: FaultRequest, now_ns: int) -> RateLimit:
         """Start the limit of a fault whose `ms` is a whole number of seconds."""
-        self.active.append(RateLimit(wish, now_ns + wish.ms * _NS_PER_MS))
+        self.active.append(RateLimit(request, now_ns + request.ms * _NS_PER_MS))
         return self.active[-1]
 
     def find(self, names: Collection[str], kind: str, now_ns: int) -> RateLimit | None:
@@ -40,9 +40,9 @@ class RateLimits:
         applying = [
             limit
             for limit in self.active
-            if limit.wish.user in names and is_aimed_at(limit.wish, kind)
+            if limit.request.user in names and is_aimed_at(limit.request, kind)
         ]
         return max(applying, key=lambda limit: limit.until_ns, default=None)
 
-    def end(self, is_meant: Callable[[Wish], bool]) -> None:
-        self.active = [limit for limit in self.active if not is_meant(limit.wish)]
+    def end(self, is_meant: Callable[[FaultRequest], bool]) -> None:
+        self.active = [limit for limit in self.active if not is_meant(limit.request)]

@@ -1,6 +1,6 @@
 """Finds the command that a `refuse` fault waits for, and marks it so that the log rejects it.
 
-`wishes.py` passes in the commands of OUCH, FIX and the gRPC stream. The rejection is an ordinary
+`queue.py` passes in the commands of OUCH, FIX and the gRPC stream. The rejection is an ordinary
 outcome in the log. An order whose cancel or replace is rejected stays open in every protocol.
 
 The log ignores the mark of a repeated request, and of one that names no open order. Only the
@@ -24,7 +24,7 @@ from oms.messages.commands import (
 from oms.messages.enums import EventKind, Policy
 from oms.messages.event_records import Event, called_as
 from oms.messages.order import REFUSALS, named_order
-from oms.testvenue.faults.kinds import Wish
+from oms.testvenue.faults.kinds import FaultRequest
 
 _KINDS: Final = {
     NewOrder: "order",
@@ -37,7 +37,7 @@ _NO_OUTCOMES: Final = frozenset((EventKind.GAP, EventKind.COMMAND_EXPIRED))  # I
 
 
 def kind_of(command: OrderCommand) -> str:
-    """The value of `Wish.of` for a command, or an empty string if no fault can reject it."""
+    """The value of `FaultRequest.of` for a command, or "" if no fault can reject it."""
     return _KINDS.get(type(command.request if isinstance(command, Named) else command), "")
 
 
@@ -103,6 +103,10 @@ class Sent(NamedTuple):
         return order is None or not order.is_over
 
 
-def rejects_cancel_of(wish: Wish, order_ids: Collection[int]) -> bool:
+def rejects_cancel_of(fault_request: FaultRequest, order_ids: Collection[int]) -> bool:
     """Whether a fault waits for the cancel of the order that has had these IDs."""
-    return wish.of == "cancel" and wish.order is not None and wish.order.order_id in order_ids
+    return (
+        fault_request.of == "cancel"
+        and fault_request.order is not None
+        and fault_request.order.order_id in order_ids
+    )

@@ -1,13 +1,13 @@
 """Applies a fault to a response among the bytes for a client.
 
-`wishes.py` passes in whole messages. Heartbeats and other session messages are not responses.
+`queue.py` passes in whole messages. Heartbeats and other session messages are not responses.
 Neither is a pending report, so that a second fault affects the final report that follows it.
 """
 
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
-from oms.testvenue.faults.kinds import FAULTS, Wish
+from oms.testvenue.faults.kinds import FAULTS, FaultRequest
 from oms.wire import soupbin
 from oms.wire.fix import SOH, Field, Framer, encode, parse
 
@@ -27,7 +27,9 @@ class Passed(NamedTuple):
     logs_out: bool = False  # A Logout follows all of these messages.
 
 
-def pass_on(take_fault: Callable[[], Wish | None], protocol: str, data: bytes) -> Passed | None:
+def pass_on(
+    take_fault: Callable[[], FaultRequest | None], protocol: str, data: bytes
+) -> Passed | None:
     """Apply a fault to whole messages. Returns None if none of them had a fault.
 
     `take_fault` is called for each response, until it returns a fault.
@@ -35,15 +37,15 @@ def pass_on(take_fault: Callable[[], Wish | None], protocol: str, data: bytes) -
     at = 0
     for message, is_response in _MESSAGES[protocol](data):
         end = at + len(message)
-        wish = take_fault() if is_response else None
-        if wish is None:
+        request = take_fault() if is_response else None
+        if request is None:
             at = end
-        elif wish.ms:
-            return Passed(data[:at], wish.ms, message, rest=data[end:])
-        elif wish.fault == "logout":
+        elif request.ms:
+            return Passed(data[:at], request.ms, message, rest=data[end:])
+        elif request.fault == "logout":
             return Passed(data[:end], rest=data[end:], logs_out=True)
         else:
-            sent, ends = data[:at] + _CHANGES[wish.fault](message), FAULTS[wish.fault].ends
+            sent, ends = data[:at] + _CHANGES[request.fault](message), FAULTS[request.fault].ends
             return Passed(sent, ends=ends, rest=b"" if ends else data[end:])
     return None
 

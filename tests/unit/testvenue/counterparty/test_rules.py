@@ -89,7 +89,7 @@ def test_a_rule_rejects_the_first_cancel():
 
 
 def test_the_cancel_rejection_of_a_rule_ends_with_its_order(monkeypatch):
-    monkeypatch.setattr("oms.testvenue.faults.wishes.WAITING_MAX", 3)
+    monkeypatch.setattr("oms.testvenue.faults.queue.WAITING_MAX", 3)
     desk = with_rules({"user": "ANN", "reject_cancel": "ORDER_NOT_CANCELABLE"})
     desk.enter("BUY", 10, "40.00")
     for _ in range(3):

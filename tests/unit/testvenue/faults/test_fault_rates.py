@@ -16,30 +16,30 @@ from oms.testvenue.faults.kinds import (
     FAULTS,
     REASONS,
     REQUESTS,
-    Wish,
+    FaultRequest,
     describe,
     is_aimed_at,
-    read_wish,
+    read_request,
 )
 from oms.testvenue.faults.ledger import is_hit
 from oms.testvenue.faults.rate_limits import RateLimits
-from tests.unit.testvenue.faults.test_faults import ACCEPTED, GUEST, OTHER, wishes_with
+from tests.unit.testvenue.faults.test_faults import ACCEPTED, GUEST, OTHER, queue_with
 
-LATE = Wish("GUEST", "late", 5, rate=0.3, seed=7)
+LATE = FaultRequest("GUEST", "late", 5, rate=0.3, seed=7)
 SECOND_NS = 1_000_000_000
 
 
-def hits(wish, count):
-    return [chance for chance in range(1, count + 1) if is_hit(wish, chance)]
+def hits(request, count):
+    return [chance for chance in range(1, count + 1) if is_hit(request, chance)]
 
 
-def delayed(wishes, writes):
+def delayed(faults, writes):
     """The numbers of the responses that are delayed. `writes` has the responses in each write."""
     found, sent = [], 0
     for count in writes:
         data = ACCEPTED * count
         while data:
-            passed = wishes.pass_on(GUEST, data)
+            passed = faults.pass_on(GUEST, data)
             sent += len(passed.now + passed.then) // len(ACCEPTED)
             found += [sent] if passed.wait_ms else []
             data = passed.rest
@@ -60,15 +60,15 @@ def test_the_rate_is_the_share_of_chances(rate, least, most):
 
 @pytest.mark.parametrize("writes", [[1] * 40, [40], [3, 17, 20]])
 def test_it_does_not_matter_how_responses_are_joined_or_what_others_receive(writes):
-    wishes = wishes_with(LATE)
-    wishes.pass_on(OTHER, ACCEPTED)
-    assert delayed(wishes, writes) == hits(LATE, 40)
-    assert wishes.times_happened("guest", "late") == len(hits(LATE, 40))
+    faults = queue_with(LATE)
+    faults.pass_on(OTHER, ACCEPTED)
+    assert delayed(faults, writes) == hits(LATE, 40)
+    assert faults.times_happened("guest", "late") == len(hits(LATE, 40))
 
 
 def test_a_rate_continues_after_a_restart_of_its_gateway(tmp_path):
-    wish = FaultFiles(tmp_path).add(LATE, ["g1"], "it is late")
-    before, after = (delayed(wishes_with(wish, ledger=FaultFiles(tmp_path)), [20]) for _ in "12")
+    request = FaultFiles(tmp_path).add(LATE, ["g1"], "it is late")
+    before, after = (delayed(queue_with(request, ledger=FaultFiles(tmp_path)), [20]) for _ in "12")
     assert before + [20 + number for number in after] == hits(LATE, 40)
     assert FaultFiles(tmp_path).counts() == {("GUEST", "late"): len(hits(LATE, 40))}
 
@@ -76,11 +76,11 @@ def test_a_rate_continues_after_a_restart_of_its_gateway(tmp_path):
 @pytest.mark.parametrize("responses", [0, 20])
 def test_a_rate_is_unused_until_it_has_happened_even_if_it_was_ended(tmp_path, responses):
     files = FaultFiles(tmp_path)
-    wishes = wishes_with(files.add(LATE, ["g1"], "it is late"), ledger=files)
-    delayed(wishes, [responses])
+    faults = queue_with(files.add(LATE, ["g1"], "it is late"), ledger=files)
+    delayed(faults, [responses])
     assert len(files.unused()) == (not responses)
-    wishes.hear(Wish("GUEST", "none"), [])
-    assert (files.waiting(), delayed(wishes, [20])) == ([], [])
+    faults.accept(FaultRequest("GUEST", "none"), [])
+    assert (files.waiting(), delayed(faults, [20])) == ([], [])
     assert len(files.unused()) == (not responses)
     files.forget_past()
     assert list((tmp_path / "faults").iterdir()) == []
@@ -98,7 +98,7 @@ def test_a_market_rejects_orders_at_a_rate(is_pipelined):
             order.outcome(timeout=5)
         except OrderRejected:
             rejected.append(number)
-    assert rejected == hits(Wish("GUEST", "refuse", of="order", rate=0.3, seed=7), 30)
+    assert rejected == hits(FaultRequest("GUEST", "refuse", of="order", rate=0.3, seed=7), 30)
     assert market.fault_count("GUEST", "refuse") == len(rejected)
     assert market.waiting_faults() == []
     with pytest.raises(InvalidArgument, match="unknown fault 'refused'"):
@@ -118,8 +118,8 @@ def test_a_client_of_a_market_recovers_from_faults_at_a_rate(fault):
 
 def test_a_rate_limit_holds_for_exactly_the_seconds_that_it_names():
     limits = RateLimits()
-    wish = read_wish(Wish("BOT", "rate-limit", 1_001, of="order"), "http", REASONS)
-    assert limits.start(wish, 5).retry_after_s(5) == 2
+    request = read_request(FaultRequest("BOT", "rate-limit", 1_001, of="order"), "http", REASONS)
+    assert limits.start(request, 5).retry_after_s(5) == 2
     for now_ns, wait_s in ((SECOND_NS + 4, 2), (SECOND_NS + 5, 1), (2 * SECOND_NS + 4, 1)):
         assert limits.find({"BOT"}, "order", now_ns).retry_after_s(now_ns) == wait_s
     assert limits.find({"BOT"}, "cancel", 5) is None
@@ -129,19 +129,26 @@ def test_a_rate_limit_holds_for_exactly_the_seconds_that_it_names():
 
 
 def test_every_aim_and_rate_has_its_own_description():
-    wishes = [
-        Wish("BOT", name, reason="HALTED" if name == "refuse" else "", of=of, rate=rate)
+    faults = [
+        FaultRequest("BOT", name, reason="HALTED" if name == "refuse" else "", of=of, rate=rate)
         for name, fault in FAULTS.items()
         for of in fault.aims or ("",)
         for rate in (0, 0.5)
         if name != "none"
     ]
     texts = {
-        (wish.fault, describe(read_wish(wish, FAULTS[wish.fault].protocols[-1], REASONS)))
-        for wish in wishes
-        if not wish.of
-    } | {(wish.fault, describe(read_wish(wish, "http", REASONS))) for wish in wishes if wish.of}
-    assert len(texts) == len(wishes)
+        (
+            request.fault,
+            describe(read_request(request, FAULTS[request.fault].protocols[-1], REASONS)),
+        )
+        for request in faults
+        if not request.of
+    } | {
+        (request.fault, describe(read_request(request, "http", REASONS)))
+        for request in faults
+        if request.of
+    }
+    assert len(texts) == len(faults)
     assert not [text for _, text in texts if "probability" in text and "next" in text]
 
 
@@ -180,7 +187,7 @@ def test_the_kind_of_a_request(request_line, kind):
 )
 def test_closing_positions_is_a_cancel_only_if_it_cancels_orders(cancel_orders, aims):
     kind = request_kind("DELETE", "/alpaca/v2/positions", {"cancel_orders": cancel_orders})
-    assert [of for of in REQUESTS if is_aimed_at(Wish("BOT", "lost", of=of), kind)] == aims
+    assert [of for of in REQUESTS if is_aimed_at(FaultRequest("BOT", "lost", of=of), kind)] == aims
 
 
 @pytest.mark.parametrize(

@@ -25,12 +25,12 @@ from oms.testvenue.faults.kinds import (
     FAULTS,
     REASONS,
     WAITING_MAX,
-    InvalidWish,
+    FaultRequest,
+    InvalidFault,
     Reply,
-    Wish,
     describe,
     is_aimed_at,
-    read_wish,
+    read_request,
     waits_for,
 )
 from oms.testvenue.faults.ledger import Ledger, is_hit
@@ -45,7 +45,7 @@ _OTHER_EVENTS: Final = frozenset(
 )
 
 
-class Way(abc.ABC):
+class FaultConnection(abc.ABC):
     """One client's connection, as faults see it."""
 
     is_stream = False  # The connection carries a WebSocket or server-sent events.
@@ -66,13 +66,13 @@ class Way(abc.ABC):
 
 @dataclass(eq=False, slots=True)
 class _Waiting:
-    wish: Wish
+    request: FaultRequest
     order: OrderNames | None
     # The log is about to reject these commands for the fault. Only a rate can have several.
     marked: list[refusals.Sent] = field(default_factory=list)
 
 
-class Wishes:
+class FaultQueue:
     """The waiting faults of all users. `protocol` is a key of PROTOCOL_NAMES."""
 
     def __init__(self, protocol: str, ledger: Ledger | None = None) -> None:
@@ -97,7 +97,7 @@ class Wishes:
     def _logins(self) -> Logins:
         if self._directory is None:
             text = "the gateway is not connected to the venue yet"
-            raise InvalidWish("gateway", text, is_temporary=True)
+            raise InvalidFault("gateway", text, is_temporary=True)
         if self._index is None:
             kind = HttpLogins if self._protocol == "http" else Logins
             self._index = kind(self._directory, self._protocol)
@@ -105,81 +105,87 @@ class Wishes:
 
     # ---- requests for faults
 
-    def hear(self, asked: Wish, ways: Iterable[Way]) -> Reply:
-        """Accept or reject a request. `ways` are all connections."""
+    def accept(self, asked: FaultRequest, connections: Iterable[FaultConnection]) -> Reply:
+        """Accept or reject a request. `connections` are all connections."""
         try:
             self._logins.check_name(asked.user.strip().upper())
-            wish = read_wish(asked, self._protocol, self.reasons)
-            theirs = [way for way in ways if wish.user in self._logins.names_of(way.connected_id)]
-            if wish.of == "stream" or waits_for(wish) == "event":
-                theirs = [way for way in theirs if way.is_stream]
-            if wish.fault != "none":
-                self._logins.check(wish)
-            if not wish.is_question:
-                self._carry_out(wish, theirs)
-        except InvalidWish as error:
+            request = read_request(asked, self._protocol, self.reasons)
+            theirs = [
+                connection
+                for connection in connections
+                if request.user in self._logins.names_of(connection.connected_id)
+            ]
+            if request.of == "stream" or waits_for(request) == "event":
+                theirs = [connection for connection in theirs if connection.is_stream]
+            if request.fault != "none":
+                self._logins.check(request)
+            if not request.is_question:
+                self._carry_out(request, theirs)
+        except InvalidFault as error:
             return Reply(why_not=str(error), field=error.field, is_temporary=error.is_temporary)
-        return Reply(does=describe(wish), is_here=bool(theirs))
+        return Reply(does=describe(request), is_here=bool(theirs))
 
-    def _carry_out(self, wish: Wish, ways: list[Way]) -> None:
-        """Raises: InvalidWish."""
-        if wish.fault == "none":
-            self._cancel(lambda other: self._logins.includes(wish.user, other.user))
+    def _carry_out(self, request: FaultRequest, connections: list[FaultConnection]) -> None:
+        """Raises: InvalidFault."""
+        if request.fault == "none":
+            self._cancel(lambda other: self._logins.includes(request.user, other.user))
             return
-        if waits_for(wish) != "now":
-            self.add(wish)
+        if waits_for(request) != "now":
+            self.add(request)
             return
-        if wish.fault == "logout":
-            ways = [way for way in ways if way.log_out()]
+        if request.fault == "logout":
+            connections = [connection for connection in connections if connection.log_out()]
         else:
-            for way in ways:
-                way.do(Passed(wait_ms=wish.ms, ends=FAULTS[wish.fault].ends))
-        if not ways:
-            state = "has no open stream" if wish.of == "stream" else "is not connected"
-            text = f"{self._logins.kind_of(wish.user)} {wish.user} {state}"
-            raise InvalidWish("user", text, is_temporary=True)
-        self._ledger.record(wish)
+            for connection in connections:
+                connection.do(Passed(wait_ms=request.ms, ends=FAULTS[request.fault].ends))
+        if not connections:
+            state = "has no open stream" if request.of == "stream" else "is not connected"
+            text = f"{self._logins.kind_of(request.user)} {request.user} {state}"
+            raise InvalidFault("user", text, is_temporary=True)
+        self._ledger.record(request)
 
-    def _cancel(self, is_meant: Callable[[Wish], bool]) -> None:
+    def _cancel(self, is_meant: Callable[[FaultRequest], bool]) -> None:
         self._rate_limits.end(is_meant)
         for one in self.queue[:]:
-            if is_meant(one.wish):
+            if is_meant(one.request):
                 self.queue.remove(one)
-                self._ledger.cancel(one.wish)
+                self._ledger.cancel(one.request)
 
-    def add(self, wish: Wish) -> None:
-        """Append a fault that has passed `read_wish` to the queue. Raises: InvalidWish."""
-        if wish.ticket and any(one.wish.ticket == wish.ticket for one in self.queue):
+    def add(self, request: FaultRequest) -> None:
+        """Append a fault that has passed `read_request` to the queue. Raises: InvalidFault."""
+        if request.ticket and any(one.request.ticket == request.ticket for one in self.queue):
             return
         # Some may have happened at other gateways, or were dropped because their order ended.
-        if wish.order is not None or len(self.queue) >= WAITING_MAX:
-            self.queue = [one for one in self.queue if self._ledger.has(one.wish)]
-        if sum(one.wish.user == wish.user for one in self.queue) >= WAITING_MAX:
-            text = f"{WAITING_MAX:,} faults already wait for {wish.user}; cancel them with none"
-            raise InvalidWish("fault", text, is_temporary=True)
-        if wish.rate and not wish.ticket:
-            wish = msgspec.structs.replace(wish, ticket=str(next(self._tickets)))
+        if request.order is not None or len(self.queue) >= WAITING_MAX:
+            self.queue = [one for one in self.queue if self._ledger.has(one.request)]
+        if sum(one.request.user == request.user for one in self.queue) >= WAITING_MAX:
+            text = f"{WAITING_MAX:,} faults already wait for {request.user}; cancel them with none"
+            raise InvalidFault("fault", text, is_temporary=True)
+        if request.rate and not request.ticket:
+            request = msgspec.structs.replace(request, ticket=str(next(self._tickets)))
         order = (
-            None if wish.order is None else OrderNames(self._ledger.order_of(wish) or wish.order)
+            None
+            if request.order is None
+            else OrderNames(self._ledger.order_of(request) or request.order)
         )
-        self.queue.append(_Waiting(wish, order))
+        self.queue.append(_Waiting(request, order))
 
     def drop_cancel_rejections(self, order_ids: Collection[int]) -> None:
         """Remove the faults that wait for the cancel of the order that has had these IDs."""
         for one in self.queue[:]:
-            if refusals.rejects_cancel_of(one.wish, order_ids):
+            if refusals.rejects_cancel_of(one.request, order_ids):
                 self._remove(one)
 
     def cancel_all(self) -> None:
         self.queue.clear()
         self._rate_limits.active.clear()
 
-    def unused(self) -> list[Wish]:
+    def unused(self) -> list[FaultRequest]:
         """The faults that have not happened, for a ledger that no other queue shares."""
         waiting = [
-            one.wish
+            one.request
             for one in self.queue
-            if not (one.wish.rate and self._ledger.has_happened(one.wish))
+            if not (one.request.rate and self._ledger.has_happened(one.request))
         ]
         return [*self._ledger.ended_unused, *waiting]
 
@@ -188,18 +194,26 @@ class Wishes:
 
     # ---- responses and requests of clients
 
-    def waiting_for(self, session_id: int) -> list[Wish]:
+    def waiting_for(self, session_id: int) -> list[FaultRequest]:
         """The faults that wait for a session, oldest first."""
-        return [one.wish for one in self._of_session(session_id) if self._ledger.has(one.wish)]
+        return [
+            one.request for one in self._of_session(session_id) if self._ledger.has(one.request)
+        ]
 
-    def take(self, session_id: int, is_meant: Callable[[Wish], bool]) -> Wish | None:
+    def take(
+        self, session_id: int, is_meant: Callable[[FaultRequest], bool]
+    ) -> FaultRequest | None:
         """Return the session's oldest fault of a kind that happens now. The caller must apply it.
 
         Each call is a chance for the faults with a rate, so call it once for each request or event.
         """
         for one in self._of_session(session_id):
-            if (one.wish.rate or not one.marked) and is_meant(one.wish) and self._happens(one):
-                return one.wish
+            if (
+                (one.request.rate or not one.marked)
+                and is_meant(one.request)
+                and self._happens(one)
+            ):
+                return one.request
         return None
 
     def pass_on(self, session_id: int, data: bytes, request_kind: str = "") -> Passed:
@@ -208,10 +222,10 @@ class Wishes:
         `request_kind` is the kind of the request that they answer, if it is known.
         """
 
-        def is_meant(wish: Wish) -> bool:
-            return waits_for(wish) == "response" and is_aimed_at(wish, request_kind)
+        def is_meant(request: FaultRequest) -> bool:
+            return waits_for(request) == "response" and is_aimed_at(request, request_kind)
 
-        if not any(is_meant(one.wish) for one in self._of_session(session_id)):
+        if not any(is_meant(one.request) for one in self._of_session(session_id)):
             return Passed(data)
         passed = pass_on(lambda: self.take(session_id, is_meant), self._protocol, data)
         return Passed(data) if passed is None else passed
@@ -219,24 +233,24 @@ class Wishes:
     def rate_limit_s(self, session_id: int, request_kind: str, now_ns: int) -> int:
         """The Retry-After with which the caller must reject a request, or 0 if it is allowed."""
 
-        def is_meant(wish: Wish) -> bool:
-            return wish.fault == "rate-limit" and is_aimed_at(wish, request_kind)
+        def is_meant(request: FaultRequest) -> bool:
+            return request.fault == "rate-limit" and is_aimed_at(request, request_kind)
 
         limit = self._rate_limits.find(self._logins.names_of(session_id), request_kind, now_ns)
         if limit is not None:
-            self._ledger.record(limit.wish)
-        elif (wish := self.take(session_id, is_meant)) is not None:
-            limit = self._rate_limits.start(wish, now_ns)
+            self._ledger.record(limit.request)
+        elif (request := self.take(session_id, is_meant)) is not None:
+            limit = self._rate_limits.start(request, now_ns)
         return 0 if limit is None else limit.retry_after_s(now_ns)
 
     def submit(self, session_id: int, commands: list[OrderCommand]) -> None:
         """Apply the waiting refusals to a client's commands on their way to the log."""
         for at, command in enumerate(commands):
-            wish = self.take_for_command(session_id, command)
-            if wish is not None:
-                commands[at] = refusals.refused(command, REASONS[wish.reason])
+            request = self.take_for_command(session_id, command)
+            if request is not None:
+                commands[at] = refusals.refused(command, REASONS[request.reason])
 
-    def take_for_command(self, session_id: int, command: OrderCommand) -> Wish | None:
+    def take_for_command(self, session_id: int, command: OrderCommand) -> FaultRequest | None:
         """Return the oldest fault that waits for this command. The caller must apply it.
 
         A fault that the log carries out stays in the queue until `read_events` sees it happen.
@@ -248,8 +262,8 @@ class Wishes:
             return None
         of_session = self._of_session(session_id)
         for one in of_session:
-            if one.wish.of == kind and self._claim(one, command):
-                return one.wish
+            if one.request.of == kind and self._claim(one, command):
+                return one.request
         for one in of_session if kind == "replace" else ():
             if one.order is not None and self._is_for_order(one, command):
                 one.order.note_replace(command)
@@ -257,15 +271,15 @@ class Wishes:
 
     def _claim(self, one: _Waiting, command: OrderCommand) -> bool:
         """Whether a fault of the command's kind now belongs to that command."""
-        wish = one.wish
-        if (one.marked and not wish.rate) or not self._is_for_order(one, command):
+        request = one.request
+        if (one.marked and not request.rate) or not self._is_for_order(one, command):
             return False
-        if wish.fault != "refuse" or wish.reason not in REASONS:
+        if request.fault != "refuse" or request.reason not in REASONS:
             return self._happens(one)
-        if not self._ledger.has(wish):
+        if not self._ledger.has(request):
             self.queue.remove(one)
             return False
-        if refusals.is_invalid(command) or (wish.rate and not self._draw(wish)):
+        if refusals.is_invalid(command) or (request.rate and not self._draw(request)):
             return False
         one.marked.append(refusals.Sent.of(command))
         return True
@@ -273,12 +287,12 @@ class Wishes:
     def _is_for_order(self, one: _Waiting, command: OrderCommand) -> bool:
         if one.order is None:
             return True
-        one.order.learn(self._ledger.order_of(one.wish) or one.order.order)
+        one.order.learn(self._ledger.order_of(one.request) or one.order.order)
         return one.order.is_meant_by(command)
 
-    def order_id_of(self, wish: Wish) -> int:
+    def order_id_of(self, request: FaultRequest) -> int:
         """The present ID of the fault's order, which a replace in OUCH can change."""
-        order = self._ledger.order_of(wish)
+        order = self._ledger.order_of(request)
         return 0 if order is None else order.order_id
 
     def update_order_faults(self) -> None:
@@ -295,29 +309,31 @@ class Wishes:
 
     def _read_event(self, one: _Waiting, event: Event, data: bytes, offset: int) -> None:
         if one.order is not None and one.order.follow(event, data, offset):
-            self._ledger.note_order(one.wish, one.order.order)
+            self._ledger.note_order(one.request, one.order.order)
         for marked in [sent for sent in one.marked if sent.is_decided_by(event)]:
             one.marked.remove(marked)
-            is_rejected = marked.is_rejected_by_fault(REASONS[one.wish.reason], event, data, offset)
-            if is_rejected and (one.wish.rate or self._remove(one)):
-                self._ledger.record(one.wish)
+            is_rejected = marked.is_rejected_by_fault(
+                REASONS[one.request.reason], event, data, offset
+            )
+            if is_rejected and (one.request.rate or self._remove(one)):
+                self._ledger.record(one.request)
 
     def _happens(self, one: _Waiting) -> bool:
         """Give a fault its chance, and record it if it happens."""
-        if one.wish.rate and self._ledger.has(one.wish):
-            happens = self._draw(one.wish)
+        if one.request.rate and self._ledger.has(one.request):
+            happens = self._draw(one.request)
         else:
             happens = self._remove(one)
         if happens:
-            self._ledger.record(one.wish)
+            self._ledger.record(one.request)
         return happens
 
-    def _draw(self, wish: Wish) -> bool:
-        return is_hit(wish, self._ledger.count_chance(wish))
+    def _draw(self, request: FaultRequest) -> bool:
+        return is_hit(request, self._ledger.count_chance(request))
 
     def _of_session(self, session_id: int) -> list[_Waiting]:
-        return [one for one in self.queue if one.wish.user in self._logins.names_of(session_id)]
+        return [one for one in self.queue if one.request.user in self._logins.names_of(session_id)]
 
     def _remove(self, one: _Waiting) -> bool:
         self.queue.remove(one)
-        return self._ledger.remove(one.wish)
+        return self._ledger.remove(one.request)
