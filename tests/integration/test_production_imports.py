@@ -31,7 +31,9 @@ def test_production_processes_load_only_the_venue(tmp_path, monkeypatch):
     with LocalVenue.format(data, config, node_count=1) as venue:
         venue.start()
         for protocol in ("fix", "http", "grpc", "itch", "fix-md"):
-            added = oms_here("gateway", "add", "--protocol", protocol, "--data", str(data))
+            added = oms_here(
+                "gateway", "add", "--protocol", protocol, "--data", str(data), environment={}
+            )
             assert added.returncode == 0, added.stderr
         venue.reopen()
         assert get(venue, "/v1/demo") == (200, "null")

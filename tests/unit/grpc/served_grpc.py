@@ -21,6 +21,7 @@ from oms.gateways.grpc.refusals import DETAILS
 from oms.gateways.grpc.server import GrpcServer
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
+from oms.messages.commands import Login
 from oms.runtime.process_log import Log
 from tests.unit.gateways.served_api import RATES, ApiVenue, _step, make_service, open_http
 
@@ -81,6 +82,13 @@ class ServedGrpc:
         login = pb.TradeLogin(after=None if after is None else str(after))
         stream = self.stub.Trade(metadata=tuple(self.metadata.items()))
         return Trading(stream, [pb.TradeRequest(login=login), *requests])
+
+    def new_day(self):
+        """End the trading day, and start the next one."""
+        date = self.venue.engine.directory().trading_date
+        self.venue.apply([Login(1, 4712, 1)])  # The administrator's numbers start again.
+        self.venue.new_day()
+        assert self.venue.engine.directory().trading_date > date
 
     async def log_in(self, user: str = "U1", password: str = "P1") -> None:
         """From now on calls are that user's."""
