@@ -20,6 +20,7 @@ from msgspec import Meta
 
 from oms.admin.invalid import InvalidField, of_item, wrong
 from oms.admin.operation import Definition, Operation, Query
+from oms.messages.decimals import in_own_context
 
 U32_MAX: Final = (1 << 32) - 1
 I64_MAX: Final = (1 << 63) - 1
@@ -182,6 +183,7 @@ def _in_declared_type(field: Field, value: object) -> object:
     return texts
 
 
+@in_own_context
 def _decimal_text(name: str, value: object) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int | Decimal):
         why = 'it must be exact: a decimal string such as "10.5", an integer, or a Python Decimal'

@@ -16,6 +16,7 @@ from oms.config import VenueConfig, refused_config
 from oms.config.standing_rules import REST, CounterpartyRule
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.decimals import in_own_context
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
 from oms.messages.reasons import OUCH_REJECT_CODE
@@ -95,6 +96,7 @@ def _commands(numbers: Numbers, firms: Collection[str]) -> list[ac.AdminCommand]
     ]  # fmt: skip
 
 
+@in_own_context
 def _check_rule(rule: CounterpartyRule, config: VenueConfig, what: str) -> None:
     instruments = [one for one in config.instruments if rule.symbol in {"", one.symbol}]
     if rule.symbol and not instruments:

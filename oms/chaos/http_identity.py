@@ -3,30 +3,24 @@
 Called by `arena.py` and `run.py`. The arena's gateways are not on loopback, so they use TLS.
 """
 
-import datetime as dt
 import ssl
-from ipaddress import ip_address
 from typing import Final
 
 import msgspec
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from oms.admin.credentials import free_places
 from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
 from oms.chaos.http_requests import HOST
 from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.local import fix_files
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
 
 CERTIFICATE: Final = "http.pem"  # in the venue's folder, with its key
-_DAYS: Final = dt.timedelta(days=30)  # valid for so long before and after now
 
 
 def use_tls(venue: LocalVenue) -> None:
@@ -57,15 +51,5 @@ def give_key(venue: LocalVenue, user: str) -> Ed25519PrivateKey:
 
 
 def make_certificate() -> bytes:
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "oms chaos")])
-    now = dt.datetime.now(dt.UTC)
-    made = (
-        x509.CertificateBuilder(name, name, key.public_key(), 1, now - _DAYS, now + _DAYS)
-        .add_extension(
-            x509.SubjectAlternativeName([x509.IPAddress(ip_address(HOST))]), critical=False
-        )
-        .sign(key, hashes.SHA256())
-    )
-    secret = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    return made.public_bytes(Encoding.PEM) + secret
+    """Return a self-signed certificate followed by its key."""
+    return b"".join(fix_files.make_certificate([HOST]))

@@ -5,7 +5,6 @@ import json
 import shlex
 import sys
 import time
-from decimal import Decimal
 from typing import Annotated, Final
 
 import typer
@@ -17,7 +16,7 @@ from oms.client.market_data import Book, MarketData, Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
 from oms.local.venue import LocalVenue
-from oms.messages.decimals import SCALE, price_text, quantity_text
+from oms.messages.decimals import SCALE, fixed_text, price_text, quantity_text
 from oms.messages.words import NS_PER_S
 
 TRADES_SHOWN: Final = 8
@@ -114,7 +113,7 @@ def _as_json(book: Book, levels: int, scale: int) -> str:
     """The book in JSON; prices and quantities are text, so that they stay exact."""
 
     def decimal(units: int, decimals: int) -> str:
-        return f"{Decimal(units).scaleb(-decimals):f}"
+        return fixed_text(units, decimals)
 
     def rows(records: Records) -> list[list[str | int]]:
         return [[decimal(price, SCALE - scale), decimal(qty, scale), orders]

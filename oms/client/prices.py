@@ -7,12 +7,13 @@ taken as units; the first one is logged as a warning, because it may be meant as
 
 import logging
 from collections.abc import Callable
-from decimal import Decimal, InvalidOperation
+from decimal import Decimal
 from operator import index
 from typing import Final
 
 import msgspec
 
+from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
 from oms.wire import ouch_messages as m
 
@@ -129,7 +130,7 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
         msg = (
             f"{_as_given(price)!r} is not a valid price: OUCH reserves this value for market "
             "orders; pass None for a market order, or a price below "
-            f"{Decimal(m.PRICE_MARKET_ROUND).scaleb(-decimals):,f}"
+            f"{fixed_text(m.PRICE_MARKET_ROUND, decimals, ',')}"
         )
         raise ValueError(msg)
     return units
@@ -149,12 +150,7 @@ def _as_given(price: Price | None) -> Price | None:
 
 
 def _units_of_text(price: str, decimals: int) -> PriceUnits:
-    try:
-        scaled = Decimal(price).scaleb(decimals)
-    except InvalidOperation:
-        raise ValueError(f"{price!r} is not a decimal number") from None
-    if not scaled.is_finite() or scaled != scaled.to_integral_value():
-        raise ValueError(f"{price!r} is not a multiple of {Decimal(1).scaleb(-decimals):f}")
+    scaled = parse_scaled(price, decimals)
     if not 0 <= decimals < PRICE_SCALE:
         return PriceUnits(scaled)
     units = ScaledPrice(scaled)
@@ -165,7 +161,7 @@ def _units_of_text(price: str, decimals: int) -> PriceUnits:
 def _warn_of_whole_number(units: int, decimals: int) -> None:
     """By a log line, as test suites turn Python's own warnings into errors."""
     _has_warned.append(True)
-    meant = f"{Decimal(units).scaleb(-decimals):f}"
+    meant = fixed_text(units, decimals)
     logging.getLogger("oms.client").warning(
         'the integer price %d is read in price units and means %s. If that is intended, pass "%s" '
         'or PriceUnits(%d); otherwise pass "%d". This warning is logged only once '

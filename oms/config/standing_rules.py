@@ -5,7 +5,7 @@ checked without the rest of the configuration is checked here, when a table is d
 """
 
 import re
-from decimal import Decimal
+from fractions import Fraction
 from typing import Annotated, Final, Literal
 
 import msgspec
@@ -49,7 +49,7 @@ class CounterpartyRule(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError(f"quantity: {self.quantity!r} is not a number of shares")
         fills = [str(fill) for fill in self.fills]
         for fill in fills:
-            if fill != REST and not (_AMOUNT.fullmatch(fill) and Decimal(fill.rstrip("%"))):
+            if fill != REST and not (_AMOUNT.fullmatch(fill) and Fraction(fill.rstrip("%"))):
                 raise ValueError(
                     f'fills: {fill!r} is not a positive quantity, a percentage or "{REST}"'
                 )
@@ -70,8 +70,8 @@ class StandingRules(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     metrics: str = "127.0.0.1:0"
 
 
-def _percent_of(fills: list[str]) -> Decimal:
-    return sum((Decimal(fill[:-1]) for fill in fills if fill.endswith("%")), Decimal())
+def _percent_of(fills: list[str]) -> Fraction:
+    return sum((Fraction(fill[:-1]) for fill in fills if fill.endswith("%")), Fraction())
 
 
 def _is_complete(fills: list[str]) -> bool:

@@ -8,6 +8,7 @@ from enum import Enum
 from typing import Final
 
 from oms.history.safe_text import date_text, utc_text
+from oms.messages import decimals
 
 Value = int | str | None
 _DIGITS: Final = 4
@@ -27,9 +28,7 @@ class Holds(Enum):
 
 def decimal_text(units: int, digits: int = _DIGITS) -> str:
     """Write a number of units of 10^-digits exactly, without trailing zeros."""
-    whole, rest = divmod(abs(units), 10**digits)
-    fraction = f".{rest:0{digits}d}".rstrip("0") if rest else ""
-    return f"{'-' if units < 0 else ''}{whole}{fraction}"
+    return decimals.decimal_text(units, digits)
 
 
 _OF_INTEGERS: Final[dict[Holds, Callable[[int], str]]] = {

@@ -36,7 +36,7 @@ def files_of_one_host(
     if config.tls_certificate:
         settings = _with_checked_certificate(settings)
     elif config.tls:
-        files[CERTIFICATE], files[_KEY] = _make_certificate(hosts)
+        files[CERTIFICATE], files[_KEY] = make_certificate(hosts)
         settings = msgspec.structs.replace(settings, tls_certificate=CERTIFICATE, tls_key=_KEY)
     return files | _settings_file(settings)
 
@@ -106,7 +106,7 @@ def _toml(value: object) -> str:
     return msgspec.json.encode(value).decode()
 
 
-def _make_certificate(hosts: Iterable[str]) -> tuple[bytes, bytes]:
+def make_certificate(hosts: Iterable[str]) -> tuple[bytes, bytes]:
     """Return a self-signed certificate for this host, and its key, in PEM format."""
     from cryptography import x509  # noqa: PLC0415 - most venues have no TLS
     from cryptography.hazmat.primitives import hashes, serialization  # noqa: PLC0415

@@ -1,7 +1,22 @@
-"""Decimal text to the venue's integers (10^-4 of a unit) and back; nothing is rounded. Pure."""
+"""Converts decimal text to the venue's integers (10^-4 of a unit) and back, without rounding.
 
-from decimal import Context, Decimal, Inexact, InvalidOperation
-from typing import Final
+Nothing here uses the caller's decimal context, which a user's program may have changed. Code that
+calculates with `Decimal` elsewhere is marked with `in_own_context`. The module is pure.
+"""
+
+from collections.abc import Callable
+from decimal import (
+    ROUND_HALF_EVEN,
+    Context,
+    Decimal,
+    DivisionByZero,
+    Inexact,
+    InvalidOperation,
+    Overflow,
+    localcontext,
+)
+from functools import wraps
+from typing import Final, ParamSpec, TypeVar
 
 from oms.bounds import MONEY_MAX
 
@@ -9,7 +24,31 @@ SCALE: Final = 4
 RATE_SCALE: Final = 8
 UNIT: Final = 10**SCALE
 _DIGITS_MAX: Final = 40  # No field holds as much, and a huge exponent would take long to convert.
-_EXACT: Final = Context(prec=2 * _DIGITS_MAX, traps=[Inexact, InvalidOperation])
+_STANDARD: Final = Context(
+    prec=28,
+    rounding=ROUND_HALF_EVEN,
+    Emin=-999_999,
+    Emax=999_999,
+    capitals=1,
+    clamp=0,
+    traps=[InvalidOperation, DivisionByZero, Overflow],
+)
+_EXACT: Final = _STANDARD.copy()
+_EXACT.prec = 2 * _DIGITS_MAX
+_EXACT.traps[Inexact] = True
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+
+
+def in_own_context(function: Callable[_P, _T]) -> Callable[_P, _T]:
+    """Run a function with Python's default decimal settings. It must not be a generator."""
+
+    @wraps(function)
+    def call(*args: _P.args, **kwargs: _P.kwargs) -> _T:
+        with localcontext(_STANDARD):
+            return function(*args, **kwargs)
+
+    return call
 
 
 def to_units(text: str, what: str) -> int:
@@ -41,19 +80,38 @@ def to_currency_rate(text: str, what: str) -> int:
 
 def _scaled(text: str, what: str, scale: int) -> int:
     try:
-        number = Decimal(text)
+        return parse_scaled(text, scale)
+    except ValueError as error:
+        raise ValueError(f"{what}: {error}") from None
+
+
+def parse_scaled(text: str, scale: int) -> int:
+    """Return decimal text in units of 10^-scale. Raises: ValueError, unless that is exact."""
+    try:
+        number = Decimal(text, _EXACT)
         if not number.is_finite():
-            raise ValueError(f"{what}: {text!r} is not a decimal number")
+            raise ValueError(f"{text!r} is not a decimal number")
         if number and number.adjusted() > _DIGITS_MAX:
-            raise ValueError(f"{what}: the number is out of range")
-        scaled = number.scaleb(scale, _EXACT)
+            raise ValueError("the number is out of range")
+        return int(number.scaleb(scale, _EXACT).to_integral_exact(context=_EXACT))
     except InvalidOperation:
-        raise ValueError(f"{what}: {text!r} is not a decimal number") from None
+        raise ValueError(f"{text!r} is not a decimal number") from None
     except Inexact:
-        scaled = Decimal("NaN")
-    if not scaled.is_finite() or scaled != scaled.to_integral_value():
-        raise ValueError(f"{what}: {text!r} is not a multiple of {Decimal(1).scaleb(-scale):f}")
-    return int(scaled)
+        raise ValueError(f"{text!r} is not a multiple of {fixed_text(1, scale)}") from None
+
+
+def decimal_text(units: int, digits: int, least: int = 0, thousands: str = "") -> str:
+    """An amount in units of 10^-digits as an exact decimal, with at least `least` decimals."""
+    one: int = 10**digits
+    whole, fraction = divmod(abs(units), one)
+    kept = str(fraction).zfill(digits).rstrip("0").ljust(min(least, digits), "0")
+    text = f"{'-' if units < 0 else ''}{whole:{thousands}}"
+    return f"{text}.{kept}" if kept and digits else text
+
+
+def fixed_text(units: int, digits: int, thousands: str = "") -> str:
+    """Format units of 10^-digits with exactly that many decimals. `digits` may be negative."""
+    return format(Decimal(int(units)).scaleb(-digits, _EXACT), f"{thousands}f")
 
 
 def to_rate(text: str, what: str) -> int:
@@ -71,11 +129,7 @@ def rate_text(rate: int) -> str:
 
 def to_text(units: int, places: int = 2) -> str:
     """10^-4 units as decimal text with thousands separators, exact: more places if needed."""
-    sign = "-" if units < 0 else ""
-    whole, fraction = divmod(abs(units), UNIT)
-    digits = f"{fraction:0{SCALE}d}"
-    kept = digits.rstrip("0").ljust(places, "0")
-    return f"{sign}{whole:,}.{kept}" if kept else f"{sign}{whole:,}"
+    return decimal_text(units, SCALE, places, ",")
 
 
 def price_text(price: int, quantity_scale: int) -> str:
@@ -87,5 +141,4 @@ def quantity_text(quantity: int, quantity_scale: int) -> str:
 
 
 def currency_rate_text(rate: int) -> str:
-    whole, fraction = divmod(rate, 10**RATE_SCALE)
-    return f"{whole:,}.{f'{fraction:0{RATE_SCALE}d}'.rstrip('0').ljust(2, '0')}"
+    return decimal_text(rate, RATE_SCALE, 2, ",")

@@ -6,12 +6,13 @@ quantity prints in its smallest unit, and a price prints per such unit.
 """
 
 from collections.abc import Callable, Iterable, Mapping
-from decimal import Decimal
 from enum import IntEnum, IntFlag
 from itertools import zip_longest
 from typing import Final
 
 import msgspec
+
+from oms.messages.decimals import fixed_text
 
 MONEY_SCALE: Final = 4
 _PRICES: Final = ("price", "trail", "peg_offset")
@@ -71,12 +72,12 @@ def field_text(name: str, value: object, quantity_scale: int) -> str:
 
 def price_text(units: int, quantity_scale: int = 0) -> str:
     """Format a price exactly, with at least two decimals: 900000 is "90.00"."""
-    whole, _, fraction = f"{Decimal(units).scaleb(quantity_scale - MONEY_SCALE):f}".partition(".")
+    whole, _, fraction = fixed_text(units, MONEY_SCALE - quantity_scale).partition(".")
     return f"{whole}.{fraction.rstrip('0'):0<2}"
 
 
 def quantity_text(units: int, quantity_scale: int = 0) -> str:
-    return f"{Decimal(units).scaleb(-quantity_scale):f}"
+    return fixed_text(units, quantity_scale)
 
 
 def rows_text(rows: Iterable[tuple[object, ...]], price_column: int) -> str:

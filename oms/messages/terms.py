@@ -14,10 +14,10 @@ from typing import Final, NamedTuple
 from oms.bounds import ORDER_QTY_MAX
 from oms.messages import trails, words
 from oms.messages.commands import NewOrder, ReplaceOrder
+from oms.messages.decimals import decimal_text
 from oms.messages.enums import PostOnly, SelfTrade, Trigger
 from oms.messages.event_records import OrderTerms
 from oms.messages.reasons import RejectReason
-from oms.messages.refusals import decimal_text
 from oms.messages.words import Words
 
 _I64_MAX: Final = (1 << 63) - 1

@@ -7,10 +7,10 @@ separate fields, and gateways pass every distance through `of_distance`.
 """
 
 import re
-from decimal import Decimal
 from typing import Final
 
 from oms.bounds import TRAIL_RATIO_BASE, TRAIL_RATIO_ONE
+from oms.messages.decimals import decimal_text, parse_scaled
 
 PERCENT_SCALE: Final = 4  # A millionth is the fourth decimal of a percentage.
 PERCENT_RULE: Final = f"must be above 0 and below 100, with at most {PERCENT_SCALE} decimals"
@@ -32,7 +32,7 @@ def distance_at(trail: int, price: int) -> int:
 def percent_of(trail: int) -> str:
     """The ratio as a percentage, such as "1.5", or "" if the trail is not a ratio."""
     ratio = ratio_of(trail)
-    return f"{Decimal(ratio).scaleb(-PERCENT_SCALE).normalize():f}" if ratio else ""
+    return decimal_text(ratio, PERCENT_SCALE) if ratio else ""
 
 
 def of_distance(distance: int) -> int:
@@ -51,4 +51,4 @@ def of_percent(percent: str) -> int | None:
     """The trail for a percentage, or None if the text violates PERCENT_RULE."""
     if not _PERCENT.fullmatch(percent):
         return None
-    return of_ratio(int(Decimal(percent).scaleb(PERCENT_SCALE)))
+    return of_ratio(parse_scaled(percent, PERCENT_SCALE))

@@ -14,6 +14,7 @@ from typing import Final, TextIO
 
 import numpy as np
 
+from oms.messages.decimals import in_own_context
 from oms.replay import databento
 from oms.replay.databento_book import Event
 from oms.replay.layout import SEPARATORS, cells_of
@@ -42,6 +43,7 @@ def _time_ns(text: str) -> int:
     return 0 if text == str(databento.NO_TIME) else _whole(text, databento.TIME_END)
 
 
+@in_own_context
 def _price(text: str) -> int:
     """The price in 10^-4."""
     price = Decimal(text) * DOLLAR if "." in text else Decimal(text) / databento.PRICE_UNIT
@@ -50,6 +52,7 @@ def _price(text: str) -> int:
     return int(price)
 
 
+@in_own_context
 def _traded_price(text: str) -> int:
     """The price of a trade in 10^-4, rounded down; 0 without one."""
     price = (

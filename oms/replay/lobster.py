@@ -15,6 +15,8 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
+from oms.messages.decimals import in_own_context
+
 
 @unique
 class Kind(IntEnum):
@@ -118,6 +120,7 @@ def from_cells(cells: Cells) -> Messages | None:
     return messages
 
 
+@in_own_context
 def _time_ns(text: str) -> int:
     text = text.strip()
     if clock := _CLOCK.fullmatch(text):
@@ -131,6 +134,7 @@ def _time_ns(text: str) -> int:
     return int((time_s * NS).to_integral_value())
 
 
+@in_own_context
 def _integer(cells: Sequence[str], column: int, allowed: range, expected: str) -> int:
     text = cells[column].strip()
     if match := _WHOLE.fullmatch(text):

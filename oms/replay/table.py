@@ -17,6 +17,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.config import SettingsError
+from oms.messages.decimals import in_own_context
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
 from oms.replay.refusal import choose_symbol, of_other_symbols, printed, refusal
@@ -215,6 +216,7 @@ def _utc_moments(cells: Column) -> Column | None:
         return None
 
 
+@in_own_context
 def _time_of_text(text: str) -> int:
     if moment := _MOMENT.fullmatch(text):
         zone = "Z" if moment[3] in (None, "UTC") else moment[3]

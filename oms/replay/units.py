@@ -5,12 +5,13 @@ The engine has integers of 31 bits. Data with fractional quantities, or with ver
 large prices, is scaled by powers of ten so that it fits exactly. Nothing is ever rounded.
 """
 
-from decimal import Decimal
 from typing import Final, TypeVar
 
 import msgspec
 import numpy as np
 import numpy.typing as npt
+
+from oms.messages.decimals import fixed_text
 
 USUAL_DECIMALS: Final = 4  # of prices and money on a venue
 
@@ -65,7 +66,7 @@ class Units(msgspec.Struct, frozen=True):
 
 
 def decimal_text(units: int, decimals: int) -> str:
-    return f"{Decimal(f'{units}e{-decimals}'):,f}"
+    return fixed_text(units, decimals, ",")
 
 
 def _shifted(units: _Amount, decimals: int) -> _Amount:

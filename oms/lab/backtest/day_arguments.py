@@ -7,6 +7,7 @@ from typing import Final, TypeGuard
 from oms.bounds import FEE_RATE_MAX
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
+from oms.messages.decimals import in_own_context
 from oms.replay.conversions import Options
 from oms.replay.frames import is_frame
 
@@ -19,6 +20,7 @@ def check_names(options: Mapping[str, object]) -> None:
         raise TypeError(f"Market.day() got an unexpected keyword argument {unknown[0]!r}")
 
 
+@in_own_context
 def fee_bps(name: str, value: object) -> Decimal:
     """The fee that the argument `name` states. Raises: InvalidArgument."""
     most = FEE_RATE_MAX * _FEE_STEP

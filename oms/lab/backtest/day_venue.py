@@ -10,7 +10,7 @@ import numpy as np
 from oms.admin.samples import GUEST, GUEST_FIRM, HUGE, replay_config
 from oms.config import FeesConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.errors import InvalidArgument
-from oms.messages.decimals import SCALE
+from oms.messages.decimals import SCALE, fixed_text, in_own_context
 from oms.messages.second_symbol import EXCHANGE, EXCHANGE_WITH_SECOND_SYMBOL
 from oms.replay.lobster import DOLLAR, Kind
 from oms.replay.own_venue import CENT, US_EQUITY_TICKS
@@ -70,6 +70,7 @@ def list_instrument(
     return Listing(recorded, instrument, has_us_equity_ticks, reference_price)
 
 
+@in_own_context
 def _tick_units(tick: Tick, recorded: Recording) -> int:
     decimals = recorded.units.price_decimals
     try:
@@ -125,10 +126,10 @@ def _instrument_config(listing: Listing) -> InstrumentConfig:
     reference_price = max(min(listing.reference_price, _REFERENCE_MAX) // step, 1) * step
     return InstrumentConfig(
         symbol=symbol,
-        reference_price=f"{Decimal(reference_price).scaleb(scale - SCALE):f}",
-        tick_size=f"{Decimal(tick).scaleb(scale - SCALE):f}",
+        reference_price=fixed_text(reference_price, SCALE - scale),
+        tick_size=fixed_text(tick, SCALE - scale),
         tick_table=US_EQUITY_TICKS.name if listing.has_us_equity_ticks else "",
         quantity_scale=scale,
-        lot_size=f"{Decimal(1).scaleb(-scale):f}",
+        lot_size=fixed_text(1, scale),
         market_collar_bps=10_000,
     )

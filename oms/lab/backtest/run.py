@@ -20,6 +20,7 @@ from oms.lab.backtest import run_page
 from oms.lab.backtest.book_history import book_table
 from oms.lab.performance import Nanoseconds, Performance, Summary
 from oms.lab.tables import Table
+from oms.messages.decimals import in_own_context
 
 if TYPE_CHECKING:
     from oms.lab.backtest.day_report import Report
@@ -226,6 +227,7 @@ def parameters_text(parameters: Mapping[str, object]) -> str:
     )
 
 
+@in_own_context
 def _interval_ns(every: object) -> int:
     length_ns = 0
     if isinstance(every, timedelta):

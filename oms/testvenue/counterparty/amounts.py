@@ -7,8 +7,7 @@ from decimal import Decimal
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.messages import words
-from oms.messages.decimals import to_price, to_quantity, to_units
-from oms.messages.refusals import decimal_text
+from oms.messages.decimals import decimal_text, to_price, to_quantity, to_units
 from oms.messages.views import Directory, InstrumentView
 from oms.testvenue.counterparty.results import Fill, OrderSnapshot, invalid
 from oms.testvenue.counterparty.tracker import Execution, Tracked

@@ -13,6 +13,8 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final, NamedTuple
 
+from oms.messages.decimals import in_own_context
+
 _NS: Final = 10**9
 _DAY_S: Final = 86_400
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -56,6 +58,7 @@ class CellError(Exception):
     do: str
 
 
+@in_own_context
 def read_prices(cells: Sequence[Cell], *, has_comma_delimiter: bool) -> list[Decimal]:
     """Read prices that all have the same decimal separator. Raises: CellError."""
     texts = [_DECORATION.sub("", cell.text) for cell in cells]
@@ -107,6 +110,7 @@ def read_times(cells: Sequence[Cell]) -> list[list[int]]:
     return list(readings.values())
 
 
+@in_own_context
 def _time_ns(text: str, *, is_day_first: bool) -> int | None:
     text = " ".join(text.lstrip("'").split())
     if _GROUPED_TIME.fullmatch(text):

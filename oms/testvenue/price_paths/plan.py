@@ -9,6 +9,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.bounds import PRICE_MAX
+from oms.messages.decimals import in_own_context
 from oms.testvenue.price_paths.prices import PriceRules
 from oms.testvenue.price_paths.results import PathCause, rejected
 from oms.testvenue.price_paths.steps import Candles, Dry, Gap, Hold, Move, Step, Target
@@ -80,6 +81,7 @@ def trade_interval_ns(first_price: int, last_price: int, span_ns: int) -> int:
     return max(TRADE_EVERY_NS_MIN, -(-span_ns // max(strides, 1)))
 
 
+@in_own_context
 def price_on_line(
     rules: PriceRules, first_price: int, last_price: int, elapsed_ns: int, span_ns: int
 ) -> int:
@@ -110,6 +112,7 @@ def _segments(step: Step, rules: PriceRules, price: int, place: str) -> Iterator
             yield from _candle_segments(step, rules, price)
 
 
+@in_own_context
 def _target_price(target: Target, rules: PriceRules, price: int, place: str) -> int:
     amount = price * target.amount / 100 if target.is_percent else rules.to_units(target.amount)
     if target.direction == "to":
@@ -124,9 +127,11 @@ def _target_price(target: Target, rules: PriceRules, price: int, place: str) -> 
     return reached
 
 
-def _candle_segments(step: Candles, rules: PriceRules, price: int) -> Iterator[Segment]:
+@in_own_context
+def _candle_segments(step: Candles, rules: PriceRules, price: int) -> list[Segment]:
     """A rising candle reaches its low before its high, and a falling one its high first."""
     factor = price / rules.to_units(step.candles[0].open) if step.is_scaled else Decimal(1)
+    segments: list[Segment] = []
     for index, candle in enumerate(step.candles):
         is_rising = candle.close >= candle.open
         extremes = (candle.low, candle.high) if is_rising else (candle.high, candle.low)
@@ -139,10 +144,9 @@ def _candle_segments(step: Candles, rules: PriceRules, price: int) -> Iterator[S
                 (candle.open, *extremes, candle.close), _CANDLE_PERCENTS, strict=True
             )
         )
-        yield opening._replace(is_jump=True)
-        yield first
-        yield second
-        yield closing._replace(deadline_ns=step.period_ns * (index + 1))
+        closing = closing._replace(deadline_ns=step.period_ns * (index + 1))
+        segments += (opening._replace(is_jump=True), first, second, closing)
+    return segments
 
 
 def _check_range(rules: PriceRules, price: int, what: str) -> None:

@@ -7,7 +7,7 @@ which have four decimals less those of its quantities.
 from decimal import Decimal
 from typing import Final
 
-from oms.messages.decimals import SCALE
+from oms.messages.decimals import SCALE, in_own_context
 from oms.messages.enums import Phase
 from oms.messages.views import Directory, InstrumentView
 from oms.testvenue.price_paths.results import PathCause, invalid, rejected
@@ -52,6 +52,7 @@ class PriceRules:
     def tick_at(self, price: int) -> int:
         return self._table.tick_at(max(price, 0)) if self._table else self.view.tick_size
 
+    @in_own_context
     def nearest(self, price: Decimal | int) -> int:
         """Round a number of units to the nearest valid price. Half a tick is rounded up."""
         tick = self.tick_at(int(price))
@@ -67,9 +68,11 @@ class PriceRules:
             return self.view.price_collar_ticks * self.tick_at(price)
         return price * self.view.price_collar_bps // _BPS if self.view.price_collar_bps else None
 
+    @in_own_context
     def to_units(self, price: Decimal) -> Decimal:
         return price.scaleb(self._decimals)
 
+    @in_own_context
     def to_decimal(self, price: int) -> Decimal:
         """Convert a price to a decimal number that has as many decimals as its tick."""
         tick = Decimal(self.tick_at(price)).scaleb(-self._decimals).normalize()

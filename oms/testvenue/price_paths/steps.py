@@ -12,6 +12,7 @@ from typing import Final, Literal
 
 import msgspec
 
+from oms.messages.decimals import in_own_context
 from oms.testvenue.price_paths.candles import Candle, read_candles
 from oms.testvenue.price_paths.results import invalid
 
@@ -126,6 +127,7 @@ def _target(match: re.Match[str], place: str) -> Target:
     return target
 
 
+@in_own_context
 def _duration_ns(match: re.Match[str], place: str) -> int:
     duration_ns = int(Decimal(match["duration"]) * _UNITS_NS[match["unit"].lower()])
     if not _UNITS_NS["ms"] <= duration_ns <= DURATION_NS_MAX:
@@ -136,6 +138,7 @@ def _duration_ns(match: re.Match[str], place: str) -> int:
     return duration_ns
 
 
+@in_own_context
 def _candles(match: re.Match[str], place: str, read_file: ReadFile) -> Candles:
     name = match["quoted"] or match["file"]
     candles, interval_ns = read_candles(read_file(name), name)
