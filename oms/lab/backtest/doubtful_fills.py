@@ -1,6 +1,6 @@
 """The warnings about fills that the recorded market would not have given. Pure.
 
-Called by `run_of.py`. The fills and orders have the columns of `backtest.Record`.
+Called by `run_of.py`. The fills and orders have the columns of `runner.Record`.
 """
 
 from datetime import datetime
@@ -37,8 +37,10 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
 
 
 def _after_the_end(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
-    end_ns = day._timelines[instrument.instrument_id].end_ns
-    count = int((fills["time_ns"] > end_ns + day._latency.to_venue_ns + AFTER_END_NS).sum())
+    end_ns = day.internals.timelines[instrument.instrument_id].end_ns
+    count = int(
+        (fills["time_ns"] > end_ns + day.internals.latency.to_venue_ns + AFTER_END_NS).sum()
+    )
     if not count:
         return []
     text = (
@@ -53,11 +55,11 @@ def _at_reopenings(
 ) -> list[str]:
     """Find the orders that rested through a halt, and were filled beyond the new midpoint."""
     count = first_ns = 0
-    for resumed_ns in day._timelines[instrument.instrument_id].resumed_ns:
+    for resumed_ns in day.internals.timelines[instrument.instrument_id].resumed_ns:
         settled_ns = resumed_ns + REOPENING_NS
         soon = fills[(resumed_ns <= fills["time_ns"]) & (fills["time_ns"] <= settled_ns)]
         rested = soon[np.isin(soon["id"], orders["id"][orders["time_ns"] < resumed_ns])]
-        midpoint = day._undisturbed.midpoints(instrument.instrument_id, settled_ns)
+        midpoint = day.internals.undisturbed.midpoints(instrument.instrument_id, settled_ns)
         if stale := int((rested["side"] * (rested["price"] - midpoint) > 0).sum()):
             count, first_ns = count + stale, first_ns or resumed_ns
     if not count:

@@ -25,8 +25,8 @@ class Episodes:
         first = day.fork()
         self._instruments = priced_instruments(day)
         priced_ns = max((int(one.times_ns[:1].sum()) for one in self._instruments), default=0)
-        self._first_ns = max(day._venue.now_ns, priced_ns)
-        self.latest_ns = day._undisturbed.end_ns - self._first_ns - length_ns  # of a start
+        self._first_ns = max(day.internals.venue.now_ns, priced_ns)
+        self.latest_ns = day.internals.undisturbed.end_ns - self._first_ns - length_ns  # of a start
         if self.latest_ns < 0:
             raise ValueError(
                 f"an episode of {length_ns / _NS:g} s is longer than the recording, which has "
@@ -34,8 +34,8 @@ class Episodes:
             )
         self._between_ns = self.latest_ns // FORKS_MAX + 1
         self._forks = [_played_to(first, self._first_ns)]
-        self._round_trip_ns = day._latency.to_venue_ns + day._latency.back_ns
-        self._venue = first._venue
+        self._round_trip_ns = day.internals.latency.to_venue_ns + day.internals.latency.back_ns
+        self._venue = first.internals.venue
         self._strategies: list[Strategy] = []
 
     def begin(self, offset_ns: int) -> Strategy:
@@ -46,7 +46,7 @@ class Episodes:
             self._forks.append(_played_to(self._forks[-1].fork(), time_ns))
         day = _played_to(self._forks[number].fork(), self._first_ns + offset_ns)
         s = day.strategy(log=False)
-        self._venue, self._strategies = day._venue, [s[nth] for nth in range(len(s))]
+        self._venue, self._strategies = day.internals.venue, [s[nth] for nth in range(len(s))]
         return s
 
     def profit(self) -> float:
@@ -70,7 +70,7 @@ class Episodes:
 
 def _played_to(day: RecordedDay, time_ns: int) -> RecordedDay:
     """Let time pass, and discard the log, which every fork would copy and no episode reads."""
-    venue = day._venue
+    venue = day.internals.venue
     while True:
         venue.log, venue.moments = bytearray(), KeptMoments()
         venue.events = Events(event_seq=venue.events.event_seq)

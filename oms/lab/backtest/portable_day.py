@@ -32,10 +32,19 @@ class PortableDay(NamedTuple):
         attributes = {
             name: one for name, one in vars(fork).items() if name not in _MADE_WITH_THE_VENUE
         }
-        numbers = {name: one for name, one in vars(fork._venue).items() if isinstance(one, int)}
-        numbers["now_ns"] = fork._venue.now_ns
-        snapshot = fork._venue.engine.snapshot()
-        return cls(type(fork), attributes, snapshot, fork._tape, fork._venue.broker, numbers)
+        numbers = {
+            name: one for name, one in vars(fork.internals.venue).items() if isinstance(one, int)
+        }
+        numbers["now_ns"] = fork.internals.venue.now_ns
+        snapshot = fork.internals.venue.engine.snapshot()
+        return cls(
+            type(fork),
+            attributes,
+            snapshot,
+            fork.internals.tape,
+            fork.internals.venue.broker,
+            numbers,
+        )
 
     def open(self) -> "RecordedDay":
         venue = Venue(0)
@@ -46,7 +55,4 @@ class PortableDay(NamedTuple):
         for name, number in self.numbers.items():
             setattr(venue, name, number)
         venue.tape = self.tape
-        day = self.kind.__new__(self.kind)
-        vars(day).update(self.attributes)
-        day._use_venue(venue)
-        return day
+        return self.kind.assemble(self.attributes, venue)

@@ -21,6 +21,7 @@ from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.awake import awake
 from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.day_report import Report, attach_run, report_of
+from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.run import Run
 from oms.lab.backtest.run_of import run_of_events, run_of_record, warn_about_fills
@@ -97,6 +98,25 @@ class RecordedDay(Market):
         self._timelines = timelines_of(tape, len(instruments), undisturbed.end_ns)
         venue.tape = tape
         self._use_venue(venue)
+
+    @classmethod
+    def assemble(cls, attributes: dict[str, object], venue: Venue) -> "RecordedDay":
+        """Rebuild a day in a worker process of a sweep.
+
+        :meta private:
+        """
+        day = cls.__new__(cls)
+        vars(day).update(attributes)
+        day._use_venue(venue)  # noqa: SLF001 - it is of this class
+        return day
+
+    @property
+    def internals(self) -> DayState:
+        """The state from which results are computed.
+
+        :meta private:
+        """
+        return DayState(self._venue, self._tape, self._latency, self._timelines, self._undisturbed)
 
     def __deepcopy__(self, _copies: object) -> "RecordedDay":
         """Return a fork. Gymnasium copies the arguments of an environment."""

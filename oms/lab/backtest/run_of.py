@@ -37,7 +37,9 @@ def run_of_record(
     report = None
     if record.has_log:
         day = record.day
-        report = report_of(day._venue, day._undisturbed, day.instruments, day.units)
+        report = report_of(
+            day.internals.venue, day.internals.undisturbed, day.instruments, day.units
+        )
     run = Run(
         lambda: performance_of(record), lambda: record.day, report,
         warnings=warnings_of(record, report), name=name, parameters=parameters, user=record.user,
@@ -52,7 +54,10 @@ def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run
     """The run of all users that the program has logged in, up to now."""
     instruments, events, zone = priced_instruments(day), _events_of(day), day.config.time_zone
     span = _span(
-        day, instruments, day._undisturbed.start_ns, [int(events["timestamp_ns"].max(initial=0))]
+        day,
+        instruments,
+        day.internals.undisturbed.start_ns,
+        [int(events["timestamp_ns"].max(initial=0))],
     )
     return Run(
         lambda: Performance(fills_in(events), orders_in(events), instruments, *span, zone),
@@ -69,9 +74,14 @@ def warn_about_fills(day: "RecordedDay") -> None:
 
 
 def _events_of(day: "RecordedDay") -> Rows:
-    venue = day._venue
+    venue = day.internals.venue
     sessions = venue.engine.directory().sessions
-    events = own_events(venue.events.records(), day._tape, len(sessions), day._undisturbed.start_ns)
+    events = own_events(
+        venue.events.records(),
+        day.internals.tape,
+        len(sessions),
+        day.internals.undisturbed.start_ns,
+    )
     numbers = [one.instrument_id for one in day.instruments]
     found: Rows = events[np.isin(events["instrument_id"], numbers) | (events["kind"] == _REJECTED)]
     return found
@@ -79,7 +89,7 @@ def _events_of(day: "RecordedDay") -> Rows:
 
 def _fill_warnings_in(day: "RecordedDay", events: Rows) -> list[str]:
     """Only a halt needs the orders, which take long to collect."""
-    has_halts = any(one.resumed_ns for one in day._timelines.values())
+    has_halts = any(one.resumed_ns for one in day.internals.timelines.values())
     return fill_warnings(day, fills_in(events), orders_in(events if has_halts else events[:0]))
 
 
@@ -97,7 +107,7 @@ def warnings_of(record: Record, report: Report | None = None) -> tuple[str, ...]
     if report is not None:
         return (*report.warnings, *about_fills)
     reason = RejectReason(rejections["reason"][0]).name if len(rejections) else ""
-    different = different_in(day._venue, day._undisturbed, day.instruments)
+    different = different_in(day.internals.venue, day.internals.undisturbed, day.instruments)
     own = strategy_warnings(len(rejections), reason, (), different)
     return (*poor_agreement(day.agreements), *own, *about_fills)
 
@@ -105,9 +115,11 @@ def warnings_of(record: Record, report: Report | None = None) -> tuple[str, ...]
 def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:
     found = []
     for one in day.instruments:
-        times_ns = np.ascontiguousarray(day._undisturbed.best(one.instrument_id)["time_ns"])
-        midpoints = day._undisturbed.midpoints(one.instrument_id, times_ns)
-        end_ns = day._timelines[one.instrument_id].end_ns
+        times_ns = np.ascontiguousarray(
+            day.internals.undisturbed.best(one.instrument_id)["time_ns"]
+        )
+        midpoints = day.internals.undisturbed.midpoints(one.instrument_id, times_ns)
+        end_ns = day.internals.timelines[one.instrument_id].end_ns
         found.append(Priced(one.instrument_id, one.symbol, day.units, times_ns, midpoints, end_ns))
     return tuple(found)
 
@@ -117,5 +129,5 @@ def _span(
 ) -> tuple[int, int]:
     """From the first price to now, but not beyond both the recording and the program's orders."""
     first_ns = min((int(one.times_ns[0]) for one in instruments if len(one.times_ns)), default=0)
-    end_ns = min(day._venue.now_ns, max(day._undisturbed.end_ns, *own_ns))
+    end_ns = min(day.internals.venue.now_ns, max(day.internals.undisturbed.end_ns, *own_ns))
     return min(max(opened_ns, first_ns), end_ns), end_ns
