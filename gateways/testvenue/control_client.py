@@ -5,23 +5,17 @@ arrives after it was sent, the outcome is reported as unknown.
 """
 
 import asyncio
-import contextlib
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-import msgspec
-
 from oms.gateways.api.problems import Refusal
-from oms.runtime.system import short_socket_path
-from oms.testvenue.controls import GREETING, Reply, Request
+from oms.testvenue import control_socket
+from oms.testvenue.controls import Reply, Request
 
 START_WITHIN_S: Final = 30.0
 STARTS_MAX: Final = 3  # for one request: an idle process may just be exiting
 _RETRY_S: Final = 0.02
-_REPLY_BYTES_MAX: Final = 16 << 20
-
-_Connection = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class ControlClient:
@@ -45,43 +39,23 @@ class ControlClient:
             detail = f"the control process did not start: {reason}; see logs/control.log"
             raise Refusal("UNAVAILABLE", detail) from None
         try:
-            return await _exchange(connection, request, within_s)
-        except (OSError, ValueError):
+            return await control_socket.exchange(connection, request, Reply, within_s)
+        except control_socket.NoReply:
             detail = "the control process did not reply; check with GET /v1/test/processes"
             raise Refusal("OUTCOME_UNKNOWN", detail) from None
 
     async def ask_if_running(self, request: Request, within_s: float) -> Reply | None:
-        """Ask whichever process is listening, or return None. Raises: OSError, ValueError."""
-        connection = await asyncio.wait_for(self._connect(), within_s)
-        return None if connection is None else await _exchange(connection, request, within_s)
+        """Ask whichever process is listening, or return None. Raises: OSError."""
+        connection = await asyncio.wait_for(control_socket.connect(self._socket), within_s)
+        if connection is None:
+            return None
+        return await control_socket.exchange(connection, request, Reply, within_s)
 
-    async def _connect_or_start(self) -> _Connection:
+    async def _connect_or_start(self) -> control_socket.Streams:
         pids: set[int] = set()
-        while (connection := await self._connect()) is None:
+        while (connection := await control_socket.connect(self._socket)) is None:
             if len(pids) > STARTS_MAX:
                 raise ChildProcessError("it exits immediately")
             pids.add(await asyncio.to_thread(self._start))
             await asyncio.sleep(_RETRY_S)
         return connection
-
-    async def _connect(self) -> _Connection | None:
-        """A connection on which a process has sent its greeting, or None."""
-        with contextlib.ExitStack() as unless_greeted:
-            with contextlib.suppress(FileNotFoundError, ConnectionError):
-                with short_socket_path(self._socket) as name:
-                    reader, writer = await asyncio.open_unix_connection(
-                        name, limit=_REPLY_BYTES_MAX
-                    )
-                unless_greeted.callback(writer.close)
-                if await reader.readline() == GREETING:
-                    unless_greeted.pop_all()
-                    return reader, writer
-            return None
-
-
-async def _exchange(connection: _Connection, request: Request, within_s: float) -> Reply:
-    reader, writer = connection
-    with contextlib.closing(writer):
-        writer.write(msgspec.json.encode(request) + b"\n")
-        line = await asyncio.wait_for(reader.readline(), within_s)
-        return msgspec.json.decode(line, type=Reply)

@@ -18,7 +18,7 @@ import msgspec
 from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
-from oms.runtime.system import short_socket_path
+from oms.testvenue import control_socket
 from oms.testvenue.faults.files import FaultFiles, Filed
 from oms.testvenue.faults.kinds import FAULTS, FaultRequest, InvalidFault, Reply, read_request
 from oms.testvenue.faults.queue import FaultConnection, FaultQueue
@@ -49,8 +49,7 @@ class FaultInjector(FaultQueue):
         """Listen for requests, a line each. If that fails, clients are served all the same."""
         try:
             self._resume()
-            with short_socket_path(self._path) as name:
-                self._server = await asyncio.start_unix_server(self._serve_test, name)
+            self._server = await control_socket.listen_until_exit(self._path, self._serve_test)
         except (OSError, ValueError) as error:
             self._log.warning("nothing_provoked", reason=str(error))
 
@@ -77,7 +76,7 @@ class FaultInjector(FaultQueue):
     async def _serve_test(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, ValueError):  # the test has gone, or sends no line
             answer = await self._answer(await reader.readline())
-            writer.write(msgspec.json.encode(answer) + b"\n")
+            control_socket.send(writer, answer)
             await writer.drain()
         writer.close()
 

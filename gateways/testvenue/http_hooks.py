@@ -63,6 +63,6 @@ class HttpFaultHooks(FaultHooks):
         login_of(self._shared, scope)
         try:
             reply = await self._controls.ask_if_running(Request(control=control), DEMO_TIMEOUT_S)
-        except (OSError, ValueError):
+        except OSError:
             raise Refusal("UNAVAILABLE", "the demo is not responding") from None
         return bytes(NULL if reply is None else reply.result)

@@ -14,7 +14,6 @@ from msgspec import Meta
 from oms.testvenue.faults.kinds import MS_MAX, SEED_MAX
 
 SOCKET: Final = "control.sock"  # in the directory of the pid files
-GREETING: Final = b"ready\n"
 LEADER: Final = "leader"  # stands for the name of the node that leads
 NULL: Final = msgspec.Raw(b"null")
 

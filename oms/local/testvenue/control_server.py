@@ -16,8 +16,8 @@ from typing import Final
 import msgspec
 
 from oms.local.testvenue.controls import Controls
-from oms.runtime.system import short_socket_path
-from oms.testvenue.controls import GREETING, SOCKET, Reply, Request
+from oms.testvenue import control_socket
+from oms.testvenue.controls import SOCKET, Reply, Request
 
 PEER_WITHIN_S: Final = 10.0  # for a gateway to send its request, or to close the connection
 REQUEST_BYTES_MAX: Final = 1 << 20  # A request contains the body of an HTTP request.
@@ -53,14 +53,12 @@ class ControlServer:
     @contextlib.asynccontextmanager
     async def listening(self, run: Path) -> AsyncIterator[None]:
         """Listen in `run`, the directory of the pid files, until the end of the block."""
-        with self._worker, short_socket_path(run / SOCKET) as name:
-            server = await asyncio.start_unix_server(self._accept, name, limit=REQUEST_BYTES_MAX)
+        with self._worker:
             try:
-                yield
+                async with control_socket.listening(run / SOCKET, self._accept, REQUEST_BYTES_MAX):
+                    yield
             finally:
                 self._is_closing = True
-                server.close()
-                (run / SOCKET).unlink(missing_ok=True)
                 await asyncio.gather(*self._serving)
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -73,7 +71,7 @@ class ControlServer:
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.closing(writer):
-            writer.write(GREETING)
+            writer.write(control_socket.GREETING)
             try:
                 line = await asyncio.wait_for(reader.readline(), PEER_WITHIN_S)
                 request = msgspec.json.decode(line, type=Request)
@@ -81,7 +79,7 @@ class ControlServer:
                 return
             if request.control.startswith(_OF_DEMO):
                 result = self._demo.get(request.control, lambda: None)()
-                _send(writer, Reply(result=msgspec.Raw(msgspec.json.encode(result))))
+                control_socket.send(writer, Reply(result=msgspec.Raw(msgspec.json.encode(result))))
             else:
                 await self._take_turn(request, reader, writer)
                 self._used_s = time.monotonic()
@@ -93,15 +91,19 @@ class ControlServer:
             async with asyncio.timeout(request.begin_within_ms / 1_000):
                 await self._turn.acquire()
         except TimeoutError:
-            _send(writer, Reply(code="UNAVAILABLE", detail="an earlier control is still running"))
+            control_socket.send(
+                writer, Reply(code="UNAVAILABLE", detail="an earlier control is still running")
+            )
             return
         try:
             if self._is_closing:
-                _send(writer, Reply(code="UNAVAILABLE", detail="the venue is being stopped"))
+                control_socket.send(
+                    writer, Reply(code="UNAVAILABLE", detail="the venue is being stopped")
+                )
                 return
             run = asyncio.get_running_loop().run_in_executor
             reply = await run(self._worker, self._controls.carry_out, request)
-            _send(writer, reply)
+            control_socket.send(writer, reply)
             if reply.is_deferred:
                 with contextlib.suppress(OSError):
                     await asyncio.wait_for(reader.read(1), PEER_WITHIN_S)
@@ -109,8 +111,3 @@ class ControlServer:
             self._record(request, reply)
         finally:
             self._turn.release()
-
-
-def _send(writer: asyncio.StreamWriter, reply: Reply) -> None:
-    if not writer.is_closing():
-        writer.write(msgspec.json.encode(reply) + b"\n")

@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.admin.session import AdminSession
-from oms.errors import QuorateError
+from oms.errors import OutcomeUnknown, QuorateError
 from oms.local.testvenue.counterparty_controls import BODIES, CounterpartyControls
 from oms.local.testvenue.path_controls import PATH_CONTROLS, control_path
 from oms.local.venue import LocalVenue
@@ -114,6 +114,8 @@ def _provoke(venue: LocalVenue, request: Request) -> Reply:
     except provoke.NotInjected as error:
         code = "WRONG_STATE" if error.is_temporary else "MALFORMED"
         raise _Refused(code, error.why, error.field) from None
+    except OutcomeUnknown as error:
+        raise _Refused("OUTCOME_UNKNOWN", f"{error.what}: {error.why}") from None
     return _reply(InjectedFault(user=user, gateway=gateway, effect=effect))
 
 

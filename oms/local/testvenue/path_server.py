@@ -18,7 +18,7 @@ from oms.errors import InvalidArgument, QuorateError
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.views import AccountView, Directory
-from oms.runtime.system import short_socket_path
+from oms.testvenue import control_socket
 from oms.testvenue.price_paths import messages
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.price_paths.messages import Cancel, Reply, Report, Request, Start, Suspend
@@ -51,15 +51,12 @@ class PathServer:
         if self._director.statuses(time.time_ns()):
             self._save()  # The paths of an earlier process have failed.
         socket = self._folder.run / messages.SOCKET
-        with short_socket_path(socket) as name:
-            server = await asyncio.start_unix_server(
-                self._serve_connection, name, limit=messages.LINE_BYTES_MAX
-            )
+        async with control_socket.listening(
+            socket, self._serve_connection, messages.LINE_BYTES_MAX
+        ):
             try:
                 await asyncio.gather(self._give_turns(), self._observe())
             finally:
-                server.close()
-                socket.unlink(missing_ok=True)
                 self._reader.shutdown(wait=False, cancel_futures=True)
                 if self._director.due_ns is not None:
                     self._save()
@@ -95,7 +92,7 @@ class PathServer:
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
         with contextlib.closing(writer):
-            writer.write(messages.GREETING)
+            writer.write(control_socket.GREETING)
             try:
                 request: Request = msgspec.json.decode(await reader.readline(), type=Request)
             except (OSError, ValueError):  # The program has gone, or is of another release.
@@ -103,7 +100,7 @@ class PathServer:
             if isinstance(request, Suspend):
                 await self._suspend(reader, writer)
             else:
-                _send(writer, await self._reply_to(request))
+                control_socket.send(writer, await self._reply_to(request))
 
     async def _reply_to(self, request: Start | Cancel | Report) -> Reply:
         director = self._director
@@ -141,20 +138,15 @@ class PathServer:
         try:
             with contextlib.suppress(TimeoutError):  # The reset reports a venue that is down.
                 await asyncio.wait_for(self._until(self._director.is_quiet), QUIET_WITHIN_S)
-            _send(writer, Reply())
+            control_socket.send(writer, Reply())
             with contextlib.suppress(OSError):
                 await reader.readline()
         finally:
             self._director.restore()
             self._save()
-        _send(writer, Reply())
+        control_socket.send(writer, Reply())
 
     async def _until(self, is_true: Callable[[], bool]) -> None:
         self._has_work.set()
         while not is_true():  # noqa: ASYNC110 - the condition depends on the clients' orders
             await asyncio.sleep(_POLL_S)
-
-
-def _send(writer: asyncio.StreamWriter, reply: Reply) -> None:
-    if not writer.is_closing():
-        writer.write(msgspec.json.encode(reply) + b"\n")

@@ -1,6 +1,6 @@
 """Requests faults from a test venue's gateways, through their sockets in its data directory."""
 
-import socket
+import contextlib
 from dataclasses import dataclass
 from typing import Final
 
@@ -8,8 +8,8 @@ import msgspec
 
 from oms.config.venue_kind import is_test_venue
 from oms.datadir.folder import DataFolder, open_unchecked
-from oms.errors import CommandRejected, InvalidArgument, QuorateError
-from oms.runtime.system import short_socket_path
+from oms.errors import CommandRejected, InvalidArgument, OutcomeUnknown, QuorateError
+from oms.testvenue.control_socket import BlockingConnection, NoReply
 from oms.testvenue.faults.files import FaultFiles, Filed
 from oms.testvenue.faults.kinds import (
     FAULTS,
@@ -77,8 +77,7 @@ def inject(
     ):
         why = (
             f"the fault {request.fault} would affect the response to this request;"
-            " choose a user other"
-            " than the caller, or another gateway"
+            " choose a user other than the caller, or another gateway"
         )
         raise NotInjected("user", why)
     files = FaultFiles(folder.run)
@@ -230,19 +229,24 @@ def _not_injected(reply: Reply) -> NotInjected:
 
 
 def _ask_gateway(folder: DataFolder, gateway: str, request: FaultRequest) -> Reply:
+    """Raises: OutcomeUnknown, if a fault that happens at once was sent and not confirmed."""
+    path = folder.run / f"{gateway}.sock"
     try:
-        with (
-            short_socket_path(folder.run / f"{gateway}.sock") as name,
-            socket.socket(socket.AF_UNIX) as connection,
-        ):
-            connection.settimeout(_WITHIN_S)
-            connection.connect(name)
-            connection.sendall(msgspec.json.encode(request) + b"\n")
-            return msgspec.json.decode(connection.makefile("rb").readline(), type=Reply)
-    except (OSError, msgspec.DecodeError):
-        why_not = f"gateway {gateway} does not respond, or cannot inject faults"
-        protocol = next(one.protocol for one in folder.venue.gateways if one.name == gateway)
-        return Reply(why_not=why_not, field="gateway", is_temporary=protocol in PROTOCOL_NAMES)
+        with contextlib.closing(BlockingConnection()) as connection:
+            if connection.connect(path, _WITHIN_S, expects_greeting=False):
+                return connection.exchange(request, Reply, _WITHIN_S)
+    except OSError as error:
+        is_sent = isinstance(error, NoReply) and not request.is_question
+        if is_sent and request.fault != "none" and waits_for(request) == "now":
+            raise OutcomeUnknown(
+                what=f"the fault {request.fault} may have been injected",
+                why=f"gateway {gateway} did not reply",
+                do="check the gateway with `oms status`, and count the fault",
+                read=_READ,
+            ) from None
+    why_not = f"gateway {gateway} does not respond, or cannot inject faults"
+    protocol = next(one.protocol for one in folder.venue.gateways if one.name == gateway)
+    return Reply(why_not=why_not, field="gateway", is_temporary=protocol in PROTOCOL_NAMES)
 
 
 def refused(

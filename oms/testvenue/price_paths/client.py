@@ -5,10 +5,8 @@ state file still shows how earlier paths ended, and no path can be started.
 """
 
 import contextlib
-import socket
 import time
 from collections.abc import Iterator
-from io import BufferedRWPair
 from typing import Final
 
 import msgspec
@@ -17,7 +15,7 @@ from oms.datadir import control_on_demand
 from oms.datadir.folder import DataFolder
 from oms.datadir.processes import ROBOTS, Processes
 from oms.errors import OutcomeUnknown
-from oms.runtime.system import short_socket_path
+from oms.testvenue.control_socket import BlockingConnection, NoReply
 from oms.testvenue.price_paths import messages
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.price_paths.interface import PricePaths, find_status
@@ -110,51 +108,38 @@ class _TradersGone(OutcomeUnknown):
 @contextlib.contextmanager
 def _connect(
     folder: DataFolder, patience_s: float = GREETING_WITHIN_S
-) -> Iterator[BufferedRWPair | None]:
+) -> Iterator[BlockingConnection | None]:
     """Yield a connection that has been greeted, or None if the traders are not running.
 
     A process that is still starting gets `patience_s` to open its socket.
     """
     processes, deadline_s = Processes(folder.run, folder.logs), time.monotonic() + patience_s
     while True:
-        with socket.socket(socket.AF_UNIX) as line:
-            connection = line.makefile("rwb")
-            try:
-                if _is_greeted(line, connection, folder):
-                    yield connection
-                    return
-            finally:
-                with contextlib.suppress(OSError):  # A request may still wait to be sent.
-                    connection.close()
+        with contextlib.closing(BlockingConnection()) as connection:
+            if _is_greeted(connection, folder):
+                yield connection
+                return
         if time.monotonic() >= deadline_s or processes.pid(ROBOTS) is None:
             yield None
             return
         time.sleep(_POLL_S)
 
 
-def _is_greeted(line: socket.socket, connection: BufferedRWPair, folder: DataFolder) -> bool:
-    line.settimeout(GREETING_WITHIN_S)
+def _is_greeted(connection: BlockingConnection, folder: DataFolder) -> bool:
+    path = folder.run / messages.SOCKET
     try:
-        with short_socket_path(folder.run / messages.SOCKET) as name:
-            line.connect(name)
-        greeting = connection.readline()
-    except (FileNotFoundError, ConnectionError):
-        return False
+        return connection.connect(path, GREETING_WITHIN_S, expects_greeting=True)
     except (TimeoutError, BlockingIOError):
         why = f"the simulated traders did not respond within {GREETING_WITHIN_S:.0f} s"
         raise rejected(PathCause.NO_TRADERS, why) from None
-    line.settimeout(REPLY_WITHIN_S)
-    return greeting == messages.GREETING
 
 
-def _exchange(connection: BufferedRWPair, request: Request) -> Reply:
+def _exchange(connection: BlockingConnection, request: Request) -> Reply:
     """Raises: InvalidArgument, PathRejected, OutcomeUnknown."""
     try:
-        connection.write(msgspec.json.encode(request) + b"\n")
-        connection.flush()
-        reply = msgspec.json.decode(connection.readline(), type=Reply)
-    except (OSError, ValueError) as error:
-        kind = OutcomeUnknown if isinstance(error, TimeoutError) else _TradersGone
+        reply = connection.exchange(request, Reply, REPLY_WITHIN_S)
+    except NoReply as error:
+        kind = OutcomeUnknown if isinstance(error.__cause__, TimeoutError) else _TradersGone
         raise kind(
             what="the state of the price path is unknown",
             why="the simulated traders did not reply",

@@ -14,7 +14,6 @@ from oms.testvenue.price_paths.steps import Step
 
 SOCKET: Final = "robots.sock"  # It is in the directory of the pid files.
 STATE_FILE: Final = "price-paths.json"  # It is in the venue's directory.
-GREETING: Final = b"ready\n"
 LINE_BYTES_MAX: Final = 64 << 20
 
 

@@ -14,7 +14,8 @@ from oms.gateways.testvenue.control_client import STARTS_MAX, ControlClient
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.venue import LocalVenue
 from oms.runtime.process_log import Log
-from oms.testvenue.controls import GREETING, SOCKET, Reply, Request
+from oms.testvenue.control_socket import GREETING
+from oms.testvenue.controls import SOCKET, Reply, Request
 
 RESET = Request(control="reset", begin_within_ms=60_000)
 

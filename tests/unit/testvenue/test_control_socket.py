@@ -1,0 +1,50 @@
+"""A client can tell a request that was never sent from one whose outcome is unknown."""
+
+import asyncio
+from contextlib import closing
+
+import msgspec
+import pytest
+
+from oms.testvenue import control_socket
+
+
+class Message(msgspec.Struct):
+    text: str
+
+
+async def ask(path):
+    streams = await control_socket.connect(path)
+    return streams and await control_socket.exchange(streams, Message("a"), Message, 30)
+
+
+async def ask_blocking(path):
+    def call():
+        with closing(control_socket.BlockingConnection()) as connection:
+            is_connected = connection.connect(path, 30, expects_greeting=True)
+            return connection.exchange(Message("a"), Message, 30) if is_connected else None
+
+    return await asyncio.to_thread(call)
+
+
+@pytest.mark.parametrize("client", [ask, ask_blocking])
+def test_the_bytes_and_outcomes_of_an_exchange(tmp_path, client):
+    path, received, replies = tmp_path / "a.sock", [], [b'{"text":"b"}\n', b"", b"{\n"]
+
+    async def serve(reader, writer):
+        with closing(writer):
+            writer.write(b"ready\n")
+            received.append(await reader.readline())
+            writer.write(replies.pop(0))
+
+    async def scenario():
+        assert await client(path) is None
+        async with control_socket.listening(path, serve):
+            assert await client(path) == Message("b")
+            while replies:
+                with pytest.raises(control_socket.NoReply):
+                    await client(path)
+
+    asyncio.run(scenario())
+    assert received == [b'{"text":"a"}\n'] * 3
+    assert not path.exists()
