@@ -1,15 +1,12 @@
 """`oms why` and `oms report book`: of a venue that runs, of one that is stopped, of its log."""
 
-import json
-import urllib.error
-import urllib.request
-
 import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.client import Client
 from tests.support.days import roll
+from tests.support.http_client import fetch
 from tests.support.shared_venue import PASSWORDS
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(90)]
@@ -26,14 +23,7 @@ def enter(venue, user, name, order_qty):
     host, port = venue.addresses_of("http")[0]
 
     def ask(path, body, **headers):
-        data = json.dumps(body).encode()
-        request = urllib.request.Request(f"http://{host}:{port}/v1/{path}", data, headers)
-        try:
-            with urllib.request.urlopen(request, timeout=15) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError as error:
-            with error:
-                return json.load(error)
+        return fetch(f"http://{host}:{port}/v1/{path}", body, headers).json()
 
     token = ask("tokens", {"user": user, "password": PASSWORDS[user]})["token"]
     order = {

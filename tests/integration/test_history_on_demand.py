@@ -1,8 +1,5 @@
 """A `LocalVenue` answers queries by date, and runs no reporting process until the first of them."""
 
-import json
-from urllib.request import Request, urlopen
-
 import pytest
 from typer.testing import CliRunner
 
@@ -10,6 +7,7 @@ from oms.admin.samples import GUEST
 from oms.cli.main import app
 from oms.datadir.processes import HISTORY
 from oms.local import LocalVenue, demo_config
+from tests.support.http_client import fetch
 
 pytestmark = [pytest.mark.integration]
 
@@ -22,9 +20,7 @@ def test_the_first_query_by_date_starts_the_reporting_process() -> None:
         headers = {"content-type": "application/json"}
 
         def call(path, body=None):
-            data = body and json.dumps(body).encode()
-            with urlopen(Request(f"http://{host}:{port}/v1/{path}", data, headers)) as answer:
-                return json.load(answer)
+            return fetch(f"http://{host}:{port}/v1/{path}", body, headers).ok().json()
 
         token = call("tokens", {"user": GUEST, "password": password})["token"]
         headers["authorization"] = f"Bearer {token}"

@@ -7,8 +7,6 @@ import re
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from email.message import Message
@@ -27,6 +25,7 @@ from oms.cli.admin.administrator import administrator
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind
+from tests.support.http_client import fetch
 from tests.support.shared_venue import PASSWORD, PRICES, with_two_gateways
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -101,13 +100,8 @@ class Running:
         data = None if body is None else body.encode()
         if "Quorate-Signature" in headers or path == "/v1/tokens":
             del headers["Authorization"]
-        request = urllib.request.Request(self.urls[at] + path, data, headers, method=method)
-        try:
-            response = urllib.request.urlopen(request, timeout=15)
-        except urllib.error.HTTPError as error:
-            response = error
-        with response:
-            return Response(response.status, response.headers, json.load(response))
+        reply = fetch(self.urls[at] + path, data, headers, method=method)
+        return Response(reply.status, reply.headers, reply.json())
 
 
 @pytest.fixture(scope="module")
@@ -130,11 +124,9 @@ def running(venue, tmp_path_factory):
 
 def test_a_gateways_settings_limit_binances_request_weight(running):
     url = f"{running.urls[0]}/binance/api/v3/depth?symbol=OAK&limit=5000"
-    with pytest.raises(urllib.error.HTTPError) as refused:
-        urllib.request.urlopen(url, timeout=30)
-    with refused.value as response:
-        assert response.status == 429
-        assert "current limit is 249 request weight" in json.load(response)["msg"]
+    reply = fetch(url)
+    assert reply.status == 429
+    assert "current limit is 249 request weight" in reply.json()["msg"]
 
 
 def test_the_first_order_by_curl(running):

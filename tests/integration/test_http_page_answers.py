@@ -2,12 +2,12 @@
 
 import json
 import signal
-import urllib.request
 
 import pytest
 
 from oms.admin.samples import GUEST, GUEST_FIRM
 from tests.support.browser import DRIVER, browser
+from tests.support.http_client import fetch
 from tests.support.shared_venue import PASSWORD
 
 pytestmark = [
@@ -33,9 +33,7 @@ class Visit:
         """One request by program."""
         data = None if body is None else json.dumps(body).encode()
         headers = {"Authorization": f"Bearer {self.token}"}
-        request = urllib.request.Request(self.url + path, data, headers, method=method)
-        with urllib.request.urlopen(request, timeout=15) as answer:
-            return json.load(answer)
+        return fetch(self.url + path, data, headers, method=method).ok().json()
 
     def log_in(self, password):
         self.page.open(self.url)

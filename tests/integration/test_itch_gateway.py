@@ -8,7 +8,6 @@ import re
 import socket
 from decimal import Decimal
 from pathlib import Path
-from urllib.request import urlopen
 
 import msgspec
 import pytest
@@ -21,6 +20,7 @@ from oms.messages.link import FollowTopic, Frames, Refusal
 from oms.transport import keys, sockets
 from oms.wire import soupbin
 from tests.support.days import roll
+from tests.support.http_client import fetch
 from tests.support.itch_book import messages
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, more_gateways
@@ -251,8 +251,8 @@ def test_changes_of_a_topic_join_what_stood(market, tmp_path):
 def test_browsers_see_the_publishers_depth(market):
     host, port = market.addresses_of("http")[0]
     body = json.dumps({"user": GUEST, "password": PASSWORD}).encode()
-    with urlopen(f"http://{host}:{port}/v1/tokens", body) as answer:
-        headers = {"Authorization": f"Bearer {json.load(answer)['token']}"}
+    token = fetch(f"http://{host}:{port}/v1/tokens", body).ok().json()["token"]
+    headers = {"Authorization": f"Bearer {token}"}
     with (
         MarketData.connect(market.addresses_of("itch"), market.keys, ["CEDAR"]) as data,
         Client.connect(market.gateway_addresses, GUEST, PASSWORD) as client,

@@ -24,6 +24,7 @@ from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here
 from tests.support.prometheus import complaints, get, program, values
 
@@ -99,9 +100,7 @@ def trade(venue):
 def post(url, token, **body):
     """The answer to a request by HTTP."""
     headers = {"Authorization": f"Bearer {token}"} if token else {}
-    request = urllib.request.Request(url, json.dumps(body).encode(), headers)
-    with urllib.request.urlopen(request, timeout=10) as answer:
-        return json.load(answer)
+    return fetch(url, json.dumps(body), headers).ok().json()
 
 
 def test_every_process_of_an_older_venue_is_seen(venue, addresses, capsys):

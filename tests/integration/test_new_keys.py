@@ -9,7 +9,6 @@ import shutil
 import socket
 import subprocess
 import sys
-from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
@@ -28,6 +27,7 @@ from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.raft_session import RaftSession
 from oms.runtime.release import installed_version
 from oms.transport import keys, sockets
+from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import wait_for
@@ -124,13 +124,9 @@ def test_every_key_is_changed_while_clients_trade(tmp_path):
 
 def api_key_status(venue, key_id, secret):
     """Return the HTTP status of a request to the Alpaca-compatible API with this key."""
-    connection = HTTPConnection(*venue.addresses_of("http")[0], timeout=60)
-    try:
-        headers = {"APCA-API-KEY-ID": key_id, "APCA-API-SECRET-KEY": secret}
-        connection.request("GET", "/alpaca/v2/account", headers=headers)
-        return connection.getresponse().status
-    finally:
-        connection.close()
+    headers = {"APCA-API-KEY-ID": key_id, "APCA-API-SECRET-KEY": secret}
+    url = url_of(venue.addresses_of("http")[0], "/alpaca/v2/account")
+    return fetch(url, headers=headers).status
 
 
 def test_a_stolen_secret_of_api_keys_is_useless_after_its_replacement(tmp_path):

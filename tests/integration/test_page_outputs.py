@@ -2,7 +2,6 @@
 
 import json
 import re
-import urllib.request
 
 import pytest
 from websockets.sync.client import connect
@@ -11,6 +10,7 @@ from oms.client import MarketData
 from oms.local.process_folders import keep
 from tests.support.days import roll
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here
 from tests.support.page_examples import assert_same_output, shown_command, shown_text
 from tests.support.procedures import is_as_shown
@@ -88,9 +88,7 @@ def test_the_websocket_exchange(venue, venue_client):
 
     def post(path, body, **headers):
         url = f"http://{host}:{port}{path}"
-        call = urllib.request.Request(url, json.dumps(body).encode(), headers)
-        with urllib.request.urlopen(call, timeout=30) as response:
-            return json.load(response)
+        return fetch(url, body, headers).ok().json()
 
     token = post("/v1/tokens", {"user": "GUEST", "password": PASSWORD})["token"]
     headers = {"Authorization": f"Bearer {token}"}

@@ -1,6 +1,5 @@
 """Production nodes and gateways load no code of the test venue, the lab or `oms chaos`."""
 
-import http.client
 import re
 
 import msgspec
@@ -8,6 +7,7 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.local.venue import LocalVenue
+from tests.support.http_client import fetch, url_of
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
@@ -15,13 +15,8 @@ UNWANTED = re.compile(r"\.testvenue\b|^oms\.(lab|chaos|check|counterparty|price_
 
 
 def get(venue, path):
-    connection = http.client.HTTPConnection(*venue.addresses_of("http")[0], timeout=30)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    reply = fetch(url_of(venue.addresses_of("http")[0], path))
+    return reply.status, reply.content.decode()
 
 
 def test_production_processes_load_only_the_venue(tmp_path, monkeypatch):

@@ -6,8 +6,6 @@ import os
 import subprocess
 import threading
 import time
-import urllib.error
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import msgspec
@@ -24,6 +22,7 @@ from oms.messages import link, views
 from oms.messages.commands import Act, Login
 from oms.messages.enums import Protocol
 from oms.transport import keys, sockets
+from tests.support.http_client import fetch
 from tests.support.page_examples import shown_text
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
@@ -62,13 +61,8 @@ def urls(venue):
 
 def post(url, path, body, token="", key=None):
     headers = {"Authorization": f"Bearer {token}"} | ({"Idempotency-Key": key} if key else {})
-    request = urllib.request.Request(url + path, json.dumps(body).encode(), headers)
-    try:
-        response = urllib.request.urlopen(request, timeout=60)
-    except urllib.error.HTTPError as error:
-        response = error
-    with response:
-        return response.status, json.load(response)
+    reply = fetch(url + path, json.dumps(body), headers)
+    return reply.status, reply.json()
 
 
 def settled(url, path, body, token, key=None):

@@ -8,8 +8,6 @@ import signal
 import sqlite3
 import threading
 import time
-import urllib.error
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -20,6 +18,7 @@ from oms.datadir import history_on_demand
 from oms.datadir.processes import HISTORY
 from oms.history.store import tables_of
 from tests.support.admin_verbs import admin
+from tests.support.http_client import fetch
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import SAMPLE
 from tests.unit.history import days_by_hand
@@ -144,13 +143,7 @@ def test_days_that_are_over_are_told_by_http(venue, new_user, venue_client, pric
 
     def asked(path, token="", body=None):
         headers = {"Authorization": f"Bearer {token}"} if token else {}
-        request = urllib.request.Request(f"http://{host}:{port}/v1/{path}", body, headers)
-        try:
-            with urllib.request.urlopen(request, timeout=10) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError as error:
-            with error:
-                return json.load(error)
+        return fetch(f"http://{host}:{port}/v1/{path}", body, headers).json()
 
     proof = json.dumps({"user": user, "password": password}).encode()
     token = asked("tokens", body=proof)["token"]

@@ -1,7 +1,6 @@
 """A reset while everybody is connected: nobody notices it but by orders that are gone."""
 
 import json
-import urllib.request
 
 import msgspec
 import pytest
@@ -11,6 +10,7 @@ from oms.client import orders as o
 from oms.local import LocalVenue
 from oms.messages.enums import Phase
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch
 from tests.support.shared_venue import PASSWORDS, PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -29,9 +29,7 @@ class Api:
         self.headers = {"Authorization": f"Bearer {self.post('tokens', **login)['token']}"}
 
     def post(self, path, **body):
-        request = urllib.request.Request(self.url + path, json.dumps(body).encode(), self.headers)
-        with urllib.request.urlopen(request, timeout=20) as answer:
-            return json.load(answer)
+        return fetch(self.url + path, body, self.headers).ok().json()
 
 
 def test_names_and_prices_are_free_and_no_session_ends(venue, venue_client, venue_admin):

@@ -8,7 +8,6 @@ import sqlite3
 import subprocess
 import sys
 import time
-import urllib.request
 
 import pytest
 
@@ -32,6 +31,7 @@ from tests.integration.test_backup import opened, run
 from tests.support import released
 from tests.support.days import roll
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(300)]
@@ -79,8 +79,7 @@ def fix_trade(venue, fix, name):
 
 def get(venue, path):
     host, port = address(venue, "http")
-    with urllib.request.urlopen(f"http://{host}:{port}{path}", timeout=60) as response:
-        return json.load(response)
+    return fetch(f"http://{host}:{port}{path}").ok().json()
 
 
 def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path, monkeypatch):

@@ -2,14 +2,13 @@
 
 import asyncio
 import hmac
-import http.client
 import os
 import signal
 import socket
 import subprocess
 import sys
 import time
-from contextlib import closing, suppress
+from contextlib import suppress
 
 import psutil
 import pytest
@@ -21,6 +20,7 @@ from oms.cli.run_bot import own_key
 from oms.errors import InvalidArgument, InvalidConfiguration, QuorateError
 from oms.testvenue.bots import launch
 from pytest_quorate.bot import BotFailed
+from tests.support.http_client import fetch
 
 pytestmark = pytest.mark.integration
 
@@ -77,11 +77,9 @@ def becomes(venue, status: int, key_id: str, secret: str) -> bytes:
     while True:
         text = f"timestamp={time.time_ns() // 1_000_000}"
         text += "&signature=" + hmac.new(secret.encode(), text.encode(), "sha256").hexdigest()
-        with closing(http.client.HTTPConnection(host, port, timeout=60)) as connection:
-            headers = {"X-MBX-APIKEY": key_id}
-            connection.request("GET", f"/binance/api/v3/account?{text}", headers=headers)
-            answer = connection.getresponse()
-            said = answer.read()
+        url = f"http://{host}:{port}/binance/api/v3/account?{text}"
+        answer = fetch(url, headers={"X-MBX-APIKEY": key_id})
+        said = answer.content
         if answer.status == status:
             return said
         time.sleep(0.05)

@@ -7,7 +7,6 @@ import json
 import re
 import subprocess
 import sys
-import urllib.request
 from pathlib import Path
 from textwrap import dedent
 
@@ -15,6 +14,7 @@ import pytest
 
 from oms.admin.samples import GUEST
 from oms.client import Client
+from tests.support.http_client import fetch
 from tests.support.page_examples import ROOT
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
 
@@ -122,9 +122,7 @@ def ask(venue, method: str, path: str, body: object = None, token: str = "") -> 
     host, port = venue.addresses_of("http")[0]
     data = None if body is None else json.dumps(body).encode()
     headers = {"Authorization": f"Bearer {token}"} if token else {}
-    request = urllib.request.Request(f"http://{host}:{port}{path}", data, headers, method=method)
-    with urllib.request.urlopen(request, timeout=60) as answer:
-        return json.load(answer)
+    return fetch(f"http://{host}:{port}{path}", data, headers, method=method).ok().json()
 
 
 def python_with(package: str, directory: Path) -> Path:

@@ -5,7 +5,6 @@ import itertools
 import json
 import signal
 import time
-from http.client import HTTPConnection
 
 import grpc
 import pytest
@@ -18,6 +17,7 @@ from oms.grpc.quorate_pb2_grpc import QuorateStub
 from tests.integration.test_itch_gateway import Reader
 from tests.support import prometheus
 from tests.support.days import roll
+from tests.support.http_client import fetch, url_of
 from tests.support.itch_book import messages
 from tests.support.shared_venue import more_gateways
 
@@ -38,11 +38,9 @@ class Busy:
 
     def ask(self, path, body=None):
         address = self.venue.addresses_of("http")[0]
-        with contextlib.closing(HTTPConnection(*address, timeout=ANSWER_S)) as connection:
-            headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-            connection.request("POST" if body else "GET", path, body, headers)
-            response = connection.getresponse()
-            return response.status, json.loads(response.read())
+        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        reply = fetch(url_of(address, path), body, headers)
+        return reply.status, reply.json()
 
     def is_on_standby(self, name):
         lines = (self.venue.folder.path / "logs" / f"{name}.log").read_text().splitlines()

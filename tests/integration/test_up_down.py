@@ -8,7 +8,6 @@ import socket
 import subprocess
 import sys
 import time
-import urllib.request
 from pathlib import Path
 
 import pytest
@@ -21,6 +20,7 @@ from oms.datadir.ports import free_ports
 from oms.datadir.processes import Processes
 from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here
 
 pytestmark = [
@@ -206,8 +206,7 @@ def test_a_new_venue_has_the_candles_of_its_past_at_once(data):
     oms("up", "--past", "25", "--nodes", "1", "--data", str(data))
     [(host, port)] = LocalVenue.open(data).addresses_of("http")
     url = f"http://{host}:{port}/binance/api/v3/klines?symbol=OAK&interval=5m&limit=300"
-    with urllib.request.urlopen(url, timeout=60) as answer:
-        candles = json.load(answer)
+    candles = fetch(url).ok().json()
     assert len(candles) == 300
     assert all(float(volume) for _, _, _, _, _, volume, *_ in candles[:-2])
     assert "--past is ignored" in oms("up", "--past", "1", "--data", str(data)).stdout

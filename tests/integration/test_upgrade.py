@@ -12,7 +12,6 @@ import time
 from contextlib import closing
 from datetime import datetime, timedelta
 from functools import partial
-from http.client import HTTPConnection
 
 import pytest
 
@@ -25,6 +24,7 @@ from oms.messages.records import RULES_KNOWN
 from oms.runtime.release import installed_version
 from tests.support import released
 from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
 from tests.support.operated_venue import wait_for
 
@@ -76,13 +76,9 @@ class Upgrade:
         return self._request(method, path, body, {"Authorization": f"Bearer {token['token']}"})
 
     def _request(self, method, path, body, headers):
-        connection = HTTPConnection(*self.venue.addresses_of("http")[0], timeout=60)
-        try:
-            connection.request(method, path, body and json.dumps(body), headers)
-            response = connection.getresponse()
-            found = json.loads(response.read())
-        finally:
-            connection.close()
+        url = url_of(self.venue.addresses_of("http")[0], path)
+        response = fetch(url, body, headers, method=method)
+        found = response.json()
         assert response.status in {200, 201}, found
         return found
 

@@ -3,7 +3,6 @@
 import json
 import subprocess
 import sys
-import urllib.request
 from pathlib import Path
 
 import pytest
@@ -11,6 +10,7 @@ import pytest
 from oms.local.venue import LocalVenue
 from oms.runtime.children import module_command
 from tests.portability.pretending import reduced_environment
+from tests.support.http_client import fetch
 
 EXERCISE = Path(__file__).with_name("exercise.py")
 
@@ -45,8 +45,8 @@ def test_a_venue_is_operated_without_linux(tmp_path):
             done = oms(*words, "--data", data)
             assert done.returncode == 0, done.stdout + done.stderr
         status = json.loads(oms("status", "--json", "--data", data).stdout)
-        with urllib.request.urlopen(f"http://{status['nodes'][0]['metrics']}/metrics") as metrics:
-            assert b"\nprocess_resident_memory_bytes " in metrics.read()
+        metrics = fetch(f"http://{status['nodes'][0]['metrics']}/metrics").ok()
+        assert b"\nprocess_resident_memory_bytes " in metrics.content
     finally:
         stopped = oms("down", "--data", data)
     assert "n1, n2, n3" in stopped.stdout

@@ -1,6 +1,5 @@
 """Calls the REST API of a real venue as one user, for the tests of the test controls."""
 
-import http.client
 import json
 import re
 import time
@@ -10,6 +9,7 @@ from oms.admin.session import AdminSession
 from oms.messages.admin_commands import Grant
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
+from tests.support.http_client import fetch, url_of
 
 
 class Response(NamedTuple):
@@ -47,13 +47,9 @@ class Caller:
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
         if self.token:
             headers["Authorization"] = f"Bearer {self.token}"
-        connection = http.client.HTTPConnection(*self.address, timeout=100)
-        try:
-            connection.request(method, path, None if body is None else json.dumps(body), headers)
-            response = connection.getresponse()
-            return Response(response.status, json.load(response))
-        finally:
-            connection.close()
+        data = None if body is None else json.dumps(body)
+        reply = fetch(url_of(self.address, path), data, headers, method=method)
+        return Response(reply.status, reply.json())
 
 
 def add_user(venue, venue_admin, role):

@@ -6,11 +6,11 @@ scripts/test unpacks the package where they are not installed. Nothing here runs
 import re
 import shutil
 import subprocess
-import urllib.error
-import urllib.request
 from pathlib import Path
 
 import pytest
+
+from tests.support.http_client import fetch
 
 UNPACKED = Path(__file__).parents[2] / "build" / "prometheus" / "usr" / "bin"
 _SAMPLE = re.compile(r"^(\w+(?:\{[^}]*\})?) (\S+)$", re.MULTILINE)
@@ -40,9 +40,5 @@ def values(text: str) -> dict[str, float]:
 
 def get(address: str, path: str) -> tuple[int, str]:
     """Status and text of a page of a process on this machine."""
-    try:
-        with urllib.request.urlopen(f"http://{address}{path}", timeout=10) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        with error:
-            return error.code, error.read().decode()
+    reply = fetch(f"http://{address}{path}")
+    return reply.status, reply.content.decode()

@@ -2,7 +2,6 @@
 
 import io
 import json
-import urllib.request
 from pathlib import Path
 
 import pytest
@@ -10,6 +9,7 @@ import pytest
 from oms.datadir.ports import free_ports
 from oms.metrics.companion import TARGETS_FILE, Companion, place_of
 from oms.metrics.counted_log import CountedLog
+from tests.support.http_client import fetch
 
 
 def said(data: Path, settings: str) -> dict[str, str]:
@@ -24,8 +24,7 @@ def test_it_answers_where_its_settings_say(tmp_path: Path) -> None:
     [port] = free_ports(1)
     place = f"127.0.0.2:{port}"
     assert said(tmp_path, f'\N{BYTE ORDER MARK}metrics = "{place}"\r\n')["address"] == place
-    with urllib.request.urlopen(f"http://{place}/livez", timeout=10) as answer:
-        assert answer.read() == b"ok\n"
+    assert fetch(f"http://{place}/livez").ok().content == b"ok\n"
 
 
 def test_it_is_nowhere_if_they_say_so(tmp_path: Path) -> None:
