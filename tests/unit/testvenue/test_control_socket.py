@@ -39,7 +39,7 @@ def test_the_bytes_and_outcomes_of_an_exchange(tmp_path, client):
 
     async def scenario():
         assert await client(path) is None
-        async with control_socket.listening(path, serve):
+        async with control_socket.listening(path, serve, 100):
             assert await client(path) == Message("b")
             while replies:
                 with pytest.raises(control_socket.NoReply):
