@@ -119,6 +119,7 @@ class Demo:
             looking.append(self._killing)
         try:
             await self._wait_for_end(stop, [reading, trading, *looking])
+            stop.set()  # Also when the time is up, the next key skips the audit.
             self._ending = "waiting for the last responses"
             stop_trading.set()
             await trading
