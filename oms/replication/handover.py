@@ -11,6 +11,7 @@ from typing import Final
 
 ATTEMPT_MAX_S: Final = 4.0  # The request for a transfer is answered within five seconds.
 PAUSE_S: Final = 1.0  # between attempts that nobody asked for
+CANNOT_LEAD: Final = "cannot become the leader now"  # `oms cluster transfer` looks for this text.
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +32,7 @@ class Successor:
         if not self.is_heard or self.may_lead is None:
             return f"{self.node_id} does not respond"
         if not self.may_lead:
-            return f"{self.node_id} cannot become the leader now"
+            return f"{self.node_id} {CANNOT_LEAD}"
         return ""
 
 

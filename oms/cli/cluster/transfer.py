@@ -14,9 +14,11 @@ from oms.local.health import leader_of
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import check_majority
 from oms.messages import link
+from oms.replication.handover import CANNOT_LEAD
 
 STATUS_S: Final = 1.0
 POLL_S: Final = 0.05
+CLOCK_CHECK_S: Final = 3.0  # A node that has just started must first compare its clock.
 _READ: Final = "docs/operating.md, Transfer leadership"
 
 app = typer.Typer()
@@ -73,6 +75,7 @@ def transfer(
 
 def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float) -> Transferred:
     """Make node `to` the leader, or any other node for None. Raises: SettingsError."""
+    retry_until = min(deadline, time.monotonic() + CLOCK_CHECK_S)
     while True:
         leader = _wait_for_leader(requests, deadline)
         if leader.node_id == to:
@@ -87,6 +90,9 @@ def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float)
         except NotTheLeader:
             time.sleep(POLL_S)  # the leader has just changed: ask again
         except RequestRefused as error:
+            if CANNOT_LEAD in str(error) and time.monotonic() < retry_until:
+                time.sleep(POLL_S)
+                continue
             raise _refused(
                 str(error), "check `oms cluster status`, and repeat the command"
             ) from error
