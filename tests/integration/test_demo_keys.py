@@ -57,7 +57,7 @@ def test_a_key_kills_the_leader_and_another_ends_it(tmp_path):
     )
     assert int(told[2]) > 0
     terminal.press(b"q")
-    terminal.wait("again to skip the final audit")
+    terminal.wait("Ctrl-C to skip the final audit")
     terminal.wait("waiting for the last responses")
     terminal.wait("PASSED: nothing lost, nothing duplicated")
     assert terminal.demo.wait(60) == 0

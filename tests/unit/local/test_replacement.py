@@ -179,8 +179,8 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, name: str, at: int) -> None:
     if name == "rename":
         monkeypatch.setattr(Path, "rename", counted_rename)
     else:
-        for room in ("replacement", "folder", "process_folders"):
-            monkeypatch.setattr(f"oms.local.{room}.sync_folder", counted_sync)
+        for room in ("local.replacement", "datadir.folder", "local.process_folders"):
+            monkeypatch.setattr(f"oms.{room}.sync_folder", counted_sync)
 
 
 @pytest.mark.parametrize("name", ["rename", "sync_folder"])
