@@ -40,6 +40,7 @@ cdef enum:
     RULES_TEST_CONTROLS = 9  # A gateway can refuse a cancel, and a reset restarts FIX numbers.
     RULES_ACTS = 9  # ACT, the role RISK and ADMIN_CANCEL_ORDER exist.
     RULES_LINKS = 9  # Orders can be linked and can wait for their call. Accounts have daily limits.
+    RULES_GUARANTEES = 10  # The guarantees hold (docs/trading.md, Guarantees).
 
 cdef enum:
     GRANT_DISABLED = 0x80  # bit of a grant: the user has stopped its own new orders
