@@ -78,6 +78,7 @@ cdef inline void apply_entry(
     work_start(state)
     state.triggers.events_seen = 0
     state.day_usage.events_seen = 0
+    state.close_only.events_seen = 0
     state.triggers.steps_left = WORK_STEPS_MAX
     state.pegs.steps_left = WORK_STEPS_MAX
     start_matches(state)

@@ -21,6 +21,7 @@ from oms.reference import (
     identity,
     kill,
     last_price,
+    link_basis,
     mass_cancel,
     phase_change,
     phases,
@@ -221,6 +222,8 @@ def _set_rules(venue: Venue, record: bytes) -> Answer:
     is_next = rule_version == venue.numbers.rule_version + 1
     if venue.refuses(rule_version=not is_next or rule_version > records.RULES_KNOWN):
         return RejectReason.BAD_VALUE, rule_version
+    if rule_version == records.RULES_OF_GUARANTEES:
+        link_basis.derive_all(venue)
     venue.numbers.begin_rules(rule_version)
     return RejectReason.NONE, rule_version
 

@@ -20,6 +20,7 @@ from oms.messages.reasons import RejectReason
 from oms.reference import ticks
 from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
+from oms.reference.order import Order
 from oms.reference.state import Answer, Venue
 
 _FIELDS = records.pick(
@@ -77,12 +78,18 @@ def band(instrument: Instrument) -> Band:
     return Band(low, high)
 
 
-def reach(instrument: Instrument, side: int, worst: int) -> int:
-    """The worst price at which an order may trade now, given its own."""
-    low, high = band(instrument)
-    if side == BUY:
-        return min(worst, high)
-    return max(worst, low)
+def reach(venue: Venue, order: Order, worst: int) -> int:
+    """The worst price at which an order may trade now, given its own.
+
+    From rule version 10 on, it reaches nothing if the best opposite price is itself outside the
+    band, even in the order's favor.
+    """
+    low, high = band(venue.instruments[order.instrument_id - 1])
+    if low and venue.has_rules_10:
+        first = venue.book(order.instrument_id).first_opposite(order.side, worst)
+        if first is not None and not low <= first.stands_at() <= high:
+            return 0 if order.side == BUY else 2 * PRICE_MAX
+    return min(worst, high) if order.side == BUY else max(worst, low)
 
 
 def clamp(instrument: Instrument, price: int) -> int:

@@ -10,9 +10,9 @@ more right to stay.
 """
 
 from oms.messages.enums import ShortSale, Side
-from oms.reference import currencies
-from oms.reference.order import STOP_TYPES, Order
-from oms.reference.restriction import check_restrictions
+from oms.reference import close_only, currencies
+from oms.reference.order import Order
+from oms.reference.restriction import check_open_order
 from oms.reference.state import CancelTask, Venue
 
 OF_RESTRICTION = 1
@@ -23,33 +23,39 @@ OF_TRIP = 3
 def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
     """Whether the order has the breach for which the task cancels; True if it is for none."""
     if task.breach == OF_RESTRICTION:
-        qty, ids = order.leaves, (order.account_id, order.instrument_id)
-        return bool(check_restrictions(venue, *ids, side=order.side, qty=qty, freed=qty))
+        is_close_only = bool(close_only.cause_for(venue, order))
+        return is_restricted(venue, order) or (is_close_only and _is_surplus(venue, order))
     return not task.breach or _is_beyond(venue, order)
 
 
-def is_against_trip(venue: Venue, order: Order) -> bool:
-    """Whether a trip cancels or reduces the order. Stop orders and legs that fit the position stay.
+def is_restricted(venue: Venue, order: Order) -> bool:
+    return check_open_order(venue, order, freed=order.leaves) is not None
 
-    A dormant leg follows its entry, and is checked again when it is released.
+
+def is_against_trip(venue: Venue, order: Order) -> bool:
+    """Whether the venue's own search for close-only positions cancels or reduces the order."""
+    is_tripped = venue.account_limits[order.account_id].day.tripped_by
+    is_included = is_tripped or (order.must_close and close_only.cause_for(venue, order))
+    return bool(is_included) and _is_surplus(venue, order)
+
+
+def _is_surplus(venue: Venue, order: Order) -> bool:
+    """Whether a close-only position has no room for all of the order.
+
+    A stop order or a leg only has to fit by itself. A dormant leg follows its entry, and is checked
+    again when it is released.
     """
-    if not venue.account_limits[order.account_id].day.tripped_by:
-        return False
-    position = venue.position(order.account_id, order.instrument_id)
-    held, on_offer = position.qty, position.open_sell_qty
-    if order.side == Side.BUY:
-        held, on_offer = -position.qty, position.open_buy_qty
     if order.link.is_leg and order.is_dormant:
         return False
-    protects = order.link.is_leg or order.ord_type in STOP_TYPES
-    return (order.leaves if protects else max(on_offer, order.leaves)) > held
+    position = venue.position(order.account_id, order.instrument_id)
+    on_offer = position.open_buy_qty if order.side == Side.BUY else position.open_sell_qty
+    needed = order.leaves if close_only.is_protective(venue, order) else max(on_offer, order.leaves)
+    return needed > close_only.closable(venue, order)
 
 
-def kept_by_trip(venue: Venue, order: Order) -> int:
-    """What stays of an order against a trip. A stop order or a leg keeps covering the position."""
-    held = venue.position(order.account_id, order.instrument_id).qty
-    protects = order.link.is_leg or order.ord_type in STOP_TYPES
-    return max(-held if order.side == Side.BUY else held, 0) if protects else 0
+def kept_of_surplus(venue: Venue, order: Order) -> int:
+    """What stays of a surplus order. A stop order or a leg keeps covering the position."""
+    return close_only.closable(venue, order) if close_only.is_protective(venue, order) else 0
 
 
 def _is_beyond(venue: Venue, order: Order) -> bool:

@@ -387,5 +387,9 @@ def order_words(venue: Venue, o: Order) -> Iterator[int]:
         yield from (o.ord_type, o.peg_offset, o.self_trade, o.pegged_price)
     if o.link_id:
         yield from (o.link_id, venue.link_of(o).closes)
+        if venue.has_rules_10:
+            yield from (venue.link_of(o).opened, venue.link_of(o).entry_price, o.given_stop)
+    if o.must_close:
+        yield 2
     if o.is_dormant:
         yield 1

@@ -9,39 +9,35 @@ account or of the session is used up, the command is counted in neither. A comma
 check is counted even if it is refused later; one refused before is not.
 """
 
-import msgspec
+from collections.abc import Sequence
 
 from oms.messages.enums import Side
 from oms.messages.reasons import RejectReason
-from oms.reference import currencies
+from oms.reference import currencies, duplicates
 from oms.reference.codes import SHORT_FORBIDDEN
-from oms.reference.order import TYPES_WITH_LIMIT
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
-from oms.reference.state import I64_MAX, Limits, Recent, Session, Venue
+from oms.reference.state import I64_MAX, Limits, Session, Venue
 
 _SHORT = (Side.SELL_SHORT, Side.SELL_SHORT_EXEMPT)
 
 
-def check_new(venue: Venue, session: Session, record: OrderRecord) -> Refusal | None:
-    """Check a new order's limits that do not depend on its position, and note it as recent."""
-    account_id, now_ns = record.account_id, venue.numbers.last_timestamp
+def check_new(
+    venue: Venue, session: Session, record: OrderRecord, request: Sequence[OrderRecord]
+) -> Refusal | None:
+    """Check a new order's limits that do not depend on its position.
+
+    `request` has the order, and the other orders of its link.
+    """
+    account_id = record.account_id
     own, its = venue.account_limits[account_id], venue.session_limits[session.session_id]
-    while own.recent and now_ns - own.recent[0].at_ns >= own.duplicate_window_ns:
-        own.recent.pop(0)
-    order = _as_recent(venue, record) if own.duplicate_window_ns else None
-    if order is not None:
-        capacities = venue.capacities
-        assert capacities is not None, "no session exists before genesis"
-        if any(msgspec.structs.replace(r, at_ns=now_ns) == order for r in own.recent):
-            return Refusal(RejectReason.DUPLICATE_ORDER)
-        if len(own.recent) >= capacities.duplicates_max:
-            return Refusal(RejectReason.RATE_LIMIT, limit=capacities.duplicates_max)
-    refusal = take_rate(venue, session, account_id, is_cancel=False)
+    request = request if venue.has_rules_10 else [record]
+    refusal = duplicates.check(venue, request) if record is request[0] else None
+    refusal = refusal or take_rate(venue, session, account_id, is_cancel=False)
     if refusal:
         return refusal
-    if order is not None:
-        own.recent.append(order)
+    if not venue.has_rules_10:
+        duplicates.remember(venue, request)
     live = venue.accounts[account_id - 1].live_orders
     for most, count in (
         (own.max_open_orders, live), (its.max_open_orders, session.live_orders)
@@ -49,19 +45,6 @@ def check_new(venue: Venue, session: Session, record: OrderRecord) -> Refusal | 
         if 0 < most <= count:
             return Refusal(RejectReason.OPEN_ORDERS_LIMIT, had=count, limit=most)
     return None
-
-
-def _as_recent(venue: Venue, record: OrderRecord) -> Recent:
-    return Recent(
-        at_ns=venue.numbers.last_timestamp,
-        instrument_id=record.instrument_id,
-        side=record.side,
-        price=record.price if record.ord_type in TYPES_WITH_LIMIT else 0,
-        qty=record.order_qty,
-        ord_type=record.ord_type,
-        stop_price=record.stop_price,
-        trail=record.trail,
-    )
 
 
 def check_value(

@@ -36,6 +36,9 @@ class Link(msgspec.Struct):
     entry: Order | None  # None if there was none, or it has ended.
     legs: list[Order]
     correction: Holds = Holds()  # It is added to the legs' own holds (link_holds.py).
+    # These two are 0 before rule version 10.
+    opened: int = 0  # What the entry has filled, less its busts and the fills of the legs.
+    entry_price: int = 0  # The price of the entry's last fill.
 
 
 class LinkChange(msgspec.Struct):
@@ -45,6 +48,7 @@ class LinkChange(msgspec.Struct):
     entry_lost: int = 0
     busted: int = 0  # The quantity of the entry's fills that was busted.
     traded: dict[int, int] = {}  # The fills of the legs, by their place in the link.
+    is_entry_canceled: bool = False
     is_leg_canceled: bool = False
     is_by_owner: bool = False
 
@@ -52,9 +56,14 @@ class LinkChange(msgspec.Struct):
         """Note that `qty` of an order was canceled for another reason than its link."""
         if not order.link.is_leg:
             self.entry_lost += qty
+            self.is_entry_canceled |= is_all
         elif is_all:
             self.is_leg_canceled = True
             self.is_by_owner |= is_by_owner
+
+    def count_as_reduction(self) -> None:
+        """Treat the order that has just ended as reduced, so that its end cancels no leg."""
+        self.is_entry_canceled = self.is_leg_canceled = self.is_by_owner = False
 
 
 class Dormant(msgspec.Struct):

@@ -17,7 +17,7 @@ from oms.reference import fees, limits, link_holds, matcher, risk
 from oms.reference.codes import BUY, LIMIT, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.link import Holds
-from oms.reference.order import PEG_TYPES, STOP_TYPES, TRAILING_TYPES, Order
+from oms.reference.order import CALL_TIMES, PEG_TYPES, STOP_TYPES, TRAILING_TYPES, Order
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
 from oms.reference.state import I64_MAX, Session, Venue
@@ -44,10 +44,11 @@ def check_link(
     drafts: list[Order] = []
     for place, record in enumerate(records):
         if has_entry and place == 0:
-            asked = risk.check_new(venue, session, record) or _entry_as_asked(venue, record)
+            refusal = risk.check_new(venue, session, record, records)
+            asked = refusal or _entry_as_asked(venue, record)
         else:
             ahead = instrument_at_release(venue, drafts[0]) if has_entry else None
-            asked = risk.check_before_funds(venue, session, record, ahead)
+            asked = risk.check_before_funds(venue, session, record, records, ahead)
         if isinstance(asked, Refusal):
             return LinkRefusal(place, asked)
         drafts.append(_draft_of(venue, asked))
@@ -98,11 +99,21 @@ def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
     """The instrument at the price at which the entry will trade, without best prices or a call."""
     instrument = venue.instruments[entry.instrument_id - 1]
     price = instrument.reference()
+    is_continuous = instrument.phase == Phase.CONTINUOUS and entry.time_in_force not in CALL_TIMES
     if entry.ord_type in STOP_TYPES:
         price = entry.stop_price
+    elif venue.has_rules_10 and is_continuous:
+        top = venue.book(entry.instrument_id).top()
+        best = top.ask_price if entry.side == BUY else top.bid_price
+        price = _within_limit(entry, best) if entry.ord_type == LIMIT else best or price
     elif entry.ord_type == LIMIT:
-        price = (min if entry.side == BUY else max)(entry.price, price or entry.price)
+        price = _within_limit(entry, price)
     return replace(instrument, last_price=price, phase=Phase.HALTED)
+
+
+def _within_limit(entry: Order, price: int) -> int:
+    """The price if the entry can trade there, and otherwise its limit."""
+    return (min if entry.side == BUY else max)(entry.price, price or entry.price)
 
 
 def _fault(fault: LinkFault) -> Refusal:

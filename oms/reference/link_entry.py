@@ -12,7 +12,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Figures
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES, link_bits
 from oms.messages.reasons import RejectReason
-from oms.reference import link_checks, matcher, numbering, stop_terms
+from oms.reference import duplicates, link_checks, matcher, numbering, stop_terms
 from oms.reference.client_order_ids import NO_NAME, NewName
 from oms.reference.codes import BUY
 from oms.reference.link import Link
@@ -46,10 +46,14 @@ def enter(
     if isinstance(orders, LinkRefusal):
         reject(events, records, orders, before_answer)
         return orders
+    if venue.has_rules_10:
+        duplicates.remember(venue, records)
     events.change_of(_add_link(venue, orders, records[-1].policy))
     for place, (order, record) in enumerate(zip(orders, records, strict=True)):
         terms = stop_terms.own(order) if order.is_waiting() else None
         order.price = record.price
+        if venue.has_rules_10 and order.is_dormant and order.trail:
+            order.given_stop = record.stop_price
         before_answer(place)
         matcher.accept(venue, events, order, record, names[place], terms)
     return None

@@ -27,7 +27,7 @@ from oms.messages.enums import (
     StatusFlag,
 )
 from oms.messages.reasons import CancelReason, RejectReason
-from oms.reference import breach, links, matcher, numbering, removal
+from oms.reference import breach, close_only, links, matcher, numbering, removal
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order, OrderSummary
@@ -147,6 +147,21 @@ def search_all(venue: Venue, kind: int) -> None:
     venue.tasks.append(CancelTask(last_slot=last_slot, is_disconnect=True, breach=kind))
 
 
+def search_after_moves(venue: Venue, events: Events) -> bool:
+    """Queue a search if a close-only position has moved and now has surplus orders.
+
+    Such orders cannot trade, so they must not stay in market data. Returns whether it did.
+    """
+    is_due = any(
+        close_only.has_excess(venue, account_id, instrument_id, is_buy=is_up)
+        for account_id, instrument_id, is_up in events.moved_positions
+    )
+    events.moved_positions.clear()
+    if is_due:
+        search_all(venue, breach.OF_TRIP)
+    return is_due
+
+
 def _why_refused(venue: Venue, session: Session, record: OrderRecord) -> int:
     if record.refuse_reason:
         return record.refuse_reason
@@ -185,6 +200,8 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
             budget.slots -= 1
             order = venue.slots.get(task.next_slot)
             task.next_slot += 1
+            if order is not None and task.breach == breach.OF_RESTRICTION and task.covers(order):
+                order.must_close |= bool(close_only.cause_for(venue, order))
             if order is not None and _is_selected(venue, task, order):
                 budget.cancels -= 1
                 task.canceled += 1
@@ -211,8 +228,9 @@ def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:
 
 
 def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) -> None:
-    if task.breach == breach.OF_TRIP:
-        _cancel_for_trip(venue, events, order)
+    is_surplus = task.breach == breach.OF_RESTRICTION and not breach.is_restricted(venue, order)
+    if task.breach == breach.OF_TRIP or (is_surplus and breach.kept_of_surplus(venue, order)):
+        _cut_surplus(venue, events, order)
         return
     reason, flag = CancelReason.SUPERVISORY, EventFlag.MASS_CANCELED
     if task.is_disconnect:
@@ -222,14 +240,11 @@ def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) 
     matcher.take_away(venue, events, order, reason, flag)
 
 
-def _cancel_for_trip(venue: Venue, events: Events, order: Order) -> None:
-    why, cut = RejectReason.DAY_LIMIT, order.leaves - breach.kept_by_trip(venue, order)
-    if cut == order.leaves:
-        matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), why)
-        return
+def _cut_surplus(venue: Venue, events: Events, order: Order) -> None:
+    kept = breach.kept_of_surplus(venue, order)
+    cause = close_only.cause_for(venue, order) or RejectReason.DAY_LIMIT
     before = events.top(order.instrument_id)
-    removal.shorten(venue, order, cut)
-    events.canceled(order, cut, CancelReason.SYSTEM, None, reject_reason=why)
+    removal.cut_for_limit(venue, events, order, kept=kept, reason=cause)
     events.book_top_if_changed(order.instrument_id, before)
     links.settle(venue, events)
 

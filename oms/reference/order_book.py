@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from oms.reference.codes import BUY, SELL
-from oms.reference.order import Order
+from oms.reference.order import CALL_TIMES, Order
 
 Level = dict[int, Order]  # order_id -> order, in order of arrival
 
@@ -62,6 +62,7 @@ class Book:
     def __init__(self) -> None:
         self.bids, self.asks = Ladder(is_bid=True), Ladder(is_bid=False)
         self.hidden_bids, self.hidden_asks = Ladder(is_bid=True), Ladder(is_bid=False)
+        self.for_auction: dict[int, Level] = {time_in_force: {} for time_in_force in CALL_TIMES}
 
     def home(self, order: Order) -> Ladder:
         """The ladder in which an order rests."""
@@ -79,9 +80,13 @@ class Book:
 
     def add(self, order: Order) -> None:
         self.home(order).add(order)
+        if order.time_in_force in CALL_TIMES:
+            self.for_auction[order.time_in_force][order.order_id] = order
 
     def remove(self, order: Order) -> None:
         self.home(order).remove(order)
+        if order.time_in_force in CALL_TIMES:
+            del self.for_auction[order.time_in_force][order.order_id]
 
     def everyone(self, side: int) -> dict[int, Level]:
         """The displayed levels of a side, each with the hidden orders of its price at the end."""

@@ -6,10 +6,10 @@ them; no peg is moved in the middle of a command.
 An instrument notes its best prices. If they differ from the noted ones, a *pass* is due: all pegs
 are examined once, in the order of their order_ids. If prices change during a pass, another one
 follows. So a peg moves at most once for each change; until it is examined it stays, and trades, at
-its old price. No check is repeated when it moves.
+its old price. late_checks.py has the checks that are repeated when it moves.
 """
 
-from oms.reference import ledger, matcher, peg_book, peg_terms
+from oms.reference import ledger, matcher, peg_book, peg_terms, release
 from oms.reference.budget import Budget
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
@@ -34,7 +34,14 @@ def follow(venue: Venue, events: Events, budget: Budget) -> bool:
     pegs.noted = prices
     order = pegs.orders[pegs.next_id]
     pegs.next_id = pegs.behind(order.order_id)
-    if peg_terms.price_of(venue, order) != order.pegged_price:
+    price = peg_terms.price_of(venue, order)
+    if price == order.pegged_price:
+        return True
+    if price:
+        before = events.top(order.instrument_id)
+        release.check_again(venue, events, order, price)
+        events.book_top_if_changed(order.instrument_id, before)
+    if order.leaves:
         _move(venue, events, order)
     return True
 

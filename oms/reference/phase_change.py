@@ -157,12 +157,12 @@ def end_due_calls(venue: Venue, events: Events, budget: Budget) -> None:
         budget.fills -= 1
         price = find(venue.book(instrument.instrument_id), instrument).price
         if bands.clamp(instrument, price) and not instrument.call.is_extended:
-            _extend(venue, events, instrument)
+            extend(venue, events, instrument)
         else:
             move(venue, events, instrument, _AFTER_CALL[Phase(instrument.phase)])
 
 
-def _extend(venue: Venue, events: Events, instrument: Instrument) -> None:
+def extend(venue: Venue, events: Events, instrument: Instrument) -> None:
     """Extend a call by its own length, because it would trade outside the band."""
     instrument.call.is_extended = True
     instrument.call.ends_ns = 0

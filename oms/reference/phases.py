@@ -7,6 +7,7 @@ from oms.messages.enums import OrdType, Phase, TimeInForce
 from oms.messages.reasons import RejectReason
 from oms.reference.codes import CLOSED, CONTINUOUS
 from oms.reference.instrument import Instrument
+from oms.reference.order import Order
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
 from oms.reference.state import Venue
@@ -37,6 +38,22 @@ def waits_for_call(instrument: Instrument, time_in_force: int) -> bool:
     if phases is None:
         return False
     return instrument.phase not in phases or bool(instrument.dormant.list_of(time_in_force))
+
+
+def stray_order(venue: Venue, instrument: Instrument) -> Order | None:
+    """The oldest order in the book that is for another auction than the one that is under way."""
+    if not venue.has_rules_10 or not (instrument.phase in COLLECTING or instrument.call.stage):
+        return None
+    for time_in_force, phases in _PHASES_OF_TIME.items():
+        orders = venue.book(instrument.instrument_id).for_auction[time_in_force].values()
+        if orders and instrument.phase not in phases:
+            return min(orders, key=lambda order: order.released_as or order.order_id)
+    return None
+
+
+def is_call_unprepared(venue: Venue, instrument: Instrument) -> bool:
+    """Whether an order still has to join or to leave the auction that is under way."""
+    return bool(instrument.dormant.due_in(instrument.phase) or stray_order(venue, instrument))
 
 
 def accepts_order(venue: Venue, instrument: Instrument, record: OrderRecord, ord_type: int) -> bool:

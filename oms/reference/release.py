@@ -1,7 +1,7 @@
 """Releases dormant orders: the legs of a link whose entry has ended, and orders for a call.
 
 Called by stops.py and by the uncross, which count each release as a step of their work. Like a
-triggered stop order, a released order is checked only for kill switches and restrictions.
+triggered stop order, a released order is checked again before it enters (late_checks.py).
 
 Legs are released in continuous trading. Stop legs begin to wait first, and are elected at once if
 the market has reached them. Then the limit leg enters. Orders for a call join the book in order of
@@ -11,16 +11,27 @@ acceptance when their call begins, and the uncross waits for them.
 from msgspec.structs import replace
 
 from oms.bounds import PRICE_MAX
-from oms.messages.enums import PostOnly
+from oms.messages.enums import EventFlag, PostOnly
 from oms.messages.event_records import ASKED
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason, earlier
-from oms.reference import fees, ledger, link_holds, matcher, removal, risk, stop_terms, ticks
-from oms.reference.codes import BUY, HIDES, MARKET
+from oms.reference import (
+    close_only,
+    late_checks,
+    ledger,
+    link_holds,
+    matcher,
+    phases,
+    removal,
+    risk,
+    stop_terms,
+    ticks,
+)
+from oms.reference.codes import BUY, HIDES
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord, nothing_asked
-from oms.reference.restriction import check_restrictions
+from oms.reference.restriction import check_open_order
 from oms.reference.state import Venue
 
 
@@ -42,6 +53,8 @@ def _release_stop(venue: Venue, events: Events, instrument: Instrument, leg: Ord
     venue.unlink(leg)
     leg.is_dormant = False
     if leg.trail:
+        if entry_price := venue.link_of(leg).entry_price:
+            leg.stop_price = stop_terms.restarted(instrument, leg, entry_price)
         stop_terms.trail_from_now(venue, instrument, leg)
     events.restated(leg, RestatedReason.RELEASED, shown=0)
     venue.rest(leg)
@@ -52,8 +65,7 @@ def _release_stop(venue: Venue, events: Events, instrument: Instrument, leg: Ord
 
 
 def _release_limit(venue: Venue, events: Events, instrument: Instrument, leg: Order) -> None:
-    removal.remove(venue, leg)
-    if cancel_if_stopped(venue, events, leg):
+    if not take_for_entry(venue, events, leg):
         return
     record = as_accepted(leg)
     best = venue.book(leg.instrument_id).first_opposite(leg.side, leg.price)
@@ -71,16 +83,22 @@ def _release_limit(venue: Venue, events: Events, instrument: Instrument, leg: Or
     matcher.enter_elected(venue, events, leg, record, was_here=False)
 
 
-def release_for_call(venue: Venue, events: Events, instrument: Instrument) -> None:
+def prepare_call(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Cancel one order that is for another auction, or else release one for the present auction."""
+    stray = phases.stray_order(venue, instrument)
+    if stray is None:
+        _release_for_call(venue, events, instrument)
+    else:
+        matcher.take_away(venue, events, stray, CancelReason.CROSS, EventFlag(0))
+
+
+def _release_for_call(venue: Venue, events: Events, instrument: Instrument) -> None:
     """Put the oldest order that waits for the present call into the book."""
     order = instrument.dormant.due_in(instrument.phase)
     assert order is not None, "the caller has found an order that is due"
     before = events.top(order.instrument_id)
-    removal.remove(venue, order)
-    if cancel_if_stopped(venue, events, order):
+    if not take_for_entry(venue, events, order):
         return
-    if order.ord_type == MARKET and instrument.reference():
-        order.price = _market_price(venue, instrument, order)
     record = as_accepted(order)
     order.is_dormant, order.released_as = False, venue.numbers.take_order_id()
     order.public_id = 0 if risk.is_hiding(record) else order.released_as
@@ -89,13 +107,29 @@ def release_for_call(venue: Venue, events: Events, instrument: Instrument) -> No
     events.book_top_if_changed(order.instrument_id, before)
 
 
-def _market_price(venue: Venue, instrument: Instrument, order: Order) -> int:
-    """The present collar, unless a purchase cannot pay for it. The order's holds are released."""
-    price = risk.worst_price(instrument, side=order.side, ord_type=MARKET, price=0)
-    value, balance = price * order.leaves, venue.balance(order.account_id, order.instrument_id)
-    needed = value + fees.most(order.fees, order.side, value, order.fee_carry)
-    cannot_pay = order.side == BUY and price > order.price and needed > balance.cash - balance.hold
-    return order.price if cannot_pay else price
+def take_for_entry(venue: Venue, events: Events, order: Order) -> bool:
+    """Take an order from where it waits, and give it its price. Returns False if it is canceled."""
+    price = late_checks.entering_price(venue, order)
+    check_again(venue, events, order, price)
+    if not order.leaves:
+        return False
+    removal.remove(venue, order)
+    if _cancel_if_stopped(venue, events, order):
+        return False
+    order.price = price
+    return True
+
+
+def check_again(venue: Venue, events: Events, order: Order, price: int) -> None:
+    """Reduce a live order to the quantity that may enter at that price."""
+    if not venue.has_rules_10:
+        return
+    kept, reason = late_checks.allowance(venue, order, price)
+    if kept == order.leaves:
+        return
+    removal.cut_for_limit(venue, events, order, kept=kept, reason=reason)
+    if order.link.is_leg and reason != close_only.cause_for(venue, order):
+        events.change_of(venue.link_of(order)).count_as_reduction()  # Protection wins.
 
 
 def as_accepted(order: Order) -> OrderRecord:
@@ -119,6 +153,10 @@ def elect(venue: Venue, order: Order, *, triggered_by: int) -> None:
     if order.trail:
         order.price = stop_terms.moved_along(instrument, order)
         order.first_stop = order.stop_price
+        if venue.has_rules_10:
+            order.price = stop_terms.collar_price(
+                instrument, side=order.side, reference=order.stop_price
+            )
     collar = stop_terms.collar_price(instrument, side=order.side, reference=triggered_by)
     order.price = min(order.price, collar)
     ledger.hold_order(venue, order)
@@ -126,13 +164,13 @@ def elect(venue: Venue, order: Order, *, triggered_by: int) -> None:
         link_holds.correct(venue, venue.link_of(order))
 
 
-def cancel_if_stopped(venue: Venue, events: Events, order: Order) -> bool:
+def _cancel_if_stopped(venue: Venue, events: Events, order: Order) -> bool:
     """Cancel an order that is about to enter and has no holds, if such orders are stopped now."""
     session = venue.sessions[order.session_id - 1]
     account = venue.accounts[order.account_id - 1]
     instrument = venue.instruments[order.instrument_id - 1]
-    refusal = risk.check_kill(venue, session, account, instrument) or check_restrictions(
-        venue, order.account_id, order.instrument_id, side=order.side, qty=order.leaves
+    refusal = risk.check_kill(venue, session, account, instrument) or check_open_order(
+        venue, order, freed=0
     )
     if refusal is None:
         return False

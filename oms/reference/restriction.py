@@ -6,6 +6,7 @@ nothing. An account that a daily limit has tripped is close-only in all instrume
 
 from oms.messages.enums import Restriction, Side
 from oms.messages.reasons import RejectReason
+from oms.reference.order import Order
 from oms.reference.refusals import Refusal
 from oms.reference.state import Venue
 
@@ -27,11 +28,21 @@ def check_restrictions(
     if side == Side.BUY:
         held, on_offer = -position.qty, position.open_buy_qty
     left = max(held, 0) - on_offer + freed
-    if held > 0 and qty <= left:
+    keeps_fitting = venue.has_rules_10 and qty <= min(freed, held)
+    if held > 0 and (qty <= left or (freed and keeps_fitting)):
         return None
     if not bits & Restriction.CLOSE_ONLY:
         return Refusal(RejectReason.DAY_LIMIT, day.tripped_by, day.tripped_used, day.tripped_limit)
     return Refusal(RejectReason.CLOSE_ONLY, needed=qty, had=max(left, 0))
+
+
+def check_open_order(venue: Venue, order: Order, *, freed: int) -> Refusal | None:
+    """Why a restriction cancels an order. From rule version 10 on, close_only.py has its part."""
+    ids = order.account_id, order.instrument_id
+    refusal = check_restrictions(venue, *ids, side=order.side, qty=order.leaves, freed=freed)
+    if refusal and venue.has_rules_10 and refusal.reason != RejectReason.RESTRICTED:
+        return None
+    return refusal
 
 
 def _is_side_restricted(bits: int, side: int) -> bool:

@@ -7,7 +7,7 @@ order's event comes before the incoming one's.
 from oms.messages.enums import Liquidity, SelfTrade
 from oms.messages.event_records import pick_within
 from oms.messages.reasons import CancelReason
-from oms.reference import ledger
+from oms.reference import close_only, ledger
 from oms.reference.order import Order, liquidity_of
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
@@ -32,20 +32,18 @@ def is_same_owner(venue: Venue, one: Order, other: Order) -> bool:
 
 def can_trade(venue: Venue, incoming: Order, worst: int, mode: int, needed: int) -> bool:
     """Whether at least `needed` would trade at once, after self-trade prevention."""
-    found = 0
+    found = close_only.Tradable(venue)
     for level in venue.book(incoming.instrument_id).reachable(incoming.side, worst):
         for resting in level:
             if not mode or not is_same_owner(venue, resting, incoming):
-                found += resting.shown()
+                found.add(resting, resting.shown())
             elif mode != SelfTrade.CANCEL_OLDEST:
-                return found >= needed
+                return found.qty >= needed
         # Reserves trade at the end of the level, after every order of the same owner.
-        found += sum(
-            resting.reserve
-            for resting in level
-            if not mode or not is_same_owner(venue, resting, incoming)
-        )
-        if found >= needed:
+        for resting in level:
+            if resting.reserve and not (mode and is_same_owner(venue, resting, incoming)):
+                found.add(resting, resting.reserve)
+        if found.qty >= needed:
             return True
     return False
 

@@ -5,10 +5,13 @@ first, then references, then values; it returns a RejectReason and has no effect
 Promises: only the files of this folder write the directory.
 """
 
+from oms._core.admin.link_basis cimport derive_link_bases
 from oms._core.admin.scale_admin cimport are_scales_good
 from oms._core.admin.tick_admin cimport has_orders, settle_grid
+from oms._core.books.triggers cimport set_waiting
+from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport instrument_gate, venue_gate
-from oms._core.checks.phases cimport collects, is_phase
+from oms._core.checks.phases cimport collects, is_phase, stray_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, positions_begin
@@ -113,9 +116,16 @@ cdef inline void apply_genesis(State* state, const CommandRecord* command) noexc
 
 cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noexcept nogil:
     """Switch to the next rule version."""
+    cdef uint32_t i
     if record.rule_version != state.numbers.rule_version + 1 or not has_rules(record.rule_version):
         return bad(state, &record.rule_version)
+    if record.rule_version == RULES_GUARANTEES:
+        derive_link_bases(state)
     begin_rules(state, record.rule_version)
+    review_close_only(state)
+    for i in range(1, state.numbers.instrument_count + 1):
+        if stray_order(state, i):
+            set_waiting(&state.triggers, i)
     return REJECT_NONE
 
 

@@ -6,6 +6,7 @@ for it, and then in bounded steps.
 """
 
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_RESTRICTION
+from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -67,6 +68,8 @@ cdef inline uint8_t apply_set_restriction(
         instrument = &state.instruments[record.instrument_id]
         instrument.restriction = record.restriction
         instrument.gate = instrument_gate(instrument)
+    if record.restriction & RESTRICTION_CLOSE_ONLY:
+        expect_close_only(state)
     if record.options:
         task = cancel_breaches(state, command, BREACH_OF_RESTRICTION, is_genesis)
         task.of_account_id = record.account_id

@@ -7,6 +7,7 @@ converted are canceled first. All happens in one entry, so the number of live or
 
 from libc.stdlib cimport calloc, free, qsort
 
+from oms._core.admin.link_basis cimport convert_link_basis
 from oms._core.admin.scale_admin cimport is_shut, position_of
 from oms._core.admin.split_ratio cimport (
     Split, is_in_range, price_in, price_up_in, shares_in, shown_in, valid_in,
@@ -206,6 +207,8 @@ cdef inline void split_all(
         order = &state.pool.orders[found[i].slot]
         if found[i].leaves and order.flags & ORDER_LINKED:
             correct_holds(state, link_of(&state.links, &state.pool, order))
+            if state.numbers.rule_version >= RULES_GUARANTEES:
+                convert_link_basis(state, its, found[i].slot)
     if its.instrument.is_crossable:
         sums_forget(state, its.instrument_id)
     top_changed(state, its.instrument, its.instrument_id, &before)

@@ -29,6 +29,8 @@ cdef struct Call:
     uint64_t touched_in  # applied_index + 1 of the last entry with it in `touched`; no state
     uint32_t first  # slot of the oldest order that is only for a call; 0: none
     uint32_t last
+    uint32_t first_for[2]  # The same for only the orders for the open, and for the close; derived.
+    uint32_t last_for[2]
     uint8_t stage  # of the uncross
     uint8_t next_phase  # after the uncross
     uint8_t clamp  # CLAMP_... of the uncross
@@ -42,6 +44,7 @@ cdef struct CallLink:
 cdef struct Calls:
     Call* calls  # by instrument_id
     CallLink* links  # by order slot
+    CallLink* auction_links  # likewise, for the lists that begin at `first_for`
     TimerHeap timers  # when each call ends: the "slot" is the instrument
     uint32_t* queue  # a ring: instruments whose call is being settled, the oldest at `head`
     uint32_t head
@@ -60,6 +63,7 @@ cdef inline void calls_open(
     calls.orders_max = orders_max
     calls.calls = <Call*>take_pages((<size_t>instruments_max + 1) * sizeof(Call))
     calls.links = <CallLink*>take_pages((<size_t>orders_max + 1) * sizeof(CallLink))
+    calls.auction_links = <CallLink*>take_pages((<size_t>orders_max + 1) * sizeof(CallLink))
     calls.queue = <uint32_t*>take_pages((<size_t>instruments_max + 1) * sizeof(uint32_t))
     calls.touched = <uint32_t*>take_pages((<size_t>instruments_max + 1) * sizeof(uint32_t))
     timers_open(&calls.timers, instruments_max)
@@ -68,6 +72,7 @@ cdef inline void calls_open(
 cdef inline void calls_close(Calls* calls) noexcept nogil:
     release_pages(calls.calls, (<size_t>calls.instruments_max + 1) * sizeof(Call))
     release_pages(calls.links, (<size_t>calls.orders_max + 1) * sizeof(CallLink))
+    release_pages(calls.auction_links, (<size_t>calls.orders_max + 1) * sizeof(CallLink))
     release_pages(calls.queue, (<size_t>calls.instruments_max + 1) * sizeof(uint32_t))
     release_pages(calls.touched, (<size_t>calls.instruments_max + 1) * sizeof(uint32_t))
     timers_close(&calls.timers)
@@ -94,26 +99,44 @@ cdef inline void call_list_add(
 ) noexcept nogil:
     """Append an order that has just come to rest to its instrument's list of orders for a call."""
     cdef Call* call = &calls.calls[order.instrument_id]
+    cdef uint32_t which = order.time_in_force == TIF_AT_THE_CLOSE
     order.flags |= flag
-    calls.links[slot].next = 0
-    calls.links[slot].prev = call.last
-    if call.last:
-        calls.links[call.last].next = slot
-    else:
-        call.first = slot
-    call.last = slot
+    append_slot(calls.links, &call.first, &call.last, slot)
+    if order.time_in_force >= TIF_AT_THE_OPEN:
+        append_slot(calls.auction_links, &call.first_for[which], &call.last_for[which], slot)
 
 
 cdef inline void call_list_remove(Calls* calls, Order* order, uint32_t slot) noexcept nogil:
     """Remove an order that leaves the book, or is replaced, from the list."""
     cdef Call* call = &calls.calls[order.instrument_id]
-    cdef CallLink* link = &calls.links[slot]
+    cdef uint32_t which = order.time_in_force == TIF_AT_THE_CLOSE
     order.flags &= ~<uint32_t>ORDER_FOR_CALL
+    remove_slot(calls.links, &call.first, &call.last, slot)
+    if order.time_in_force >= TIF_AT_THE_OPEN:
+        remove_slot(calls.auction_links, &call.first_for[which], &call.last_for[which], slot)
+
+
+cdef inline void append_slot(
+    CallLink* links, uint32_t* first, uint32_t* last, uint32_t slot
+) noexcept nogil:
+    links[slot].next = 0
+    links[slot].prev = last[0]
+    if last[0]:
+        links[last[0]].next = slot
+    else:
+        first[0] = slot
+    last[0] = slot
+
+
+cdef inline void remove_slot(
+    CallLink* links, uint32_t* first, uint32_t* last, uint32_t slot
+) noexcept nogil:
+    cdef const CallLink* link = &links[slot]
     if link.prev:
-        calls.links[link.prev].next = link.next
+        links[link.prev].next = link.next
     else:
-        call.first = link.next
+        first[0] = link.next
     if link.next:
-        calls.links[link.next].prev = link.prev
+        links[link.next].prev = link.prev
     else:
-        call.last = link.prev
+        last[0] = link.prev

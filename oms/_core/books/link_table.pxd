@@ -31,6 +31,7 @@ cdef struct LinkChange:
     int64_t traded[LINK_ORDERS_MAX]  # By place.
     uint32_t next  # The next link to settle, or 0.
     uint8_t is_listed
+    uint8_t is_entry_canceled
     uint8_t is_leg_canceled
     uint8_t is_by_owner
 
@@ -38,6 +39,10 @@ cdef struct Link:
     uint64_t link_id  # 0: the record is free.
     Holds correction  # It is added to the legs' own holds (link_holds.pxd).
     LinkChange change
+    # These three are 0 before rule version 10.
+    int64_t opened  # What the entry has filled, less its busts and the fills of the legs.
+    uint32_t entry_price  # The price of the entry's last fill.
+    uint32_t given_stops[LINK_ORDERS_MAX]  # By place: what the owner gave to a trailing leg, or 0.
     uint32_t slots[LINK_ORDERS_MAX]  # By place.
     uint32_t account_id
     uint32_t instrument_id
@@ -62,6 +67,8 @@ cdef struct EntryFill:
 cdef struct Links:
     Link* links
     Member* members  # By slot. Slot 0 has that of the incoming order.
+    const OrderRecord* request  # The orders of the link that is being checked, or NULL.
+    uint32_t request_count
     uint32_t count
     uint32_t highest
     uint32_t free_head
@@ -147,6 +154,11 @@ cdef inline bint is_leg(
     return link_place(bits) >= first_leg(bits)
 
 
+cdef inline uint32_t* given_stop_of(const Links* links, uint32_t slot) noexcept nogil:
+    cdef const Member* member = &links.members[slot]
+    return &links.links[member.link].given_stops[link_place(member.bits)]
+
+
 cdef inline void member_follows(Links* links, uint32_t slot) noexcept nogil:
     """Move the incoming order's membership to the slot that the order has got."""
     cdef const Member* member = &links.members[0]
@@ -211,6 +223,17 @@ cdef inline void note_loss(
     cdef LinkChange* change = change_of(links, link_of(links, pool, order))
     if not is_leg(links, pool, order):
         change.entry_lost += qty
+        change.is_entry_canceled |= is_all
     elif is_all:
         change.is_leg_canceled = 1
         change.is_by_owner |= is_by_owner
+
+
+cdef inline void count_as_reduction(
+    Links* links, const OrderPool* pool, const Order* order
+) noexcept nogil:
+    """Treat an order that has just ended as reduced, so that its end cancels no leg."""
+    cdef LinkChange* change = change_of(links, link_of(links, pool, order))
+    change.is_entry_canceled = 0
+    change.is_leg_canceled = 0
+    change.is_by_owner = 0

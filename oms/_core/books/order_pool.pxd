@@ -60,10 +60,11 @@ cdef enum:
     ORDER_HAS_TERMS = 2048  # has terms, which are repeated before its events
     ORDER_LINKED = 4096  # is in a link (link_table.pxd)
     ORDER_DORMANT = 8192  # waits for its entry or its call, in no book or watch (dormant.pxd)
+    ORDER_MUST_CLOSE = 16384  # It was admitted to a close-only position (close_only.pxd).
     ORDER_CALLED = ORDER_NAMED | ORDER_HAS_ECHO
     ORDER_KEPT = ORDER_CALLED | ORDER_LINKED  # the bits that a replace keeps
     ORDER_COLD = (  # their data is in arrays by slot
-        ORDER_HAS_FEES | ORDER_HAS_PUBLIC_ID | ORDER_KEPT | ORDER_HAS_TERMS
+        ORDER_HAS_FEES | ORDER_HAS_PUBLIC_ID | ORDER_KEPT | ORDER_HAS_TERMS | ORDER_MUST_CLOSE
     )
     ORDER_FLAGS = (  # all of them
         ORDER_HAS_RESERVE | ORDER_HIDDEN | ORDER_STOP | ORDER_PEG | ORDER_FOR_CALL | ORDER_COLD

@@ -6,13 +6,13 @@ examined, so that each canceled order makes room for the others.
 
 from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_book cimport side_of
-from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_STOP, Order
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MUST_CLOSE, Order
+from oms._core.checks.close_only cimport closable_by, close_only_cause, is_protective
 from oms._core.checks.limit_checks cimport exposure_of, is_position_beyond, is_short
-from oms._core.checks.restriction cimport Asked, check_restrictions
-from oms._core.checks.stop_terms cimport is_stop
+from oms._core.checks.restriction cimport check_open_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, is_above
-from oms._core.state.ledger cimport Account, Position
+from oms._core.state.ledger cimport Account
 from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State
@@ -28,16 +28,17 @@ cdef inline bint is_breach_meant(
     const State* state, const CancelTask* task, const Order* order
 ) noexcept nogil:
     """Whether the order has the breach for which the task cancels; True if it is for none."""
-    cdef Asked asked
     if task.breach == 0:
         return True
     if task.breach == BREACH_OF_LIMIT:
         return is_beyond(state, order)
-    asked.account_id = order.account_id
-    asked.instrument_id = order.instrument_id
-    asked.added = 0  # the position counts it already
-    asked.side = order.side
-    return check_restrictions(state, &asked) != REJECT_NONE
+    return is_restricted(state, order) or (
+        close_only_cause(state, order.position) != 0 and is_surplus(state, order)
+    )
+
+
+cdef inline bint is_restricted(const State* state, const Order* order) noexcept nogil:
+    return check_open_order(state, order, 0) != REJECT_NONE  # The position counts it already.
 
 
 cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogil:
@@ -62,13 +63,20 @@ cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogi
 
 
 cdef inline bint is_against_trip(const State* state, const Order* order) noexcept nogil:
-    """Whether a trip cancels or reduces the order. Stop orders and legs that fit the position stay.
+    """Whether the venue's own search for close-only positions cancels or reduces the order."""
+    return (
+        state.day_usage.limits[order.account_id].tripped_by != 0
+        or (order.flags & ORDER_MUST_CLOSE != 0 and close_only_cause(state, order.position) != 0)
+    ) and is_surplus(state, order)
 
-    A dormant leg follows its entry, and is checked again when it is released.
+
+cdef inline bint is_surplus(const State* state, const Order* order) noexcept nogil:
+    """Whether a close-only position has no room for all of the order.
+
+    A stop order or a leg only has to fit by itself. A dormant leg follows its entry, and is checked
+    again when it is released.
     """
     cdef int64_t on_offer = state.positions.positions[order.position].open_qty[side_of(order.side)]
-    if not state.day_usage.limits[order.account_id].tripped_by:
-        return False
     if is_leg(&state.links, &state.pool, order) and order.flags & ORDER_DORMANT:
         return False
     if is_protective(state, order):
@@ -76,19 +84,6 @@ cdef inline bint is_against_trip(const State* state, const Order* order) noexcep
     return max(on_offer, <int64_t>order.leaves) > closable_by(state, order)
 
 
-cdef inline uint32_t kept_by_trip(const State* state, const Order* order) noexcept nogil:
-    """What stays of an order against a trip. A stop order or a leg keeps covering the position."""
-    return <uint32_t>max(closable_by(state, order), 0) if is_protective(state, order) else 0
-
-
-cdef inline bint is_protective(const State* state, const Order* order) noexcept nogil:
-    cdef size_t slot = <size_t>(order - <const Order*>state.pool.orders)
-    return is_leg(&state.links, &state.pool, order) or (
-        order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type)
-    )
-
-
-cdef inline int64_t closable_by(const State* state, const Order* order) noexcept nogil:
-    """The position that orders on this side close. It is negative if they enlarge it."""
-    cdef int64_t held = state.positions.positions[order.position].qty
-    return -held if order.side == SIDE_BUY else held
+cdef inline uint32_t kept_of_surplus(const State* state, const Order* order) noexcept nogil:
+    """What stays of a surplus order. A stop order or a leg keeps covering the position."""
+    return <uint32_t>closable_by(state, order) if is_protective(state, order) else 0

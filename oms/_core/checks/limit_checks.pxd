@@ -5,15 +5,13 @@ and used rates are changed only by commands that pass the order rate, and by tim
 (oms/reference/limits.py).
 """
 
-from oms._core.checks.stop_terms cimport has_limit
+from oms._core.checks.duplicates cimport check_duplicate, remember_request
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, is_above
 from oms._core.state.ledger cimport Account, Position
-from oms._core.state.limits cimport (
-    Limits, Recent, bucket_of, drop_old, give_back, is_recent, recent_at,
-)
+from oms._core.state.limits cimport Limits, bucket_of, give_back
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State, ring_of
+from oms._core.state.state cimport State
 
 
 cdef inline bint take_rate(
@@ -56,36 +54,23 @@ cdef inline bint is_position_beyond(
 
 
 cdef inline uint8_t check_recent(
-    State* state, const Session* session, const OrderRecord* record, bint is_market
+    State* state, const Session* session, const OrderRecord* record
 ) noexcept nogil:
     """Check duplicates, order rate and open orders: only for new orders."""
     cdef Limits* limits = &state.account_limits[record.account_id]
     cdef const Limits* its = &state.session_limits[record.session_id]
-    cdef Recent* ring = ring_of(state, record.account_id)
-    cdef uint32_t size = state.capacities.duplicates_max
-    cdef Recent order
-    if limits.duplicate_window_ns:
-        order.at_ns = state.numbers.last_timestamp
-        order.instrument_id = record.instrument_id
-        order.price = (
-            0 if is_market and not has_limit(record.ord_type) else <uint32_t>record.price
-        )
-        order.qty = record.order_qty
-        order.side = record.side
-        order.reserved[0] = order.reserved[1] = 0
-        order.ord_type = record.ord_type
-        order.stop_price = <uint32_t>record.stop_price
-        order.trail = record.trail
-        drop_old(limits, order.at_ns, ring, size)
-        if is_recent(limits, ring, size, &order):
-            return REJECT_DUPLICATE_ORDER
-        if limits.count >= size:
-            return REJECT_RATE_LIMIT
+    cdef bint is_by_order = state.numbers.rule_version < RULES_GUARANTEES
+    cdef uint8_t reason = REJECT_NONE
+    if is_by_order or state.links.request == NULL:
+        reason = check_duplicate(state, record, 1)
+    elif record == state.links.request:
+        reason = check_duplicate(state, record, state.links.request_count)
+    if reason:
+        return reason
     if not take_rate(state, record.session_id, record.account_id, False):
         return REJECT_RATE_LIMIT
-    if limits.duplicate_window_ns:
-        recent_at(limits, ring, size, limits.count)[0] = order
-        limits.count += 1
+    if is_by_order:
+        remember_request(state, record, 1)
     if (
         limits.max_open_orders
         and state.accounts[record.account_id].live_orders >= limits.max_open_orders

@@ -14,11 +14,13 @@ from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, exposure_of, is_short, take_rate
 from oms._core.checks.link_holds cimport Claim, leg_claims, needs, needs_of, new_claim
 from oms._core.checks.refusals cimport Refusal, measure
-from oms._core.checks.risk cimport check_admission, check_admitted, has_no_limit, limit_reach
+from oms._core.checks.risk cimport check_admission, check_admitted, limit_reach
 from oms._core.checks.risk_replace cimport (
     check_replace, check_replace_admission, check_replace_terms, slot_of,
 )
-from oms._core.checks.stop_terms cimport is_peg, is_stop, is_trailing, stops_in, trailing_in
+from oms._core.checks.stop_terms cimport (
+    best_to_trade_with, is_peg, is_stop, is_trailing, stops_in, trailing_in,
+)
 from oms._core.checks.terms cimport Terms
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, in_shares, reference_of
@@ -54,13 +56,20 @@ cdef inline bint has_fault(Refusal* refusal, uint8_t fault) noexcept nogil:
 
 
 cdef inline Market market_at_release(
-    const Instrument* instrument, uint8_t ord_type, bint is_buy, int64_t price
+    const State* state, const Instrument* instrument, uint8_t ord_type, uint8_t time_in_force,
+    bint is_buy, int64_t price,
 ) noexcept nogil:
     """The market at the price at which an entry will trade, without best prices or a call.
 
     `price` is the entry's stop price if it has one, and otherwise its limit.
     """
     cdef int64_t last = reference_of(instrument)
+    cdef int64_t best = best_to_trade_with(state, instrument, is_buy)
+    if (
+        state.numbers.rule_version >= RULES_GUARANTEES and instrument.phase == PHASE_CONTINUOUS
+        and time_in_force < TIF_AT_THE_OPEN and (best or ord_type == TYPE_LIMIT)
+    ):
+        last = best
     if is_stop(ord_type) or (
         ord_type == TYPE_LIMIT and (last == 0 or (price < last if is_buy else price > last))
     ):
@@ -152,14 +161,17 @@ cdef inline bint is_member_refused(
     if has_entry and place > 0 and reason == REJECT_NONE:
         instrument = &state.instruments[record.instrument_id]
         market = market_at_release(
-            instrument, entry.ord_type, entry.side == SIDE_BUY,
+            state, instrument, entry.ord_type, entry.time_in_force, entry.side == SIDE_BUY,
             link.terms[0].stop_price if is_stop(entry.ord_type) else entry.price,
         )
     swap_market(instrument, &market)
+    state.links.request = link.records
+    state.links.request_count = link.count
     if reason == REJECT_NONE:
         reason = check_admitted(state, session, record, gate, terms, is_entry)
     if reason == REJECT_NONE and not is_entry and gate & (GATE_LIMITS | GATE_RATE):
-        reason = check_recent(state, session, record, has_no_limit(record))
+        reason = check_recent(state, session, record)
+    state.links.request = NULL
     link.refusal.reason = reason
     if reason:
         measure(state, session, record, NULL, terms, &link.refusal)
@@ -341,7 +353,8 @@ cdef inline Market market_of_entry(const State* state, uint32_t slot) noexcept n
     if entry.flags & ORDER_STOP:
         ord_type = state.triggers.stops[slot].ord_type
     return market_at_release(
-        &state.instruments[entry.instrument_id], ord_type, entry.side == SIDE_BUY,
+        state, &state.instruments[entry.instrument_id], ord_type, entry.time_in_force,
+        entry.side == SIDE_BUY,
         state.triggers.stops[slot].price if is_stop(ord_type) else entry.price,
     )
 

@@ -3,7 +3,8 @@
 Called by the gate, by risk and by everything that changes phases. Promises: reads only.
 """
 
-from oms._core.books.dormant cimport dormant_list
+from oms._core.books.calls cimport Call
+from oms._core.books.dormant cimport dormant_list, due_in
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.state cimport State
@@ -53,6 +54,25 @@ cdef inline bint waits_for_call(
     return UNLIKELY(time_in_force >= TIF_AT_THE_OPEN) and (
         not is_call_for(time_in_force, state.instruments[instrument_id].phase)
         or state.dormant[instrument_id].first[dormant_list(time_in_force)] != 0
+    )
+
+
+cdef inline uint32_t stray_order(const State* state, uint32_t instrument_id) noexcept nogil:
+    """The slot of the oldest order in the book that is for another auction than the present one."""
+    cdef const Call* call = &state.calls.calls[instrument_id]
+    cdef uint8_t phase = state.instruments[instrument_id].phase
+    if state.numbers.rule_version < RULES_GUARANTEES or not (collects(phase) or call.stage):
+        return 0
+    if call.first_for[0] and not is_call_for(TIF_AT_THE_OPEN, phase):
+        return call.first_for[0]
+    return 0 if is_call_for(TIF_AT_THE_CLOSE, phase) else call.first_for[1]
+
+
+cdef inline bint is_call_unprepared(const State* state, uint32_t instrument_id) noexcept nogil:
+    """Whether an order still has to join or to leave the auction that is under way."""
+    return (
+        due_in(&state.dormant[instrument_id], state.instruments[instrument_id].phase) != 0
+        or stray_order(state, instrument_id) != 0
     )
 
 

@@ -7,13 +7,12 @@ for it. Promises: changes nothing; `terms` is as the checks have left it
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
-from oms._core.books.order_pool cimport (
-    ORDER_HAS_FEES, ORDER_PEG, ORDER_STOP, Order, fees_of, is_lasting,
-)
+from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_STOP, Order, fees_of, is_lasting
 from oms._core.books.triggers cimport Stop, Watch, waits_for_rise
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport exposure_of
+from oms._core.checks.order_value cimport valued_at
 from oms._core.checks.phases cimport is_for_phase
 from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport is_side_restricted
@@ -282,6 +281,10 @@ cdef inline int64_t market_at(
 # ---- limits
 
 
+cdef inline int64_t valued_price(const State* state, const Case* case) noexcept nogil:
+    return valued_at(state, case.instrument_id, case.is_buy, case.ord_type, case.record, case.terms)
+
+
 cdef inline int64_t free_shares(const Case* case) noexcept nogil:
     """The shares that a long sale may offer."""
     return case.position.qty - held_qty(case.position) + case.freed
@@ -327,7 +330,7 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
         refusal.needed = case.record.order_qty
         refusal.limit = in_shares(case.instrument, account.max_order_qty)
     elif reason == REJECT_VALUE_ABOVE_MAX:
-        refusal.needed = case.terms.worst * case.record.order_qty
+        refusal.needed = valued_price(state, case) * case.record.order_qty
         refusal.limit = account.max_order_value
     elif reason == REJECT_RATE_LIMIT:
         measure_rate(state, case, refusal)
@@ -384,6 +387,7 @@ cdef inline void measure_money(
     if original != NULL:
         freed = <int64_t>original.price * original.leaves
     if refusal.reason == REJECT_EXPOSURE_LIMIT:
+        value = valued_price(state, case) * case.qty
         exposure = exposure_of(state, case.account_id, case.instrument.currency_id, value - freed)
         refusal.needed = INT64_MAX if exposure > INT64_MAX else <int64_t>exposure
         refusal.limit = state.account_limits[case.account_id].max_exposure

@@ -5,6 +5,7 @@ It changes nothing. An account that a daily limit has tripped is close-only in a
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
+from oms._core.books.order_pool cimport Order
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Position, position_find
 from oms._core.state.state cimport State
@@ -15,6 +16,7 @@ cdef struct Asked:
     uint32_t instrument_id
     int64_t added  # by how much it raises the shares open on its side
     uint8_t side
+    uint32_t replaced  # The open quantity of the order that it replaces, or 0.
 
 
 cdef inline bint only_reduces(const Position* position, bint is_buy, int64_t added) noexcept nogil:
@@ -22,6 +24,12 @@ cdef inline bint only_reduces(const Position* position, bint is_buy, int64_t add
     if is_buy:
         return position.qty < 0 and position.open_qty[BOOK_BIDS] + added <= -position.qty
     return position.qty > 0 and position.open_qty[BOOK_ASKS] + added <= position.qty
+
+
+cdef inline bint keeps_fitting(const Position* position, const Asked* asked) noexcept nogil:
+    """Whether it is a replace that raises no quantity, and fits the position by itself."""
+    cdef int64_t held = -position.qty if asked.side == SIDE_BUY else position.qty
+    return asked.replaced != 0 and asked.added <= 0 < held and asked.replaced + asked.added <= held
 
 
 cdef inline bint is_side_restricted(uint32_t bits, uint8_t side) noexcept nogil:
@@ -44,6 +52,20 @@ cdef inline uint8_t check_restrictions(const State* state, const Asked* asked) n
         return REJECT_RESTRICTED
     if only_reduces(position, asked.side == SIDE_BUY, asked.added):
         return REJECT_NONE
+    if state.numbers.rule_version >= RULES_GUARANTEES and keeps_fitting(position, asked):
+        return REJECT_NONE
     if bits & RESTRICTION_CLOSE_ONLY:
         return REJECT_RESTRICTED
     return REJECT_DAY_LIMIT if state.day_usage.limits[asked.account_id].tripped_by else REJECT_NONE
+
+
+cdef inline uint8_t check_open_order(
+    const State* state, const Order* order, int64_t added
+) noexcept nogil:
+    """Why a restriction cancels an order. From rule version 10 on, close_only.pxd has its part."""
+    cdef Asked asked = Asked(order.account_id, order.instrument_id, added, order.side, 0)
+    cdef uint32_t bits = state.instruments[order.instrument_id].restriction
+    if state.numbers.rule_version < RULES_GUARANTEES:
+        return check_restrictions(state, &asked)
+    bits |= state.positions.positions[order.position].restriction
+    return REJECT_RESTRICTED if is_side_restricted(bits, order.side) else REJECT_NONE

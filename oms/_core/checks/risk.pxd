@@ -8,11 +8,13 @@ ORDER_QTY_MAX is below 2^62.
 from oms._core.books.order_pool cimport is_lasting
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.bands cimport Band, band_of, market_reach
+from oms._core.checks.duplicates cimport remember_request
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.gate cimport check_gate, gate_of
-from oms._core.checks.hidden cimport is_hiding
+from oms._core.checks.hidden cimport first_level, is_hiding
 from oms._core.checks.limit_checks cimport check_recent, check_value, is_position_beyond
 from oms._core.checks.lots cimport closes_odd_lot
+from oms._core.checks.order_value cimport check_order_value, valued_at
 from oms._core.checks.phases cimport is_for_phase, waits_for_call
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.stop_terms cimport (
@@ -120,7 +122,7 @@ cdef inline uint8_t check_terms(
     const State* state, const Account* account, const Instrument* instrument, bint is_buy,
     bint is_market, int64_t price, uint32_t order_qty, Terms* terms,
 ) noexcept nogil:
-    """Check quantity, price, collar and value: all that depends only on the order's own terms."""
+    """Check quantity, price and collar: all that depends only on the order's own terms."""
     cdef int64_t reference, distance
     if is_quantity_bad(instrument, order_qty, terms):
         return REJECT_BAD_QUANTITY
@@ -149,8 +151,6 @@ cdef inline uint8_t check_terms(
             ):
                 return REJECT_PRICE_COLLAR
         terms.worst = price
-    if terms.worst * order_qty > account.max_order_value:
-        return REJECT_VALUE_ABOVE_MAX
     return REJECT_NONE
 
 
@@ -160,6 +160,7 @@ cdef inline void limit_reach(
     """Let an accepted order trade to the end of the band, or not at all in a call."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef Band band
+    cdef int64_t first
     rare()
     if waits_for_call(state, instrument_id, record.time_in_force):
         return
@@ -171,6 +172,11 @@ cdef inline void limit_reach(
     if not instrument.has_bands or record.post_only:
         return
     band = band_of(state, instrument, instrument_id)
+    first = state.levels.levels[first_level(state, instrument_id, is_buy, terms.worst)].price
+    if first and not band.low <= first <= band.high and (
+        state.numbers.rule_version >= RULES_GUARANTEES
+    ):
+        band = Band(2 * <int64_t>PRICE_MAX, 0)  # It reaches nothing, even if the price favors it.
     if (is_buy and terms.worst > band.high) or (not is_buy and terms.worst < band.low):
         instrument.is_held = 1
         state.held_limit = terms.worst
@@ -197,6 +203,8 @@ cdef inline uint8_t check_new(
         reason = check_admitted(state, session, record, gate, terms, True)
     if UNLIKELY(gate != 0) and reason == REJECT_NONE:
         limit_new_reach(state, record, terms)
+        if gate & GATE_LIMITS and state.numbers.rule_version >= RULES_GUARANTEES:
+            remember_request(state, record, 1)
     return reason
 
 
@@ -245,7 +253,7 @@ cdef inline uint8_t check_admission(
     )
     if LIKELY(gate[0] == 0):
         return REJECT_NONE
-    asked = Asked(record.account_id, record.instrument_id, record.order_qty, record.side)
+    asked = Asked(record.account_id, record.instrument_id, record.order_qty, record.side, 0)
     return check_gate(state, instrument, gate[0], &asked)
 
 
@@ -290,11 +298,15 @@ cdef inline uint8_t check_new_terms(
         if reason:
             return reason
     if UNLIKELY(is_market) and is_stop(record.ord_type):
-        return check_stop_terms(
+        reason = check_stop_terms(
             state, account, instrument, record.ord_type, is_buy, record, 0, terms
         )
-    return check_terms(
-        state, account, instrument, is_buy, is_market, record.price, record.order_qty, terms
+    else:
+        reason = check_terms(
+            state, account, instrument, is_buy, is_market, record.price, record.order_qty, terms
+        )
+    return reason or check_order_value(
+        state, account, record.instrument_id, is_buy, record.ord_type, record, terms
     )
 
 
@@ -311,11 +323,15 @@ cdef inline uint8_t check_new_funds(
     terms.position = position_find(&state.positions, record.account_id, record.instrument_id)
     position = &state.positions.positions[terms.position]
     if UNLIKELY(gate & (GATE_LIMITS | GATE_RATE)):
-        reason = check_recent(state, session, record, has_no_limit(record))
+        reason = check_recent(state, session, record)
         if reason == REJECT_NONE:
             reason = check_value(
                 state, record.account_id, instrument, position, record.side, qty,
-                terms.worst * qty, 0,
+                qty * valued_at(
+                    state, record.instrument_id, record.side == SIDE_BUY, record.ord_type, record,
+                    terms,
+                ),
+                0,
             )
         if reason:
             return reason

@@ -10,6 +10,7 @@ from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.limit_checks cimport check_value, take_rate
 from oms._core.checks.lots cimport change_closes_odd_lot
+from oms._core.checks.order_value cimport check_order_value, valued_at
 from oms._core.checks.replace_type cimport type_after
 from oms._core.checks.restriction cimport Asked
 from oms._core.checks.risk cimport asks_for_more, check_entry, check_funds, check_terms, limit_reach
@@ -72,6 +73,7 @@ cdef inline uint8_t check_replace_admission(
     asked.account_id = original.account_id
     asked.instrument_id = original.instrument_id
     asked.side = original.side
+    asked.replaced = original.leaves
     asked.added = max(<int64_t>record.order_qty - original.cum, 0) - original.leaves
     return check_gate(state, instrument, gate[0], &asked)
 
@@ -81,6 +83,7 @@ cdef inline uint8_t check_replace_terms(
     Terms* terms,
 ) noexcept nogil:
     """Check all that depends only on the order's new terms."""
+    cdef const Account* account = &state.accounts[original.account_id]
     cdef const Instrument* instrument = &state.instruments[original.instrument_id]
     cdef bint is_buy = original.side == SIDE_BUY
     cdef uint8_t ord_type = type_after(state, original, record)
@@ -96,15 +99,17 @@ cdef inline uint8_t check_replace_terms(
         state, original, record.order_qty
     )
     if UNLIKELY(original.flags & ORDER_STOP):
-        return check_stop_replace(state, original, record, terms)
+        return check_stop_replace(state, original, record, terms) or check_order_value(
+            state, account, original.instrument_id, is_buy, ord_type, record, terms
+        )
     if UNLIKELY(asks_for_more(record) or gate != 0 or ord_type != TYPE_LIMIT):
         reason = check_entry(state, original.instrument_id, record, ord_type, is_buy, NULL, terms)
         if reason:
             return reason
     return check_terms(
-        state, &state.accounts[original.account_id], instrument, is_buy, ord_type == TYPE_MARKET,
-        record.price, record.order_qty, terms,
-    )
+        state, account, instrument, is_buy, ord_type == TYPE_MARKET, record.price, record.order_qty,
+        terms,
+    ) or check_order_value(state, account, original.instrument_id, is_buy, ord_type, record, terms)
 
 
 cdef inline uint8_t check_change(
@@ -118,6 +123,7 @@ cdef inline uint8_t check_change(
     cdef int64_t qty = <int64_t>record.order_qty - original.cum
     cdef int64_t freed = <int64_t>original.price * original.leaves
     cdef uint32_t carry = 0
+    cdef int64_t price
     cdef uint8_t reason
     if UNLIKELY(gate & GATE_RATE) and not take_rate(
         state, record.session_id, original.account_id, False
@@ -126,9 +132,13 @@ cdef inline uint8_t check_change(
     if qty <= 0:
         return REJECT_NONE
     if UNLIKELY(gate & GATE_LIMITS):
+        price = valued_at(
+            state, original.instrument_id, original.side == SIDE_BUY,
+            type_after(state, original, record), record, terms,
+        )
         reason = check_value(
             state, original.account_id, instrument, position, original.side,
-            qty - original.leaves, terms.worst * qty, freed,
+            qty - original.leaves, price * qty, freed,
         )
         if reason:
             return reason

@@ -240,7 +240,7 @@ cdef inline uint8_t check_stop_terms(
     const State* state, const Account* account, const Instrument* instrument, uint8_t ord_type,
     bint is_buy, const OrderRecord* record, int64_t kept, Terms* terms,
 ) noexcept nogil:
-    """Check quantity, limit, collar and value; the collar is measured from the stop price.
+    """Check quantity, limit and collar; the collar is measured from the stop price.
 
     `kept`: the worst price that a trailing or elected order keeps when it is replaced; else 0.
     """
@@ -260,9 +260,7 @@ cdef inline uint8_t check_stop_terms(
     ):
         return REJECT_PRICE_COLLAR
     terms.price_key = price_key(instrument, terms.stop_price)
-    return REJECT_VALUE_ABOVE_MAX if terms.worst * record.order_qty > account.max_order_value else (
-        REJECT_NONE
-    )
+    return REJECT_NONE
 
 
 cdef inline uint32_t stops_in(const State* state, uint32_t instrument_id) noexcept nogil:

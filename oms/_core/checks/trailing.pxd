@@ -5,9 +5,10 @@ check of an instrument costs a step for each of its trailing stops, TRAILING_STO
 nothing while no trade moves or reaches any of them (oms/reference/stop_terms.py).
 """
 
+from oms._core.books.link_table cimport given_stop_of
 from oms._core.books.order_pool cimport Order
 from oms._core.books.triggers cimport Stop, Trailing, Watch, collect
-from oms._core.checks.stop_terms cimport ratio_of, trailed
+from oms._core.checks.stop_terms cimport distance_at, distant, ratio_of, trailed
 from oms._core.checks.ticks cimport price_ceil, price_down, price_floor, price_up
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, reference_of
@@ -32,6 +33,22 @@ cdef inline uint32_t moved_along(
         else price_ceil(state, instrument, price)
     )
     return <uint32_t>(valid if 0 < valid <= PRICE_MAX else price)
+
+
+cdef inline uint32_t restarted(
+    const State* state, uint32_t slot, int64_t entry_price
+) noexcept nogil:
+    """The stop price of a trailing leg whose entry has traded at that price."""
+    cdef const Order* leg = &state.pool.orders[slot]
+    cdef const Instrument* instrument = &state.instruments[leg.instrument_id]
+    cdef bint is_buy = leg.side == SIDE_BUY
+    cdef int64_t distance = distance_at(state.triggers.stops[slot].trail, entry_price)
+    cdef int64_t by_trail = distant(state, instrument, is_buy, entry_price, distance)
+    cdef int64_t price = given_stop_of(&state.links, slot)[0]
+    if entry_price and (price == 0 or (by_trail < price if is_buy else by_trail > price)):
+        price = by_trail
+    price = max(price, price_ceil(state, instrument, 1))
+    return <uint32_t>min(price, price_floor(state, instrument, PRICE_MAX))
 
 
 cdef inline uint64_t collect_trailing(

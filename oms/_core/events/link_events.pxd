@@ -4,9 +4,11 @@ order_events.pxd calls it only for orders with the flag. trading/links.pxd acts 
 """
 
 from oms._core.books.link_table cimport (
-    EntryFill, Member, change_of, is_leg, link_place, member_follows, member_of, note_loss,
+    EntryFill, Member, change_of, count_as_reduction, given_stop_of, is_leg, link_place,
+    member_follows, member_of, note_loss,
 )
-from oms._core.books.order_pool cimport Order, slot_of_any
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_STOP, Order, slot_of_any
+from oms._core.books.triggers cimport Stop
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State, spend_matches
 from oms._core.state.trades cimport side_place
@@ -38,7 +40,28 @@ cdef inline void note_link_event(
         event.qty
     )
     spend_matches(state, LINKED_MATCH_COST)
-    if state.trades_max and not is_leg(&state.links, &state.pool, order):
+    if is_leg(&state.links, &state.pool, order):
+        return
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        state.links.links[member.link].entry_price = <uint32_t>event.price
+    if state.trades_max:
         state.entry_fills[side_place(state, match_id, order.side != SIDE_BUY)] = EntryFill(
             match_id, member.link_id, member.link
         )
+
+
+cdef inline void note_replace(
+    State* state, uint32_t slot, const OrderRecord* record
+) noexcept nogil:
+    """Note what an accepted replace takes from a linked order, and a stop price that it gives."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef const Stop* stop = &state.triggers.stops[slot]
+    cdef uint32_t left = record.order_qty - order.cum if record.order_qty > order.cum else 0
+    note_loss(&state.links, &state.pool, order, order.leaves - left, left == 0, True)
+    if state.numbers.rule_version < RULES_GUARANTEES:
+        return
+    count_as_reduction(&state.links, &state.pool, order)
+    if order.flags & ORDER_DORMANT and order.flags & ORDER_STOP and stop.trail and (
+        record.stop_price != 0 and record.stop_price != stop.price
+    ):
+        given_stop_of(&state.links, slot)[0] = <uint32_t>record.stop_price

@@ -5,10 +5,11 @@ every replica for the same log; no address and no arrangement of a table enters 
 """
 
 from oms._core.books.calls cimport Call, call_queue_at
-from oms._core.books.link_table cimport Link, link_of
+from oms._core.books.link_table cimport Link, given_stop_of, link_of
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_TERMS, ORDER_LINKED,
-    ORDER_MARKET, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, free_slots, public_id_of,
+    ORDER_MARKET, ORDER_MUST_CLOSE, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, free_slots,
+    public_id_of,
 )
 from oms._core.books.peg_list cimport Peg, PegList
 from oms._core.books.timers cimport timer_due
@@ -205,6 +206,10 @@ cdef inline void hash_order(Hash* hash_, const State* state, uint32_t slot) noex
     if order.flags & ORDER_LINKED:
         link = link_of(&state.links, &state.pool, order)
         each(take, hash_, link.link_id, link.closes)
+        if state.numbers.rule_version >= RULES_GUARANTEES:
+            each(take, hash_, link.opened, link.entry_price, given_stop_of(&state.links, slot)[0])
+    if order.flags & ORDER_MUST_CLOSE:
+        take(hash_, 2)
     if order.flags & ORDER_DORMANT:
         take(hash_, 1)
 

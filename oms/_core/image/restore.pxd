@@ -9,6 +9,7 @@ from libc.string cimport memset
 from oms._core.admin.admin cimport are_capacities_good, fill_capacities, has_rules, is_within
 from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
+from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
 from oms._core.image.restore_calls cimport read_calls, read_moving
@@ -28,10 +29,10 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, position_find, position_make
 from oms._core.state.names cimport name_take
+from oms._core.state.order_names cimport ABOVE_DATES
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, OLDER, Session, WINDOW_WORDS, session_oldest,
 )
-from oms._core.state.order_names cimport ABOVE_DATES
 from oms._core.state.state cimport Capacities, Numbers, State, acts_count, grant_of, state_open
 from oms._core.state.state_parts cimport (
     ActOutcome, CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7, TickTable,
@@ -136,6 +137,7 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)
+    review_close_only(state)
     return broken_promise(state) == 0
 
 

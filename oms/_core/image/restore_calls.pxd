@@ -8,8 +8,9 @@ from oms._core.books.calls cimport (
 )
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_FOR_CALL, ORDER_MARKET
 from oms._core.books.timers cimport timer_add
+from oms._core.books.triggers cimport set_waiting
 from oms._core.checks.bands cimport CLAMP_LOW, CLAMP_NONE
-from oms._core.checks.phases cimport is_call, is_phase
+from oms._core.checks.phases cimport is_call, is_phase, stray_order
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_up_to
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State
@@ -24,6 +25,8 @@ cdef inline void read_calls(State* state, Reader* reader) noexcept nogil:
         read_call(state, reader, i)
         if not reader.is_sound:
             return
+        if stray_order(state, i):
+            set_waiting(&state.triggers, i)
         under_way += state.calls.calls[i].stage != STAGE_NONE
     count = <uint32_t>get_up_to(reader, under_way)
     expect(reader, count == under_way)

@@ -47,6 +47,9 @@ cdef inline void write_links(Writer* writer, const State* state) noexcept nogil:
         link = link_of(&state.links, &state.pool, order)
         if slot == leg_of(state, link):
             each(put, writer, link.link_id, link.closes)
+            if state.numbers.rule_version >= RULES_GUARANTEES:
+                each(put, writer, link.opened, link.entry_price)
+                each(put, writer, link.given_stops[1], link.given_stops[2])
             for place in range(<uint32_t>LINK_ORDERS_MAX):
                 put(writer, slot_at(&state.links, &state.pool, link, place))
     for i in range(1, state.numbers.instrument_count + 1):
@@ -115,6 +118,11 @@ cdef inline void read_link(State* state, Reader* reader) noexcept nogil:
     cdef uint32_t place, slot
     link.link_id = get_up_to(reader, state.numbers.order_id)
     link.closes = <uint8_t>get_up_to(reader, 1)
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        link.opened = <int64_t>get_up_to(reader, ORDER_QTY_MAX)
+        link.entry_price = <uint32_t>get_up_to(reader, PRICE_MAX)
+        link.given_stops[1] = <uint32_t>get_up_to(reader, PRICE_MAX)
+        link.given_stops[2] = <uint32_t>get_up_to(reader, PRICE_MAX)
     for place in range(<uint32_t>LINK_ORDERS_MAX):
         slot = <uint32_t>get_up_to(reader, state.pool.highest)
         if slot:

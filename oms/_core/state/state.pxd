@@ -20,6 +20,7 @@ from oms._core.books.timers cimport TimerHeap, timers_close, timers_open
 from oms._core.books.triggers cimport Triggers, triggers_close, triggers_open
 from oms._core.layout.event_buffer cimport EventBuffer, buffer_add, buffer_close, buffer_take
 from oms._core.layout.types cimport *
+from oms._core.state.close_only_state cimport CloseOnly, close_only_close, close_only_open
 from oms._core.state.day_usage cimport DayUsage, day_usage_close, day_usage_open
 from oms._core.state.directory cimport Instrument, Participant, User
 from oms._core.state.identities cimport Identities, identities_close, identities_open
@@ -135,6 +136,7 @@ cdef struct State:
     Dormant* dormant  # by instrument id
     EntryFill* entry_fills  # by side of a trade
     PositionBefore* positions_before  # likewise
+    CloseOnly close_only
     DayUsage day_usage
     ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
     uint64_t acts_taken
@@ -177,6 +179,7 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     positions_open(&state.positions, capacities.positions_max, capacities.instruments_max)
     chain_open(&state.index, capacities.orders_max)
     links_open(&state.links, capacities.orders_max)
+    close_only_open(&state.close_only, capacities.accounts_max)
     state.dormant = <Dormant*>take_pages((<size_t>capacities.instruments_max + 1) * sizeof(Dormant))
     day_usage_open(&state.day_usage, capacities.accounts_max, &state.positions)
     order_names_open(
@@ -267,6 +270,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         positions_close(&state.positions)
         chain_close(&state.index)
         links_close(&state.links)
+        close_only_close(&state.close_only)
         release_pages(
             state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
         )

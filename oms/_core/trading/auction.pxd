@@ -11,28 +11,28 @@ from oms._core.books.calls cimport (
     Call, STAGE_CLEARING, STAGE_CUTTING, STAGE_NONE, STAGE_QUEUED, STAGE_TRADING, call_queue_at,
     call_queue_pop,
 )
-from oms._core.books.dormant cimport due_in
 from oms._core.books.levels cimport Level
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_MARKET, Order
 from oms._core.checks.bands cimport Band, CLAMP_HIGH, CLAMP_NONE, band_of, clamp_of
 from oms._core.checks.fees cimport charge, hold_fees
 from oms._core.checks.hidden cimport first_level, is_crossed
-from oms._core.checks.phases cimport is_call
+from oms._core.checks.phases cimport is_call, is_call_unprepared
 from oms._core.checks.prints cimport note_print
 from oms._core.events.order_events cimport order_executed
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport ledger_hold, ledger_settle
-from oms._core.state.state cimport State, add_event
+from oms._core.state.state cimport State, add_event, touch
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.call_price cimport CallPrice, find_call_price
 from oms._core.trading.cost_replay cimport note_position
+from oms._core.trading.limit_cuts cimport cut_to_position
 from oms._core.trading.links cimport settle_links
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sum_changes
-from oms._core.trading.phase_change cimport change_phase
-from oms._core.trading.release cimport release_for_call
+from oms._core.trading.phase_change cimport change_phase, extend_call
+from oms._core.trading.release cimport prepare_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
 from oms._core.trading.self_trade cimport is_same_owner
@@ -52,8 +52,8 @@ cdef inline void settle_calls(State* state) noexcept nogil:
         call = &state.calls.calls[instrument_id]
         if call.stage == STAGE_QUEUED:
             state.calls.steps_left -= 1
-            if due_in(&state.dormant[instrument_id], state.instruments[instrument_id].phase):
-                release_for_call(state, instrument_id)
+            if is_call_unprepared(state, instrument_id):
+                prepare_call(state, instrument_id)
                 settle_links(state)
                 continue
             price_call(state, instrument_id)
@@ -81,7 +81,8 @@ cdef inline void trade_call(State* state, uint32_t instrument_id) noexcept nogil
         if state.calls.steps_left == 0:
             return
         state.calls.steps_left -= 1
-        fill(state, instrument, call, bid.head, ask.head)
+        if not cut_to_position(state, bid.head) and not cut_to_position(state, ask.head):
+            fill(state, instrument, call, bid.head, ask.head)
     if call.volume:
         call.band_reference = call.price
         next_match(state)
@@ -116,11 +117,11 @@ cdef inline void price_call(State* state, uint32_t instrument_id) noexcept nogil
 
 
 cdef inline void cut_call(State* state, uint32_t instrument_id) noexcept nogil:
-    """Cancel the orders that still overlap, as they would trade outside the band."""
+    """Before rule version 10, cancel the orders that would still trade outside the band."""
     cdef Call* call = &state.calls.calls[instrument_id]
     cdef bint is_high = call.clamp == CLAMP_HIGH
     cdef uint32_t best
-    while is_crossed(state, instrument_id):
+    while is_crossed(state, instrument_id) and state.numbers.rule_version < RULES_GUARANTEES:
         if state.calls.steps_left == 0:
             return
         state.calls.steps_left -= 1
@@ -213,7 +214,11 @@ cdef inline void clear_call(State* state, uint32_t instrument_id) noexcept nogil
         take_away(state, call.first, CANCELED_CROSS, 0)
     call_queue_pop(&state.calls)
     call.stage = STAGE_NONE
-    change_phase(state, instrument_id, call.next_phase)
+    if call.next_phase == PHASE_CONTINUOUS and is_crossed(state, instrument_id):
+        extend_call(state, instrument_id)
+        touch(state, instrument_id)
+    else:
+        change_phase(state, instrument_id, call.next_phase)
     call.next_phase = 0
 
 

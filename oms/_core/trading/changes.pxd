@@ -5,7 +5,7 @@ or one outcome for the gateway, then all that follows from it. `link`: the order
 (order_index.pxd). `cancel_order` and `replace_order` return like `new_order` (orders.pxd).
 """
 
-from oms._core.books.link_table cimport is_leg, note_loss
+from oms._core.books.link_table cimport count_as_reduction, is_leg
 from oms._core.books.order_book cimport reach_to, tradable_level
 from oms._core.books.order_index cimport index_add, index_find, index_remove
 from oms._core.books.order_pool cimport (
@@ -24,6 +24,7 @@ from oms._core.checks.refusals cimport Refusal, measure
 from oms._core.checks.replace_type cimport stays_market
 from oms._core.checks.risk_replace cimport check_replace
 from oms._core.checks.terms cimport Terms
+from oms._core.events.link_events cimport note_replace
 from oms._core.events.order_events cimport (
     Top, cancel_rejected, number_in_account, order_canceled, order_opened, superfluous, top_changed,
     top_of,
@@ -110,6 +111,10 @@ cdef inline void cancel_live(
         cut = order.cum + order.leaves - record.order_qty
         reduce_in_place(state, order, slot, cut)
     order_canceled(state, order, order.price, cut, order.leaves, CANCELED_USER, record)
+    if UNLIKELY(order.flags & ORDER_LINKED) and (
+        record.order_qty and state.numbers.rule_version >= RULES_GUARANTEES
+    ):
+        count_as_reduction(&state.links, &state.pool, order)
     top_changed(state, instrument, order.instrument_id, &before)
 
 
@@ -284,7 +289,6 @@ cdef inline bint is_replace_accepted(
     """Check a replace, and write its refusal if it fails. A link notes what its order loses."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef Refusal refusal
-    cdef uint32_t left
     if LIKELY(not order.flags & ORDER_LINKED):
         refusal.reason = check_replace(state, session, order, record, terms)
         if UNLIKELY(refusal.reason != 0):
@@ -293,8 +297,7 @@ cdef inline bint is_replace_accepted(
     if is_linked_replace_refused(state, session, order, record, terms, &refusal):
         write_change_refused(state, session, slot, &refusal, record)
         return False
-    left = record.order_qty - order.cum if record.order_qty > order.cum else 0
-    note_loss(&state.links, &state.pool, order, order.leaves - left, left == 0, True)
+    note_replace(state, slot, record)
     return True
 
 

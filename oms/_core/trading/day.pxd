@@ -7,6 +7,7 @@ end, and none expires more orders than that.
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_FOR_CALL, Order
 from oms._core.books.timers cimport next_due
 from oms._core.books.triggers cimport market_moved, set_waiting
+from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport venue_gate
 from oms._core.checks.numbering cimport start_numbers
 from oms._core.events.order_events cimport number_in_session
@@ -55,6 +56,7 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
             market_moved(&state.triggers, i)
         if state.dormant[i].count:
             set_waiting(&state.triggers, i)
+    review_close_only(state)
     move_all(state, COMMAND_START_DAY, PHASE_PRE_OPEN, 0)
     write_to_ouch_sessions(state, SYSTEM_DAY_STARTED)
     event = add_event(state, EVENT_DAY_STARTED)

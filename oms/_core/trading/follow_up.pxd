@@ -10,7 +10,7 @@ cdef inline bint has_followers(const State* state) noexcept nogil:
     """Whether links, stop orders, dormant orders, pegs or daily limits have to be checked."""
     return (
         state.triggers.touched_count | state.triggers.waiting_count | state.pegs.due_count
-        | state.links.first_changed | state.day_usage.limited
+        | state.links.first_changed | state.day_usage.limited | state.close_only.is_possible
     ) != 0
 
 

@@ -1,6 +1,6 @@
 """Enters an order later than its command: a triggered stop order, or a released dormant order.
 
-Such an order is checked again only for kill switches and restrictions. It keeps its slot.
+Such an order is checked again (checks/late_checks.pxd). It keeps its slot.
 """
 
 from libc.string cimport memset
@@ -11,8 +11,9 @@ from oms._core.books.order_pool cimport ORDER_LINKED, Order, has_time, is_lastin
 from oms._core.books.timers cimport timer_drop, timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.gate cimport gate_of
+from oms._core.checks.late_checks cimport entering_price
 from oms._core.checks.link_holds cimport correct_holds
-from oms._core.checks.restriction cimport Asked, check_restrictions
+from oms._core.checks.restriction cimport check_open_order
 from oms._core.checks.risk cimport limit_reach
 from oms._core.checks.terms cimport Terms, collar_price
 from oms._core.checks.trailing cimport moved_along
@@ -21,6 +22,7 @@ from oms._core.events.order_events cimport Top, order_canceled, order_restated, 
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, price_key
 from oms._core.state.state cimport State, balance_of
+from oms._core.trading.limit_cuts cimport check_again
 from oms._core.trading.matcher cimport (
     cancel_remainder, match_order, needs_another_slice, rest_order,
 )
@@ -38,6 +40,8 @@ cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by
     if stop.trail:
         price = moved_along(state, instrument, order, stop)
         stop.first = stop.price
+        if state.numbers.rule_version >= RULES_GUARANTEES:
+            price = collar_price(state, instrument, False, stop.price)
     price = min(price, collar_price(state, instrument, False, triggered_by))
     balance_of(state, order).exposure += (price - order.price) * order.leaves
     order.price = <uint32_t>price
@@ -45,10 +49,18 @@ cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by
         correct_holds(state, link_of(&state.links, &state.pool, order))
 
 
-cdef inline void take_for_entry(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
-    """Take an order from where it waits, and start the record with which it enters."""
+cdef inline bint take_for_entry(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
+    """Take an order from where it waits, and start the record with which it enters.
+
+    The record has the order's new price. Returns False if a limit has canceled the order.
+    """
     cdef const Order* order = &state.pool.orders[slot]
+    cdef uint32_t price = entering_price(state, slot)
+    check_again(state, slot, price)
+    if order.leaves == 0:
+        return False
     memset(record, 0, sizeof(OrderRecord))
+    record.price = price
     record.time_in_force = order.time_in_force
     if has_time(order.time_in_force):
         record.time_in_force = TIF_GTD
@@ -56,6 +68,7 @@ cdef inline void take_for_entry(State* state, uint32_t slot, OrderRecord* record
     release_and_unlink(state, slot)
     index_remove(&state.index, state.pool.orders, slot)
     timer_drop(&state.timers, slot)
+    return True
 
 
 cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept nogil:
@@ -64,10 +77,9 @@ cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept
         state, &state.sessions[order.session_id], &state.accounts[order.account_id],
         &state.instruments[order.instrument_id], order.account_id,
     )
-    cdef Asked asked = Asked(order.account_id, order.instrument_id, order.leaves, order.side)
     if gate & (GATE_KILLED | GATE_DISABLED):
         return REJECT_ENTRY_OFF
-    return check_restrictions(state, &asked) if gate & GATE_RESTRICTED else REJECT_NONE
+    return check_open_order(state, order, order.leaves) if gate & GATE_RESTRICTED else REJECT_NONE
 
 
 cdef inline EventRecord* cancel_taken(State* state, uint32_t slot, uint8_t reason) noexcept nogil:

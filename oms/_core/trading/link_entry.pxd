@@ -9,6 +9,7 @@ from oms._core.books.link_table cimport (
 )
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_LINKED
 from oms._core.books.triggers cimport market_moved
+from oms._core.checks.duplicates cimport remember_request
 from oms._core.checks.link_checks cimport NewLink, closes_entry
 from oms._core.checks.refusals cimport Refusal
 from oms._core.checks.risk cimport limit_new_reach
@@ -26,6 +27,7 @@ from oms._core.trading.phase_change cimport pause_trading
 cdef inline Link* add_link(State* state, const NewLink* asked) noexcept nogil:
     """Add a link that has passed every check, and reserve the order_ids of its orders."""
     cdef Link* link = link_take(&state.links)
+    cdef uint32_t place
     link.link_id = state.numbers.order_id + 1
     link.account_id = asked.records[0].account_id
     link.instrument_id = asked.records[0].instrument_id
@@ -34,6 +36,11 @@ cdef inline Link* add_link(State* state, const NewLink* asked) noexcept nogil:
     link.has_entry = <uint8_t>first_leg(asked.policy)
     state.numbers.order_id += asked.count
     change_of(&state.links, link)
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        remember_request(state, asked.records, asked.count)
+        for place in range(1, asked.count):
+            if link.has_entry and asked.records[place].trail:
+                link.given_stops[place] = <uint32_t>asked.records[place].stop_price
     return link
 
 

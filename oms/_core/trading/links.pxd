@@ -53,34 +53,49 @@ cdef inline void settle_link(State* state, Link* link) noexcept nogil:
     link_free(&state.links, link)
 
 
-cdef inline void pass_on_losses(State* state, const Link* link) noexcept nogil:
-    """The legs lose what the entry loses, and an entry does not go on without one of its legs."""
-    cdef const LinkChange* change = &link.change
+cdef inline void pass_on_losses(State* state, Link* link) noexcept nogil:
+    """The legs follow the entry's losses, and an entry does not go on without one of its legs."""
+    cdef LinkChange* change = &link.change
     cdef uint32_t entry = entry_slot(&state.links, &state.pool, link)
     cdef bint protects = link.shape & POLICY_LINK_PROTECTS
-    cdef int64_t lost = change.entry_lost
     cdef bint is_dropped, is_ended
-    cdef uint32_t place
+    cdef uint32_t place, leg
     if entry and change.is_leg_canceled:
-        lost += state.pool.orders[entry].leaves
+        change.entry_lost += state.pool.orders[entry].leaves
+        change.is_entry_canceled = 1
         cut_linked(state, entry, WHOLE)
         entry = 0
-    is_dropped = link.has_entry and lost and entry == 0 and not protects
-    is_ended = change.is_leg_canceled and (change.is_by_owner or not protects)
+    is_dropped = link.has_entry and change.entry_lost and entry == 0
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        is_dropped = change.is_entry_canceled
+        link.opened += (change.traded[0] if link.has_entry else 0) - change.busted
+    is_ended = change.is_by_owner or (not protects and (is_dropped or change.is_leg_canceled))
     for place in range(first_leg(link.shape), <uint32_t>LINK_ORDERS_MAX):
-        cut_linked(
-            state, slot_at(&state.links, &state.pool, link, place),
-            WHOLE if is_dropped or is_ended else lost + change.busted,
-        )
+        leg = slot_at(&state.links, &state.pool, link, place)
+        cut_linked(state, leg, WHOLE if is_ended else excess_of_leg(state, link, entry, leg))
 
 
-cdef inline void pass_on_fills(State* state, const Link* link) noexcept nogil:
+cdef inline int64_t excess_of_leg(
+    const State* state, const Link* link, uint32_t entry, uint32_t leg
+) noexcept nogil:
+    """The quantity by which a leg exceeds what its entry has filled or can still fill."""
+    cdef int64_t most = link.opened + (state.pool.orders[entry].leaves if entry else 0)
+    cdef int64_t excess = max(state.pool.orders[leg].leaves - most, 0)
+    if state.numbers.rule_version < RULES_GUARANTEES:
+        return link.change.entry_lost + link.change.busted
+    if link.closes or link.change.is_entry_canceled or (link.has_entry and most == 0):
+        return excess
+    return min(excess, link.change.entry_lost)  # A leg on the entry's own side may be larger.
+
+
+cdef inline void pass_on_fills(State* state, Link* link) noexcept nogil:
     """A leg loses what the other leg has traded, or everything."""
     cdef uint32_t first = first_leg(link.shape)
     cdef int64_t by_other
     cdef uint32_t i
     for i in range(2):
         by_other = link.change.traded[first + 1 - i]
+        link.opened = max(link.opened - by_other, 0)
         if by_other:
             cut_linked(
                 state, slot_at(&state.links, &state.pool, link, first + i),

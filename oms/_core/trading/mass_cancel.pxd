@@ -10,7 +10,11 @@ entries, in order of arrival.
 from libc.string cimport memcpy, memmove, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
-from oms._core.checks.breach cimport BREACH_OF_TRIP, is_against_trip, is_breach_meant, kept_by_trip
+from oms._core.checks.breach cimport (
+    BREACH_OF_RESTRICTION, BREACH_OF_TRIP, is_against_trip, is_breach_meant, is_restricted,
+    kept_of_surplus,
+)
+from oms._core.checks.close_only cimport close_only_cause, has_excess, mark_if_close_only
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.known_names cimport standing_at
 from oms._core.events.name_events cimport root_of
@@ -20,14 +24,16 @@ from oms._core.events.order_events cimport (
 from oms._core.events.standing_events cimport ask_with, write_standing
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
+from oms._core.state.ledger cimport position_find
 from oms._core.state.order_names cimport Standing
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport (
     State, add_event, bad, grant_of, has_account, has_instrument, session_of,
 )
 from oms._core.state.state_parts cimport CancelTask, TASKS_MAX
+from oms._core.trading.limit_cuts cimport cut_for_limit
 from oms._core.trading.links cimport settle_links
-from oms._core.trading.removal cimport reduce_in_place, remove_order
+from oms._core.trading.removal cimport remove_order
 
 
 # ---- adding tasks
@@ -203,6 +209,26 @@ cdef inline void search_all(State* state, uint8_t breach) noexcept nogil:
     task.breach = breach
 
 
+cdef inline bint search_after_moves(State* state) noexcept nogil:
+    """Queue a search if a close-only position has moved and now has surplus orders.
+
+    Such orders cannot trade, so they must not stay in market data. Returns whether it did.
+    """
+    cdef const EventRecord* event
+    cdef bint is_due = False
+    while state.close_only.events_seen < state.buffer.count:
+        event = &state.buffer.events[state.close_only.events_seen]
+        state.close_only.events_seen += 1
+        if event.kind == EVENT_ORDER_EXECUTED or event.kind == EVENT_TRADE_BUSTED:
+            is_due |= has_excess(
+                state, position_find(&state.positions, event.account_id, event.instrument_id),
+                (event.side == SIDE_BUY) == (event.kind == EVENT_ORDER_EXECUTED),
+            )
+    if is_due:
+        search_all(state, BREACH_OF_TRIP)
+    return is_due
+
+
 # ---- the work
 
 
@@ -246,12 +272,6 @@ cdef inline void take_away(
     State* state, uint32_t slot, uint8_t reason, uint8_t flags
 ) noexcept nogil:
     """Cancel a live order without a request of its owner, with all events."""
-    take_away_for(state, slot, reason, flags, REJECT_NONE)
-
-
-cdef inline void take_away_for(
-    State* state, uint32_t slot, uint8_t reason, uint8_t flags, uint8_t reject_reason
-) noexcept nogil:
     cdef const Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef uint32_t qty = order.leaves
@@ -261,7 +281,6 @@ cdef inline void take_away_for(
     remove_order(state, slot)
     event = order_canceled(state, order, order.price, qty, 0, reason, NULL)
     event.flags |= flags
-    event.reject_reason = reject_reason
     top_changed(state, instrument, order.instrument_id, &before)
     settle_links(state)
 
@@ -289,28 +308,25 @@ cdef inline uint8_t apply_admin_cancel_order(
     return REJECT_NONE
 
 
-cdef inline void cancel_for_trip(State* state, uint32_t slot) noexcept nogil:
-    cdef Order* order = &state.pool.orders[slot]
+cdef inline void cut_surplus(State* state, uint32_t slot) noexcept nogil:
+    cdef const Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
-    cdef uint32_t kept = kept_by_trip(state, order)
-    cdef uint32_t cut = order.leaves - kept
-    cdef EventRecord* event
+    cdef uint8_t cause = close_only_cause(state, order.position)
     cdef Top before
-    if kept == 0:
-        take_away_for(state, slot, CANCELED_SYSTEM, 0, REJECT_DAY_LIMIT)
-        return
     top_of(&before, state, instrument)
-    reduce_in_place(state, order, slot, cut)
-    event = order_canceled(state, order, order.price, cut, kept, CANCELED_SYSTEM, NULL)
-    event.reject_reason = REJECT_DAY_LIMIT
+    cut_for_limit(state, slot, kept_of_surplus(state, order), cause if cause else REJECT_DAY_LIMIT)
     top_changed(state, instrument, order.instrument_id, &before)
     settle_links(state)
 
 
 cdef inline void cancel_for(State* state, const CancelTask* task, uint32_t slot) noexcept nogil:
     cdef uint8_t reason = CANCELED_SUPERVISORY
-    if task.breach == BREACH_OF_TRIP:
-        cancel_for_trip(state, slot)
+    cdef const Order* order = &state.pool.orders[slot]
+    if task.breach == BREACH_OF_TRIP or (
+        task.breach == BREACH_OF_RESTRICTION and not is_restricted(state, order)
+        and kept_of_surplus(state, order)
+    ):
+        cut_surplus(state, slot)
         return
     if task.is_disconnect:
         take_away(state, slot, CANCELED_SYSTEM, FLAG_DISCONNECTED)
@@ -388,6 +404,8 @@ cdef inline void work_on(State* state) noexcept nogil:
             slot = task.next_slot
             task.next_slot += 1
             order = &state.pool.orders[slot]
+            if task.breach == BREACH_OF_RESTRICTION and order.leaves and covers(task, order):
+                mark_if_close_only(state, &state.pool.orders[slot])
             if order.leaves and must_go(state, task, order):
                 state.work.cancels_left -= 1
                 task.canceled += 1

@@ -16,6 +16,7 @@ from oms._core.books.order_pool cimport (
     Order, has_time,
 )
 from oms._core.books.timers cimport timer_add
+from oms._core.checks.close_only cimport mark_if_close_only
 from oms._core.checks.fees cimport charge_both, hold_fees
 from oms._core.checks.hidden cimport book_of, first_level, hidden_left, hidden_link, is_hiding
 from oms._core.checks.risk cimport asks_for_more
@@ -28,6 +29,7 @@ from oms._core.state.state cimport State, balance_of, may_match, spend_matches
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.cost_replay cimport note_position
 from oms._core.trading.fills cimport Taker, fill_level, taker_start
+from oms._core.trading.limit_cuts cimport cut_to_position
 from oms._core.trading.open_sums cimport sum_changes
 from oms._core.trading.peg_book cimport leave_peg_list
 from oms._core.trading.removal cimport order_freed
@@ -165,7 +167,7 @@ cdef inline bint is_plain(
 ) noexcept nogil:
     """Whether an incoming order trades without terms, owners or hidden orders to consider."""
     return (
-        is_at_once(order, record) | record.self_trade
+        is_at_once(order, record) | record.self_trade | state.close_only.is_possible
         | state.accounts[order.account_id].self_trade | (instrument.gate & GATE_HIDDEN)
     ) == 0
 
@@ -217,7 +219,9 @@ cdef inline bint match_with_care(
         if level == 0:
             break
         slot = state.levels.levels[level].head
-        if mode and is_same_owner(state, &state.pool.orders[slot], incoming):
+        if cut_to_position(state, slot):
+            spend_matches(state, 1)
+        elif mode and is_same_owner(state, &state.pool.orders[slot], incoming):
             prevent_self_trade(state, incoming, slot, mode, record)
             spend_matches(state, 1)  # it counts as a match, since it is as much work
         else:
@@ -236,6 +240,7 @@ cdef inline void rest_order(
         order.leaves,
     )
     index_add(&state.index, state.pool.orders, slot)
+    mark_if_close_only(state, order)
     if UNLIKELY(asks_for_more(record) | (order.flags != 0) | instrument.is_crossable):
         rest_unusual(state, instrument, slot, price_key, record)
         return

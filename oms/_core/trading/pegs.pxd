@@ -16,13 +16,15 @@ from oms._core.books.peg_list cimport Peg, PegList, Pegs, clear_due, due_words, 
 from oms._core.books.timers cimport timer_drop
 from oms._core.checks.fees cimport hold_fees, settle_terms
 from oms._core.checks.hidden cimport first_level, is_hiding
+from oms._core.checks.late_checks cimport broken_limit
 from oms._core.checks.risk cimport limit_reach
 from oms._core.checks.terms cimport Terms
-from oms._core.events.order_events cimport Top, order_opened, top_changed, top_of
+from oms._core.events.order_events cimport Top, order_canceled, order_opened, top_changed, top_of
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport FOLLOWED_BY_PEGS, Instrument
 from oms._core.state.ledger cimport ledger_hold
 from oms._core.state.state cimport State, balance_of
+from oms._core.trading.limit_cuts cimport check_again
 from oms._core.trading.matcher cimport match_with_care, opposite_of, start_timer
 from oms._core.trading.peg_book cimport (
     Followed, followed_prices, is_noted, leave_peg_list, peg_price, peg_stand, peg_suspend,
@@ -50,11 +52,19 @@ cdef inline uint32_t match_peg(
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef Followed followed
     cdef Terms terms
-    cdef uint32_t price
+    cdef uint32_t price, qty
+    cdef uint8_t broken
     followed_prices(&followed, state, instrument)
     price = peg_price(state, order, peg, &followed)
     if price == 0 or order.leaves == 0:
         return price
+    broken = broken_limit(state, order, price, order.leaves)
+    if broken:
+        qty, order.leaves = order.leaves, 0
+        order_canceled(state, order, order.price, qty, 0, CANCELED_SYSTEM, NULL).reject_reason = (
+            broken
+        )
+        return 0
     if first_level(state, order.instrument_id, opposite_of(order.side), price) == 0:
         return price
     terms.worst = price
@@ -207,6 +217,11 @@ cdef inline void move_peg(State* state, uint32_t slot, uint32_t price) noexcept 
     cdef uint64_t stood_as = 0
     cdef Top before
     top_of(&before, state, instrument)
+    if price and check_again(state, slot, price):
+        top_changed(state, instrument, id, &before)
+        if order.leaves == 0:
+            return
+        top_of(&before, state, instrument)
     if state.pegs.pegs[slot].price:
         if is_straight:
             stood_as = public_id_of(&state.pool, order)

@@ -67,7 +67,7 @@ cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phas
     instrument.gate = instrument_gate(instrument)
     if instrument.followers:
         market_moved(&state.triggers, instrument_id)
-    if state.dormant[instrument_id].count:
+    if state.dormant[instrument_id].count or call.first:
         set_waiting(&state.triggers, instrument_id)
     write_phase(state, instrument_id)
 
@@ -86,6 +86,7 @@ cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase)
         call.stage = STAGE_QUEUED
         call.next_phase = phase
         call_queue_add(&state.calls, instrument_id)
+        set_waiting(&state.triggers, instrument_id)  # It may have orders for another auction.
     else:
         change_phase(state, instrument_id, phase)
 

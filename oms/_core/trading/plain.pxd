@@ -12,6 +12,7 @@ from oms._core.books.levels cimport level_at
 from oms._core.books.order_book cimport book_unlink, reach_to, side_of, tradable_level
 from oms._core.books.order_index cimport index_make_room, index_take_out
 from oms._core.books.order_pool cimport Order
+from oms._core.checks.order_value cimport is_resting_value_safe
 from oms._core.checks.risk cimport check_funds, check_terms, more_terms
 from oms._core.checks.terms cimport Terms
 from oms._core.events.order_events cimport book_top
@@ -77,6 +78,7 @@ cdef inline bint enter_plainly(
             state, account, instrument, record.side == SIDE_BUY, False, record.price,
             record.order_qty, &terms,
         ) == REJECT_NONE
+        and is_resting_value_safe(account, instrument, record)
         and tradable_level(
             &instrument.book, book_side ^ 1, reach_to(book_side ^ 1, record.price)
         ) == 0
@@ -131,6 +133,7 @@ cdef inline bint replace_plainly(
             state, account, instrument, order.side == SIDE_BUY, False, record.price,
             record.order_qty, &terms,
         ) == REJECT_NONE
+        and is_resting_value_safe(account, instrument, record)
         and tradable_level(
             &instrument.book, side_of(order.side) ^ 1,
             reach_to(side_of(order.side) ^ 1, record.price),

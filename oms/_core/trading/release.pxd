@@ -5,40 +5,42 @@ the rule.
 """
 
 from oms._core.books.dormant cimport Dormant, dormant_remove, due_in, released_remove
-from oms._core.books.link_table cimport Link, change_of, leg_slots
+from oms._core.books.link_table cimport Link, change_of, leg_slots, link_of
 from oms._core.books.order_pool cimport (
-    FeeTerms, ORDER_COLD, ORDER_DORMANT, ORDER_HAS_FEES, ORDER_HAS_TERMS, ORDER_MARKET, ORDER_STOP,
-    Order,
+    ORDER_COLD, ORDER_DORMANT, ORDER_HAS_TERMS, ORDER_MARKET, ORDER_STOP, Order,
 )
 from oms._core.books.triggers cimport Stop, market_moved, park, queue_add, trailing_add
-from oms._core.checks.bands cimport market_reach
-from oms._core.checks.fees cimport fee_at_most
 from oms._core.checks.hidden cimport first_level, is_hiding
+from oms._core.checks.phases cimport stray_order
 from oms._core.checks.refusals cimport market_at
 from oms._core.checks.stop_terms cimport follows_trigger, is_reached, start_of, trailed
 from oms._core.checks.terms cimport Terms
+from oms._core.checks.trailing cimport restarted
 from oms._core.events.order_events cimport Top, order_restated, top_changed, top_of
 from oms._core.layout.types cimport *
-from oms._core.state.directory cimport Instrument, price_key, reference_of
-from oms._core.state.ledger cimport Account
-from oms._core.state.state cimport State, balance_of
+from oms._core.state.directory cimport Instrument, price_key
+from oms._core.state.state cimport State
 from oms._core.trading.late_entry cimport (
     cancel_if_stopped, cancel_taken, enter_late, protect_sale, take_for_entry,
 )
+from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.matcher cimport opposite_of, rest_in_call, rest_order
 from oms._core.trading.placing cimport slide
 from oms._core.trading.removal cimport join_watch
 
 
-cdef inline void take_as_accepted(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
+cdef inline bint take_as_accepted(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
     """Like `take_for_entry`, with the attributes that apply when the order enters the book."""
     cdef const OrderTerms* terms = &state.pool.terms[slot]
-    take_for_entry(state, slot, record)
+    if not take_for_entry(state, slot, record) or cancel_if_stopped(state, slot):
+        return False
+    state.pool.orders[slot].price = <uint32_t>record.price
     if state.pool.orders[slot].flags & ORDER_HAS_TERMS:
         record.display_qty = terms.display_qty
         record.self_trade = terms.self_trade
         record.post_only = terms.post_only
         record.display = HIDES if terms.hides else 0
+    return True
 
 
 # ---- legs
@@ -69,8 +71,11 @@ cdef inline void release_stop(State* state, uint32_t slot) noexcept nogil:
     cdef const Instrument* instrument = &state.instruments[id]
     cdef bint is_buy = leg.side == SIDE_BUY
     cdef int64_t start = start_of(state, instrument, id, is_buy, stop.trigger)
+    cdef uint32_t entry_price = link_of(&state.links, &state.pool, leg).entry_price
     dormant_remove(&state.dormant[id], state.pool.orders, state.triggers.stops, slot)
     leg.flags &= ~<uint32_t>ORDER_DORMANT
+    if stop.trail and entry_price:
+        stop.price = restarted(state, slot, entry_price)
     if stop.trail and start:
         stop.price = trailed(state, instrument, is_buy, stop.price, <uint32_t>start, stop.trail)
     order_restated(state, slot, 0, 0, RESTATED_RELEASED)
@@ -90,12 +95,12 @@ cdef inline void release_stop(State* state, uint32_t slot) noexcept nogil:
 
 cdef inline void release_limit(State* state, uint32_t slot) noexcept nogil:
     cdef Order* leg = &state.pool.orders[slot]
-    cdef uint32_t best = first_level(state, leg.instrument_id, opposite_of(leg.side), leg.price)
+    cdef uint32_t best
     cdef OrderRecord record
     cdef Terms terms
-    take_as_accepted(state, slot, &record)
-    if cancel_if_stopped(state, slot):
+    if not take_as_accepted(state, slot, &record):
         return
+    best = first_level(state, leg.instrument_id, opposite_of(leg.side), leg.price)
     if best and record.post_only and not (
         record.post_only == POST_ONLY_SLIDE
         and slide(state, &state.instruments[leg.instrument_id], leg, best, &terms)
@@ -114,6 +119,15 @@ cdef inline void release_limit(State* state, uint32_t slot) noexcept nogil:
 # ---- orders for a call
 
 
+cdef inline void prepare_call(State* state, uint32_t instrument_id) noexcept nogil:
+    """Cancel one order that is for another auction, or else release one for the present auction."""
+    cdef uint32_t stray = stray_order(state, instrument_id)
+    if stray:
+        take_away(state, stray, CANCELED_CROSS, 0)
+    else:
+        release_for_call(state, instrument_id)
+
+
 cdef inline void release_for_call(State* state, uint32_t instrument_id) noexcept nogil:
     """Put the oldest order that waits for the present call into the book."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
@@ -125,11 +139,8 @@ cdef inline void release_for_call(State* state, uint32_t instrument_id) noexcept
     cdef Top before
     rare()
     top_of(&before, state, instrument)
-    take_as_accepted(state, slot, &record)
-    if cancel_if_stopped(state, slot):
+    if not take_as_accepted(state, slot, &record):
         return
-    if is_market and reference_of(instrument):
-        order.price = market_price(state, slot)
     order.flags &= ORDER_COLD
     state.numbers.order_id += 1
     order_restated(
@@ -142,18 +153,3 @@ cdef inline void release_for_call(State* state, uint32_t instrument_id) noexcept
     else:
         rest_order(state, instrument, slot, terms.price_key, &record)
     top_changed(state, instrument, instrument_id, &before)
-
-
-cdef inline uint32_t market_price(const State* state, uint32_t slot) noexcept nogil:
-    """The present collar, unless a purchase cannot pay for it. The order's holds are released."""
-    cdef const Order* order = &state.pool.orders[slot]
-    cdef const FeeTerms* fees = &state.pool.fees[slot]
-    cdef const Account* balance = balance_of(state, order)
-    cdef bint is_buy = order.side == SIDE_BUY
-    cdef int64_t price = market_reach(state, &state.instruments[order.instrument_id], is_buy)
-    cdef int64_t needed = price * order.leaves
-    if order.flags & ORDER_HAS_FEES:
-        needed += fee_at_most(fees.maker_rate, fees.taker_rate, needed, fees.carry)
-    if is_buy and price > order.price and needed > balance.cash - balance.hold:
-        return order.price
-    return <uint32_t>price

@@ -9,6 +9,7 @@ from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.levels cimport Level
 from oms._core.books.order_book cimport book_has, is_worse, side_of
 from oms._core.books.order_pool cimport ORDER_HIDDEN, ORDER_NAMED, Order
+from oms._core.checks.close_only cimport tradable_of
 from oms._core.checks.hidden cimport better_level
 from oms._core.events.order_events cimport order_canceled
 from oms._core.layout.types cimport *
@@ -47,8 +48,9 @@ cdef inline bint can_trade(
     cdef uint64_t reserve
     cdef uint32_t shown, hidden, best, slot
     rare()
-    if mode == 0 and state.pool.reserved == 0 and instrument.hidden_orders == 0:
+    if (mode | state.pool.reserved | instrument.hidden_orders | state.close_only.is_possible) == 0:
         return book_has(&state.levels, &instrument.book, book_side, worst, needed)
+    state.close_only.search += 1
     level_start(&shown_walk, &state.levels, &instrument.book.ladders[book_side])
     level_start(
         &hidden_walk, &state.levels,
@@ -69,7 +71,7 @@ cdef inline bint can_trade(
         reserve = 0
         while slot:
             if mode == 0 or not is_same_owner(state, &state.pool.orders[slot], incoming):
-                found += shown_of(state, slot)
+                found += tradable_of(state, &state.pool.orders[slot], shown_of(state, slot))
                 reserve += state.pool.orders[slot].leaves - shown_of(state, slot)
                 if found >= needed:
                     return True
@@ -77,10 +79,27 @@ cdef inline bint can_trade(
                 return False
             slot = state.pool.orders[slot].next
         # Reserves trade at the end of the level, after every order of the same owner.
+        if reserve and state.close_only.is_possible:
+            reserve = tradable_reserves(state, level, incoming, mode)
         found += reserve
         if found >= needed:
             return True
     return False
+
+
+cdef inline uint64_t tradable_reserves(
+    State* state, const Level* level, const Order* incoming, uint32_t mode
+) noexcept nogil:
+    """What the reserves of a level add, if close-only positions limit them."""
+    cdef uint32_t slot = level.head
+    cdef uint64_t found = 0
+    cdef const Order* resting
+    while slot:
+        resting = &state.pool.orders[slot]
+        if mode == 0 or not is_same_owner(state, resting, incoming):
+            found += tradable_of(state, resting, resting.leaves - shown_of(state, slot))
+        slot = resting.next
+    return found
 
 
 cdef inline void write_prevented(

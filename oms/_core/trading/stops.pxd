@@ -7,7 +7,7 @@ WORK_STEPS_MAX of them, the rest follow in the next entries.
 
 from libc.stdlib cimport qsort
 
-from oms._core.books.dormant cimport dormant_remove, due_in
+from oms._core.books.dormant cimport dormant_remove
 from oms._core.books.ladder cimport Ladder
 from oms._core.books.levels cimport Level, level_drop
 from oms._core.books.link_table cimport is_leg
@@ -21,11 +21,13 @@ from oms._core.books.triggers cimport (
     Elected, Stop, Triggers, Watch, clear_waiting, collect, park, queue_add, set_waiting,
     trailing_add, waiting_words,
 )
+from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.fees cimport hold_fees, settle_terms
+from oms._core.checks.phases cimport is_call_unprepared
 from oms._core.checks.prints cimport note_prints
 from oms._core.checks.stop_terms cimport follows_trigger, has_limit
 from oms._core.checks.terms cimport Terms
-from oms._core.checks.trailing cimport base_of, collect_trailing, moved_along
+from oms._core.checks.trailing cimport base_of, collect_trailing
 from oms._core.events.name_events cimport note_type
 from oms._core.events.order_events cimport order_opened, order_restated
 from oms._core.layout.types cimport *
@@ -37,10 +39,10 @@ from oms._core.trading.late_entry cimport (
     cancel_if_stopped, enter_late, protect_sale, take_for_entry,
 )
 from oms._core.trading.links cimport cancel_other_leg, settle_links
-from oms._core.trading.mass_cancel cimport work_on
+from oms._core.trading.mass_cancel cimport search_after_moves, work_on
 from oms._core.trading.matcher cimport rest_dormant, start_timer
 from oms._core.trading.pegs cimport follow_prices
-from oms._core.trading.release cimport release_for_call, release_legs
+from oms._core.trading.release cimport prepare_call, release_legs
 from oms._core.trading.removal cimport join_watch, leave_watch, reduce_in_place
 from oms._core.trading.sliced_orders cimport waits_for_slice
 
@@ -231,7 +233,7 @@ cdef inline uint32_t next_waiting(State* state) noexcept nogil:
         id = word * 64
         while not (triggers.waiting[word] >> (id & 63)) & 1:
             id += 1
-        if due_in(&state.dormant[id], state.instruments[id].phase) or (
+        if is_call_unprepared(state, id) or (
             (triggers.watches[id].queue_head or state.dormant[id].released)
             and is_running(state, &state.instruments[id])
         ):
@@ -246,6 +248,7 @@ cdef inline void follow(State* state) noexcept nogil:
     """
     cdef Triggers* triggers = &state.triggers
     cdef uint32_t id
+    cdef bint has_surplus, has_tripped
     rare()
     while True:
         settle_links(state)
@@ -263,7 +266,11 @@ cdef inline void follow(State* state) noexcept nogil:
             triggers.steps_left -= 1
             enter_next(state, id)
         elif not follow_prices(state):
-            if state.day_usage.limited == 0 or not trip_accounts(state):
+            has_surplus = state.close_only.is_possible and search_after_moves(state)
+            has_tripped = state.day_usage.limited and trip_accounts(state)
+            if has_tripped:
+                expect_close_only(state)
+            elif not has_surplus:
                 return
             work_on(state)
 
@@ -272,8 +279,8 @@ cdef inline void follow(State* state) noexcept nogil:
 
 
 cdef inline void enter_next(State* state, uint32_t instrument_id) noexcept nogil:
-    if due_in(&state.dormant[instrument_id], state.instruments[instrument_id].phase):
-        release_for_call(state, instrument_id)
+    if is_call_unprepared(state, instrument_id):
+        prepare_call(state, instrument_id)
     elif state.dormant[instrument_id].released:
         release_legs(state, instrument_id)
     else:
@@ -287,15 +294,15 @@ cdef inline void let_in(State* state, uint32_t slot) noexcept nogil:
     cdef bint is_limit = has_limit(stop.ord_type) or stop.ord_type == TYPE_LIMIT
     cdef bint was_here = waits_for_slice(state, slot)
     cdef OrderRecord record
-    take_for_entry(state, slot, &record)
+    if not take_for_entry(state, slot, &record):
+        return
     record.self_trade = stop.self_trade
     if stop.trail:
         state.pool.terms[slot].stop_price = stop.price  # its last one
     order.flags &= ORDER_COLD
     if cancel_if_stopped(state, slot):
         return
-    if stop.trail:
-        order.price = moved_along(state, &state.instruments[order.instrument_id], order, stop)
+    order.price = <uint32_t>record.price
     if not was_here:
         if is_leg(&state.links, &state.pool, order):
             cancel_other_leg(state, slot)

@@ -1,0 +1,108 @@
+"""The one rule for close-only positions. oms/reference/close_only.py has the rule.
+
+While no account is tripped and nothing is restricted, one flag keeps all orders away from this
+code. Like a gate word, the flag may be set unnecessarily, and it is cleared on the next day.
+"""
+
+from oms._core.books.link_table cimport is_leg
+from oms._core.books.order_pool cimport (
+    ORDER_HAS_TERMS, ORDER_MUST_CLOSE, ORDER_PEG, ORDER_STOP, Order, slot_of_any,
+)
+from oms._core.checks.stop_terms cimport is_stop
+from oms._core.layout.types cimport *
+from oms._core.state.close_only_state cimport Offered
+from oms._core.state.ledger cimport Position
+from oms._core.state.state cimport State
+
+
+cdef inline void expect_close_only(State* state) noexcept nogil:
+    """Set the flag, because an account has been tripped or a restriction has been set."""
+    state.close_only.is_possible = state.numbers.rule_version >= RULES_GUARANTEES
+    state.close_only.events_seen = state.buffer.count
+
+
+cdef inline void review_close_only(State* state) noexcept nogil:
+    """Compute the flag from the gate words."""
+    cdef uint32_t gates = 0
+    cdef uint32_t i
+    for i in range(1, state.numbers.account_count + 1):
+        gates |= state.accounts[i].gate
+    for i in range(1, state.numbers.instrument_count + 1):
+        gates |= state.instruments[i].gate
+    state.close_only.is_possible = 0
+    if gates & GATE_RESTRICTED:
+        expect_close_only(state)
+
+
+cdef inline uint8_t close_only_cause(const State* state, uint32_t position_slot) noexcept nogil:
+    """The reject reason that makes a position close-only, or NONE."""
+    cdef const Position* position = &state.positions.positions[position_slot]
+    if LIKELY(not state.close_only.is_possible):
+        return REJECT_NONE
+    if (
+        state.instruments[position.instrument_id].restriction | position.restriction
+    ) & RESTRICTION_CLOSE_ONLY:
+        return REJECT_RESTRICTED
+    if state.day_usage.limits[position.account_id].tripped_by:
+        return REJECT_DAY_LIMIT
+    return REJECT_NONE
+
+
+cdef inline void mark_if_close_only(const State* state, Order* order) noexcept nogil:
+    if UNLIKELY(close_only_cause(state, order.position) != 0):
+        order.flags |= ORDER_MUST_CLOSE
+
+
+cdef inline int64_t closable_by(const State* state, const Order* order) noexcept nogil:
+    """The quantity that orders on this order's side can trade before they open a position."""
+    cdef int64_t held = state.positions.positions[order.position].qty
+    return max(-held if order.side == SIDE_BUY else held, 0)
+
+
+cdef inline int64_t accepted_stop(const State* state, const Order* order) noexcept nogil:
+    """The stop price in an order's terms, or 0. A trailing stop updates it only when it enters."""
+    if not order.flags & ORDER_HAS_TERMS:
+        return 0
+    return state.pool.terms[slot_of_any(&state.pool, order)].stop_price
+
+
+cdef inline bint is_protective(const State* state, const Order* order) noexcept nogil:
+    """Whether the order is a leg or a stop order. Earlier rules leave out a triggered one."""
+    cdef size_t slot = slot_of_any(&state.pool, order)
+    return (
+        is_leg(&state.links, &state.pool, order)
+        or (order.flags & ORDER_STOP and is_stop(state.triggers.stops[slot].ord_type))
+        or (state.numbers.rule_version >= RULES_GUARANTEES and accepted_stop(state, order) != 0)
+    )
+
+
+cdef inline bint is_bound(const State* state, const Order* resting) noexcept nogil:
+    """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
+    return close_only_cause(state, resting.position) != 0 and (
+        state.day_usage.limits[resting.account_id].tripped_by != 0
+        or resting.flags & (ORDER_MUST_CLOSE | ORDER_PEG) != 0 or is_protective(state, resting)
+    )
+
+
+cdef inline bint has_excess(const State* state, uint32_t position_slot, bint is_buy) noexcept nogil:
+    """Whether a close-only position has more open on that side than it can close."""
+    cdef const Position* position = &state.positions.positions[position_slot]
+    return close_only_cause(state, position_slot) != 0 and (
+        position.open_qty[not is_buy] > max(-position.qty if is_buy else position.qty, 0)
+    )
+
+
+cdef inline uint64_t tradable_of(State* state, const Order* resting, uint32_t qty) noexcept nogil:
+    """How much `qty` of a resting order adds to what the present search is certain to trade."""
+    cdef Offered* offered = &state.close_only.offered[resting.account_id]
+    cdef int64_t closable, before
+    if close_only_cause(state, resting.position) == 0:
+        return qty
+    if offered.search != state.close_only.search:
+        offered[0] = Offered(state.close_only.search, 0, 0)
+    closable = closable_by(state, resting)
+    before = max(min(offered.qty, closable), offered.unbound)
+    offered.qty += qty
+    if not is_bound(state, resting):
+        offered.unbound += qty
+    return <uint64_t>(max(min(offered.qty, closable), offered.unbound) - before)

@@ -1,0 +1,67 @@
+"""The price at which an order is valued for the limits on order value and exposure.
+
+oms/reference/order_value.py has the rule. Nothing changes here.
+"""
+
+from oms._core.books.order_book cimport BOOK_BIDS
+from oms._core.checks.hidden cimport first_level
+from oms._core.checks.stop_terms cimport is_stop
+from oms._core.checks.terms cimport Terms
+from oms._core.checks.ticks cimport price_up
+from oms._core.layout.types cimport *
+from oms._core.state.directory cimport Instrument, reference_of
+from oms._core.state.ledger cimport Account
+from oms._core.state.state cimport State
+
+
+cdef inline int64_t price_against_bid(
+    const State* state, uint32_t instrument_id, int64_t limit, bint is_post_only
+) noexcept nogil:
+    """The best bid if a sale reaches it, or the next price for a post-only order."""
+    cdef const Instrument* instrument = &state.instruments[instrument_id]
+    cdef int64_t bid = state.levels.levels[instrument.book.ladders[BOOK_BIDS].best].price
+    if UNLIKELY(instrument.gate & GATE_HIDDEN):
+        bid = state.levels.levels[first_level(state, instrument_id, BOOK_BIDS, limit)].price
+    if bid < limit or instrument.phase != PHASE_CONTINUOUS:
+        return limit
+    return price_up(state, instrument, bid) if UNLIKELY(is_post_only) else bid
+
+
+cdef inline int64_t sale_price(
+    const State* state, uint32_t instrument_id, int64_t limit, bint is_post_only
+) noexcept nogil:
+    """The highest of the limit, the last price and the price that the sale gets from the book."""
+    cdef int64_t price = price_against_bid(state, instrument_id, limit, is_post_only)
+    return max(price, reference_of(&state.instruments[instrument_id]))
+
+
+cdef inline int64_t valued_at(
+    const State* state, uint32_t instrument_id, bint is_buy, uint8_t ord_type,
+    const OrderRecord* record, const Terms* terms,
+) noexcept nogil:
+    if is_buy or state.numbers.rule_version < RULES_GUARANTEES:
+        return terms.worst
+    if UNLIKELY(is_stop(ord_type)):
+        return max(terms.worst, terms.stop_price)
+    return sale_price(state, instrument_id, terms.worst, record.post_only != 0)
+
+
+cdef inline uint8_t check_order_value(
+    const State* state, const Account* account, uint32_t instrument_id, bint is_buy,
+    uint8_t ord_type, const OrderRecord* record, const Terms* terms,
+) noexcept nogil:
+    """Check the value of an order whose other terms are valid."""
+    cdef int64_t price
+    if <int64_t>record.order_qty << 32 <= account.max_order_value:  # No price has 32 bits.
+        return REJECT_NONE
+    price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
+    if price * record.order_qty > account.max_order_value:
+        return REJECT_VALUE_ABOVE_MAX
+    return REJECT_NONE
+
+
+cdef inline bint is_resting_value_safe(
+    const Account* account, const Instrument* instrument, const OrderRecord* record
+) noexcept nogil:
+    """Whether a limit order that does not trade is within the maximum value, on either side."""
+    return max(record.price, reference_of(instrument)) * record.order_qty <= account.max_order_value

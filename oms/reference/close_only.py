@@ -1,0 +1,87 @@
+"""The one rule for close-only positions, whether a daily limit or a restriction is the cause.
+
+From rule version 10 on, an order is compared with its position immediately before it trades. A
+check at any earlier time is not enough, because several orders may protect the same shares, and a
+bust can change the position. This module changes nothing.
+"""
+
+from collections import Counter
+
+from oms.messages.enums import Restriction
+from oms.messages.reasons import RejectReason
+from oms.reference.codes import BUY
+from oms.reference.order import STOP_TYPES, Order
+from oms.reference.state import Venue
+
+
+def cause(venue: Venue, account_id: int, instrument_id: int) -> int:
+    """The reject reason that makes a position close-only, or NONE."""
+    if not venue.has_rules_10:
+        return RejectReason.NONE
+    bits = venue.instruments[instrument_id - 1].restriction
+    if (bits | venue.position(account_id, instrument_id).restriction) & Restriction.CLOSE_ONLY:
+        return RejectReason.RESTRICTED
+    is_tripped = venue.account_limits[account_id].day.tripped_by
+    return RejectReason.DAY_LIMIT if is_tripped else RejectReason.NONE
+
+
+def cause_for(venue: Venue, order: Order) -> int:
+    return cause(venue, order.account_id, order.instrument_id)
+
+
+def closable(venue: Venue, order: Order) -> int:
+    """The quantity that orders on this order's side can trade before they open a position."""
+    held = venue.position(order.account_id, order.instrument_id).qty
+    return max(-held if order.side == BUY else held, 0)
+
+
+def is_protective(venue: Venue, order: Order) -> bool:
+    """Whether the order is a leg or a stop order. Earlier rules leave out a triggered one."""
+    if order.link.is_leg or order.ord_type in STOP_TYPES:
+        return True
+    return venue.has_rules_10 and order.accepted_stop() != 0
+
+
+def is_bound(venue: Venue, resting: Order) -> bool:
+    """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
+    return bool(cause_for(venue, resting)) and bool(
+        venue.account_limits[resting.account_id].day.tripped_by
+        or resting.must_close
+        or resting.is_peg()
+        or is_protective(venue, resting)
+    )
+
+
+def is_too_large(venue: Venue, resting: Order) -> bool:
+    return is_bound(venue, resting) and resting.leaves > closable(venue, resting)
+
+
+def has_excess(venue: Venue, account_id: int, instrument_id: int, *, is_buy: bool) -> bool:
+    """Whether a close-only position has more open on that side than it can close."""
+    if not cause(venue, account_id, instrument_id):
+        return False
+    position = venue.position(account_id, instrument_id)
+    if is_buy:
+        return position.open_buy_qty > max(-position.qty, 0)
+    return position.open_sell_qty > max(position.qty, 0)
+
+
+class Tradable:
+    """Adds up what the orders on one side of a book are certain to trade."""
+
+    def __init__(self, venue: Venue) -> None:
+        self._venue = venue
+        self._offered: Counter[int] = Counter()  # Both are by account.
+        self._unbound: Counter[int] = Counter()
+        self.qty = 0
+
+    def add(self, resting: Order, qty: int) -> None:
+        self.qty -= self._of_account(resting)
+        self._offered[resting.account_id] += qty
+        if not is_bound(self._venue, resting):
+            self._unbound[resting.account_id] += qty
+        self.qty += self._of_account(resting)
+
+    def _of_account(self, resting: Order) -> int:
+        closing = min(self._offered[resting.account_id], closable(self._venue, resting))
+        return max(closing, self._unbound[resting.account_id])

@@ -1,0 +1,128 @@
+"""Decides the price and quantity of an order that enters the book later than its command.
+
+The order is a triggered stop order, a released dormant order, a peg that moves or the rest of a
+sliced order. It still has its holds. The decision table is in the manual (docs/trading.md, Orders
+that enter the book later), and applies from rule version 10 on. This module changes nothing.
+"""
+
+from typing import NamedTuple
+
+from oms.bounds import PRICE_MAX
+from oms.messages.enums import Trigger
+from oms.messages.reasons import RejectReason
+from oms.reference import close_only, currencies, fees, order_value, risk, stop_terms, ticks
+from oms.reference.codes import BUY, MARKET
+from oms.reference.instrument import Instrument
+from oms.reference.order import LIMITED_STOPS, STOP_TYPES, Order
+from oms.reference.state import Venue
+
+
+class Allowance(NamedTuple):
+    """The quantity that may enter, and the reject reason for the remainder."""
+
+    qty: int
+    reason: int
+
+
+def entering_price(venue: Venue, order: Order) -> int:
+    """The limit with which a waiting order enters now."""
+    instrument = venue.instruments[order.instrument_id - 1]
+    if order.waits_for_slice():
+        return order.price
+    if order.trail:
+        return _trailing_price(venue, instrument, order)
+    if order.ord_type == MARKET:
+        return _auction_price(venue, instrument, order)
+    if not venue.has_rules_10 or (order.is_waiting() and order.trigger != Trigger.IF_TOUCHED):
+        return order.price
+    return _within_collar(instrument, order, instrument.reference())
+
+
+def _trailing_price(venue: Venue, instrument: Instrument, order: Order) -> int:
+    price = stop_terms.moved_along(instrument, order)
+    if not venue.has_rules_10 or order.side != BUY:
+        return price
+    if order.ord_type not in LIMITED_STOPS:
+        price = stop_terms.collar_price(instrument, side=BUY, reference=order.stop_price)
+    return price if 0 < price <= PRICE_MAX and _can_pay(venue, order, price) else order.price
+
+
+def _auction_price(venue: Venue, instrument: Instrument, order: Order) -> int:
+    """The present collar, unless that is more than a purchase may spend."""
+    if not instrument.reference():
+        return order.price
+    price = risk.worst_price(instrument, side=order.side, ord_type=MARKET, price=0)
+    if order.side != BUY:
+        return price
+    breaks_limit = venue.has_rules_10 and broken_limit(venue, order, price, order.leaves)
+    return order.price if breaks_limit or not _can_pay(venue, order, price) else price
+
+
+def _can_pay(venue: Venue, order: Order, price: int) -> bool:
+    value, balance = price * order.leaves, venue.balance(order.account_id, order.instrument_id)
+    needed = value + fees.most(order.fees, BUY, value, order.fee_carry)
+    held = order.price * order.leaves + order.fee_held
+    return price <= order.price or needed - held <= balance.cash - balance.hold
+
+
+def _within_collar(instrument: Instrument, order: Order, reference: int) -> int:
+    """The order's price, or the edge of its collar around `reference` if it is beyond that."""
+    collar = instrument.price_collar_bps, instrument.price_collar_ticks
+    if order.is_waiting() and order.ord_type not in LIMITED_STOPS:
+        collar = instrument.market_collar_bps, instrument.market_collar_ticks
+    if not reference or not any(collar):
+        return order.price
+    distance, edge = stop_terms.collar_distance(instrument, reference, *collar), order.price
+    if order.side == BUY and order.price > reference + distance:
+        edge = ticks.price_floor(instrument, reference + distance)
+    elif order.side != BUY and order.price < reference - distance:
+        edge = ticks.price_ceil(instrument, reference - distance)
+    return edge if 0 < edge <= PRICE_MAX else order.price
+
+
+def allowance(venue: Venue, order: Order, price: int) -> Allowance:
+    """How much of the order may enter at that price."""
+    if order.is_dormant and order.link.is_leg:
+        instrument = venue.instruments[order.instrument_id - 1]
+        if _within_collar(instrument, order, venue.link_of(order).entry_price) != order.price:
+            return Allowance(0, RejectReason.PRICE_COLLAR)
+    cause = close_only.cause_for(venue, order)
+    qty = min(order.leaves, close_only.closable(venue, order)) if cause else order.leaves
+    covered = _covered(venue, order)
+    if covered >= qty or order.waits_for_slice():
+        return Allowance(qty, cause)
+    broken = broken_limit(venue, order, price, qty)
+    return Allowance(covered, broken) if broken else Allowance(qty, cause)
+
+
+def _covered(venue: Venue, order: Order) -> int:
+    """The quantity for which the order is a stop-loss."""
+    if order.ord_type not in STOP_TYPES or order.trigger == Trigger.IF_TOUCHED:
+        return 0
+    if order.link.is_leg and venue.link_of(order).closes:
+        return order.leaves
+    return close_only.closable(venue, order)
+
+
+def broken_limit(venue: Venue, order: Order, price: int, qty: int) -> int:
+    """The limit that `qty` of the order breaks because of its new price, or NONE.
+
+    An order that is above the maximum value even at its accepted price is older than that limit.
+    """
+    account = venue.accounts[order.account_id - 1]
+    instrument = venue.instruments[order.instrument_id - 1]
+    accepted, valued = order.price, price
+    if order.side != BUY:
+        accepted = order.accepted_stop() or accepted
+        if order.is_post_only():
+            price = order_value.price_against_bid(venue, instrument, price, is_post_only=True)
+        valued = order_value.sale_price(venue, instrument, price, is_post_only=False)
+    if accepted * qty <= account.max_order_value < valued * qty:
+        return RejectReason.VALUE_ABOVE_MAX
+    most = venue.account_limits[order.account_id].max_exposure
+    has_risen = price > order.price or (order.trail and order.stop_price > order.accepted_stop())
+    if not most or not has_risen or order.is_peg():
+        return RejectReason.NONE
+    added = price * qty - order.price * order.leaves
+    exposure = currencies.exposure(venue, account, currency_id=instrument.currency_id, added=added)
+    return RejectReason.EXPOSURE_LIMIT if exposure > most else RejectReason.NONE
