@@ -20,7 +20,7 @@ def cause(venue: Venue, account_id: int, instrument_id: int) -> int:
         return RejectReason.NONE
     bits = venue.instruments[instrument_id - 1].restriction
     if (bits | venue.position(account_id, instrument_id).restriction) & Restriction.CLOSE_ONLY:
-        return RejectReason.RESTRICTED
+        return RejectReason.CLOSE_ONLY
     is_tripped = venue.account_limits[account_id].day.tripped_by
     return RejectReason.DAY_LIMIT if is_tripped else RejectReason.NONE
 

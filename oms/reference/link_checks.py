@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import Phase, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
-from oms.reference import fees, limits, link_holds, matcher, risk
+from oms.reference import fees, limits, link_holds, matcher, risk, stop_terms
 from oms.reference.codes import BUY, LIMIT, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.link import Holds
@@ -42,6 +42,7 @@ def check_link(
     if refused:
         return refused
     drafts: list[Order] = []
+    valued: list[Order] = []
     for place, record in enumerate(records):
         if has_entry and place == 0:
             refusal = risk.check_new(venue, session, record, records)
@@ -52,12 +53,13 @@ def check_link(
         if isinstance(asked, Refusal):
             return LinkRefusal(place, asked)
         drafts.append(_draft_of(venue, asked))
+        valued.append(replace(drafts[-1], price=asked.valued_at(venue)))
     last, legs = len(drafts) - 1, drafts[has_entry:]
     refusal = _fault(LinkFault.SWAPPED) if _are_swapped(legs) else None
     refusal = refusal or _check_room(venue, session, drafts)
     if refusal:
         return LinkRefusal(last, refusal)
-    return _check_funds(venue, drafts, has_entry=has_entry) or drafts
+    return _check_funds(venue, valued, has_entry=has_entry) or drafts
 
 
 def check_replace(
@@ -78,7 +80,7 @@ def check_replace(
     if asked.qty == 0:
         return None
     link = venue.link_of(order)
-    new = replace(order, price=asked.worst(venue), leaves=asked.qty)
+    new = replace(order, price=asked.valued_at(venue), leaves=asked.qty)
     fees.settle_terms(venue, new)
     needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=0)
     held = link_holds.needs_of(link)
@@ -108,7 +110,8 @@ def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
         price = _within_limit(entry, best) if entry.ord_type == LIMIT else best or price
     elif entry.ord_type == LIMIT:
         price = _within_limit(entry, price)
-    return replace(instrument, last_price=price, phase=Phase.HALTED)
+    phase = stop_terms.EXPECTED if venue.has_rules_10 else Phase.HALTED
+    return replace(instrument, last_price=price, phase=phase)
 
 
 def _within_limit(entry: Order, price: int) -> int:

@@ -69,7 +69,7 @@ class SessionSetup(msgspec.Struct):
 class VenueSetup(msgspec.Struct):
     """The genesis fields that a file may change (`venue orders_max=2`)."""
 
-    rule_version: int = 9
+    rule_version: int = 10
     orders_max: int = 4096
     instruments_max: int = 8
     participants_max: int = 8

@@ -42,7 +42,7 @@ cdef inline uint8_t close_only_cause(const State* state, uint32_t position_slot)
     if (
         state.instruments[position.instrument_id].restriction | position.restriction
     ) & RESTRICTION_CLOSE_ONLY:
-        return REJECT_RESTRICTED
+        return REJECT_CLOSE_ONLY
     if state.day_usage.limits[position.account_id].tripped_by:
         return REJECT_DAY_LIMIT
     return REJECT_NONE

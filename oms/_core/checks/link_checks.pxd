@@ -13,13 +13,14 @@ from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MARKET, ORDER_STOP,
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, exposure_of, is_short, take_rate
 from oms._core.checks.link_holds cimport Claim, leg_claims, needs, needs_of, new_claim
+from oms._core.checks.order_value cimport valued_at
 from oms._core.checks.refusals cimport Refusal, measure
 from oms._core.checks.risk cimport check_admission, check_admitted, limit_reach
 from oms._core.checks.risk_replace cimport (
     check_replace, check_replace_admission, check_replace_terms, slot_of,
 )
 from oms._core.checks.stop_terms cimport (
-    best_to_trade_with, is_peg, is_stop, is_trailing, stops_in, trailing_in,
+    PHASE_EXPECTED, best_to_trade_with, is_peg, is_stop, is_trailing, stops_in, trailing_in,
 )
 from oms._core.checks.terms cimport Terms
 from oms._core.layout.types cimport *
@@ -32,6 +33,7 @@ from oms._core.state.state cimport State
 cdef struct NewLink:
     OrderRecord records[LINK_ORDERS_MAX]
     Terms terms[LINK_ORDERS_MAX]
+    int64_t valued[LINK_ORDERS_MAX]  # The prices that count for cash and exposure.
     uint32_t count
     uint32_t policy
     uint32_t refused  # The place of the order that is rejected, if one is.
@@ -74,6 +76,8 @@ cdef inline Market market_at_release(
         ord_type == TYPE_LIMIT and (last == 0 or (price < last if is_buy else price > last))
     ):
         last = price
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        return Market(last, PHASE_EXPECTED)
     return Market(last, PHASE_HALTED)
 
 
@@ -175,6 +179,10 @@ cdef inline bint is_member_refused(
     link.refusal.reason = reason
     if reason:
         measure(state, session, record, NULL, terms, &link.refusal)
+    else:
+        link.valued[place] = valued_at(
+            state, record.instrument_id, record.side == SIDE_BUY, record.ord_type, record, terms
+        )
     swap_market(instrument, &market)
     return reason != REJECT_NONE
 
@@ -264,7 +272,7 @@ cdef inline bint lacks_funds(const State* state, NewLink* link) noexcept nogil:
     cdef uint32_t place
     for place in range(link.count):
         claims[place] = new_claim(
-            state, leg.account_id, link.records[place].side, link.terms[place].worst,
+            state, leg.account_id, link.records[place].side, link.valued[place],
             link.records[place].order_qty,
         )
     of_entry = needs(claims, first, 0)
@@ -368,6 +376,7 @@ cdef inline bint is_leg_replace_refused(
     cdef uint32_t entry = entry_slot(&state.links, &state.pool, link)
     cdef Market market = Market(instrument.last_price, instrument.phase)
     cdef uint8_t ord_type = TYPE_LIMIT
+    cdef int64_t price = 0
     cdef uint32_t gate = 0
     cdef uint8_t reason
     if leg.flags & ORDER_STOP:
@@ -385,8 +394,10 @@ cdef inline bint is_leg_replace_refused(
     refusal.reason = reason
     if reason:
         measure(state, session, record, leg, terms, refusal)
+    else:
+        price = valued_at(state, leg.instrument_id, leg.side == SIDE_BUY, ord_type, record, terms)
     swap_market(instrument, &market)
-    if reason or lacks_money_for_leg(state, leg, record, terms, refusal):
+    if reason or lacks_money_for_leg(state, leg, record, price, refusal):
         return True
     if gate and not leg.flags & (ORDER_STOP | ORDER_DORMANT):
         limit_reach(state, leg.instrument_id, record, leg.side == SIDE_BUY, terms)
@@ -394,8 +405,7 @@ cdef inline bint is_leg_replace_refused(
 
 
 cdef inline bint lacks_money_for_leg(
-    const State* state, const Order* leg, const OrderRecord* record, const Terms* terms,
-    Refusal* refusal,
+    const State* state, const Order* leg, const OrderRecord* record, int64_t price, Refusal* refusal
 ) noexcept nogil:
     """Check what the link needs with the new leg against what it holds now."""
     cdef const Link* link = link_of(&state.links, &state.pool, leg)
@@ -408,7 +418,7 @@ cdef inline bint lacks_money_for_leg(
         return False
     leg_slots(&state.links, &state.pool, link, slots)
     claims[slots[0] != slot_of(state, leg)] = new_claim(
-        state, leg.account_id, leg.side, terms.worst, record.order_qty - leg.cum
+        state, leg.account_id, leg.side, price, record.order_qty - leg.cum
     )
     needed = needs(claims, count, 0)
     return lacks_money(

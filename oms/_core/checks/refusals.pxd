@@ -19,7 +19,7 @@ from oms._core.checks.restriction cimport is_side_restricted
 from oms._core.checks.risk_replace cimport slot_of
 from oms._core.checks.stop_terms cimport (
     best_to_trade_with, distance_at, is_beyond_limit, is_stop, is_trailing, is_valid_price,
-    is_valid_trail, start_of, stops_in,
+    is_valid_trail, prints_of, start_of, stops_in,
 )
 from oms._core.checks.terms cimport Terms, collar_distance
 from oms._core.checks.ticks cimport price_ceil, price_floor, tick_at
@@ -267,7 +267,7 @@ cdef inline int64_t market_at(
     uint8_t trigger,
 ) noexcept nogil:
     """The price that would trigger a stop order first; 0: none."""
-    cdef const Watch* watch = &state.triggers.watches[instrument_id]
+    cdef const Watch* watch = prints_of(state, instrument_id)
     cdef int64_t last = instrument.last_price
     if trigger == TRIGGER_BEST_PRICE:
         return best_to_trade_with(state, instrument, is_buy)

@@ -14,6 +14,9 @@ from oms._core.state.directory cimport Instrument, is_above, price_key, referenc
 from oms._core.state.ledger cimport Account
 from oms._core.state.state cimport State
 
+cdef enum:
+    PHASE_EXPECTED = 0  # The market that a dormant leg expects. Its last price is its only price.
+
 
 cdef inline bint is_trailing(uint8_t ord_type) noexcept nogil:
     return ord_type == TYPE_TRAILING_STOP or ord_type == TYPE_TRAILING_STOP_LIMIT
@@ -86,9 +89,17 @@ cdef inline uint32_t best_to_trade_with(
     const State* state, const Instrument* instrument, bint is_buy
 ) noexcept nogil:
     """The best price of the other side; 0: none, or orders are being collected."""
+    if instrument.phase == PHASE_EXPECTED:
+        return <uint32_t>instrument.last_price
     if instrument.phase != PHASE_CONTINUOUS:
         return 0
     return state.levels.levels[instrument.book.ladders[is_buy].best].price
+
+
+cdef inline const Watch* prints_of(const State* state, uint32_t instrument_id) noexcept nogil:
+    """The watch with the trades that stop orders have not been compared with. Watch 0 has none."""
+    cdef bint is_expected = state.instruments[instrument_id].phase == PHASE_EXPECTED
+    return &state.triggers.watches[0 if is_expected else instrument_id]
 
 
 cdef inline bint is_reached(
@@ -96,7 +107,7 @@ cdef inline bint is_reached(
     uint8_t trigger, int64_t price,
 ) noexcept nogil:
     """Whether the market has reached a stop price."""
-    cdef const Watch* watch = &state.triggers.watches[instrument_id]
+    cdef const Watch* watch = prints_of(state, instrument_id)
     cdef int64_t best
     if trigger == TRIGGER_BEST_PRICE:
         best = best_to_trade_with(state, instrument, is_buy)
@@ -155,7 +166,7 @@ cdef inline int64_t start_of(
     uint8_t trigger,
 ) noexcept nogil:
     """The market price from which a new trailing stop measures its distance; 0: there is none."""
-    cdef const Watch* watch = &state.triggers.watches[instrument_id]
+    cdef const Watch* watch = prints_of(state, instrument_id)
     cdef int64_t start = reference_of(instrument)
     cdef int64_t printed = watch.low if is_buy else watch.high
     if trigger == TRIGGER_BEST_PRICE:
