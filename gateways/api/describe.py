@@ -36,6 +36,7 @@ from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import Unit, named_terms
+from oms.messages.trips import is_canceled_by_limit
 from oms.messages.views import AccountView, BookView, DayLimitsView, InstrumentView, LevelView
 from oms.messages.words import MONEY_DIGITS
 
@@ -179,8 +180,8 @@ def order_event(
 
 
 def _cause(event: Event) -> str | None:
-    if event.kind == CANCELED and event.reject_reason == RejectReason.DAY_LIMIT:
-        return RejectReason.DAY_LIMIT.name
+    if is_canceled_by_limit(event):
+        return RejectReason(event.reject_reason).name
     return _CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None
 
 

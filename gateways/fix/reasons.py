@@ -82,7 +82,7 @@ def text_of(wording: Wording, code: int, scales: tuple[int, int] | None = None) 
     """FIX 58: the reason's name and words. `scales`: the instrument's decimals, if it is known."""
     reason = reason_of(code)
     if code in _OWN_WORDS:
-        return f"{reason.name}: {refusal_of(code, None, (0, 0), wording.meanings).text}".encode()
+        return _own_text(wording, code)
     shared = refusal_of(reason, None, (0, 0), wording.meanings)
     words = wording.rejects.get(reason.name) or shared.text
     if "{" in words:
@@ -103,12 +103,19 @@ def reason_of(code: int) -> Reason:
 _NAME_REJECTS: Final = frozenset(int(reason) for reason in _N)
 
 
+def _own_text(wording: Wording, code: int) -> bytes:
+    words = refusal_of(code, None, (0, 0), wording.meanings).text
+    return f"{reason_of(code).name}: {words}".encode()
+
+
 def text_of_cancel(
     wording: Wording, code: int, reject_code: int, *, is_disconnected: bool
 ) -> bytes:
     """FIX 58 of a canceled order; empty: its owner did it. `reject_code`: the cause, if any."""
     if is_disconnected:
         return wording.disconnected
+    if reject_code == _R.CLOSE_ONLY:
+        return _own_text(wording, reject_code)
     return text_of(wording, reject_code) if reject_code else wording.canceled.get(code, b"")
 
 

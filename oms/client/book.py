@@ -21,7 +21,7 @@ from oms.client.rejections import cause_text, explain_rejected, replace_cause_te
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
-from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
+from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.refusals import Subject
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, numbers_of, parse_appendage
@@ -226,6 +226,8 @@ class OrderTable:
         order.public_id = said.get(Tag.SECONDARY_ORD_REF_NUM, order.public_id)
         if said.get(Tag.VENUE_REASON) == RestatedReason.RELEASED:
             order.is_dormant = False
+            if order.price != m.PRICE_MARKET:  # The collar or post-only can have moved the limit.
+                order.price = PriceUnits(said.get(Tag.DISPLAY_PRICE, order.price))
             return o.Released(**place, order=order)
         display_qty = said.get(Tag.DISPLAY_QUANTITY, 0)
         display_price = said.get(Tag.DISPLAY_PRICE, 0)
@@ -325,14 +327,17 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
     """Set `why` of a canceled order, and of the invalid replacement that caused the cancel."""
     said = numbers_of(message.appendage)
     code, replace_urn = said.get(Tag.REJECT_CODE), said.get(Tag.REJECTED_USER_REF_NUM)
+    if message.reason == CancelReason.COLLAR:  # OUCH has one code for the collar and the band.
+        order.why = cancel_text(CancelReason.HALTED)
+        if order.price == m.PRICE_MARKET:
+            order.why = f"{cancel_text(CancelReason.COLLAR)} or the edge of the price band"
+        return
     if code is None:
         order.why = cancel_text(said.get(Tag.VENUE_REASON, message.reason))
         return
     cause = cause_text(order, code, said)
-    if replace_urn is None and said.get(Tag.REJECT_REASON) == RejectReason.DAY_LIMIT:
+    if replace_urn is None:
         order.why = f"the venue canceled the order: {cause}"
-    elif replace_urn is None:
-        order.why = f"the order was rejected when it was to enter the book: {cause}"
     else:
         order.why = (
             f"its replacement was rejected: {cause_text(order, code, said, Subject.UNKNOWN)}"

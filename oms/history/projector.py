@@ -42,7 +42,7 @@ from oms.messages.order import BUSTED, CANCELED, ENTERS, EXECUTED, REFUSALS, REP
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
 from oms.messages.terms import in_words
-from oms.messages.trips import is_canceled_by_trip
+from oms.messages.trips import is_canceled_by_limit
 
 EVENTS_MAX: Final = 50_000  # after which a transaction ends
 STATE_EVERY_EVENTS: Final = 1_000_000  # the most that a start has to replay
@@ -255,7 +255,7 @@ class Projector:
                 self._set_fee_account(row, data, offset, event)
         first_seq, (price, quantity) = row.order.first_seq, row.factors
         explanation = in_words(row.order.terms, row.scales) if kind in ENTERS else ""
-        if kind in REFUSALS or is_canceled_by_trip(event):
+        if kind in REFUSALS or is_canceled_by_limit(event):
             explanation = refusal_at(data, offset, row.scales).text
         self._changed[first_seq] = row
         reason = _REASONS[kind][event.reason] if kind in _REASONS else ""

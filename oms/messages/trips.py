@@ -15,6 +15,15 @@ from oms.messages.views import AccountView
 _FIELDS: Final = pick("reason", "account_id", "day_limit", "day_used")
 _CANCELED: Final = int(EventKind.ORDER_CANCELED)
 _DAY_LIMIT: Final = int(RejectReason.DAY_LIMIT)
+_LIMITS: Final = frozenset(
+    (
+        RejectReason.DAY_LIMIT,
+        RejectReason.CLOSE_ONLY,
+        RejectReason.PRICE_COLLAR,
+        RejectReason.VALUE_ABOVE_MAX,
+        RejectReason.EXPOSURE_LIMIT,
+    )
+)
 
 
 class Trip(NamedTuple):
@@ -52,3 +61,9 @@ def trip_of(account: AccountView) -> Trip | None:
 
 def is_canceled_by_trip(event: Event) -> bool:
     return event.kind == _CANCELED and event.reject_reason == _DAY_LIMIT
+
+
+def is_canceled_by_limit(event: Event) -> bool:
+    """Whether a trip or another limit has canceled or reduced an order that was accepted."""
+    is_unrequested = event.kind == _CANCELED and not event.orig_user_ref_num
+    return is_canceled_by_trip(event) or (is_unrequested and event.reject_reason in _LIMITS)

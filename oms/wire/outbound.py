@@ -14,7 +14,14 @@ from typing import Final, get_args
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventFlag, EventKind, OrdType, Side, TimeInForce
-from oms.messages.event_records import OrderTerms, figures_of, pick, unpack_prevented, unpack_terms
+from oms.messages.event_records import (
+    OrderTerms,
+    figures_of,
+    pick,
+    unpack_event,
+    unpack_prevented,
+    unpack_terms,
+)
 from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import (
     OUCH_CANCEL_CODE,
@@ -26,6 +33,7 @@ from oms.messages.reasons import (
 )
 from oms.messages.terms import NO_TERMS, TERMS, TERMS_BY_NAME, Unit
 from oms.messages.trails import ratio_of
+from oms.messages.trips import is_canceled_by_limit
 from oms.messages.words import NS_PER_S
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
@@ -212,8 +220,9 @@ def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
     if not reject_reason:
         return []
     replace = [Option(Tag.REJECTED_USER_REF_NUM, replace_urn)] if replace_urn else []
-    exact = _exact_reason(data, offset, reject_reason) if reject_reason in _EXACT_REASONS else []
-    left = [Option(Tag.DISPLAY_QUANTITY, leaves_qty)] if leaves_qty else []  # A trip reduced it.
+    is_exact = reject_reason in _EXACT_REASONS or is_canceled_by_limit(unpack_event(data, offset))
+    exact = _exact_reason(data, offset, reject_reason) if is_exact else []
+    left = [Option(Tag.DISPLAY_QUANTITY, leaves_qty)] if leaves_qty else []  # A limit reduced it.
     return [*left, Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace, *exact]
 
 

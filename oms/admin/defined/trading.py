@@ -15,7 +15,7 @@ from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Ste
 from oms.admin.trading_day import next_trading_day, parse_date
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, Side
-from oms.messages.records import RULES_OF_ACTS
+from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
 
 _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
@@ -77,11 +77,25 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             notes.append(
                 "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
             )
+        sentence = f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}"
+        if phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
+            sentence += ", unless orders still cross outside the price band"
+            notes.append(
+                "such orders begin a further volatility auction; widen the band to let them trade"
+            )
         return one_step(
-            f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}",
+            sentence,
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
             notes=notes,
         )
+
+
+def _can_stay_paused(facts: Facts, instrument_id: int) -> bool:
+    """Whether that instrument, or any if it is 0, is in an auction that another can follow."""
+    return facts.directory.rule_version >= RULES_OF_GUARANTEES and any(
+        one.phase == Phase.VOLATILITY_AUCTION and instrument_id in (0, one.instrument_id)
+        for one in facts.directory.instruments
+    )
 
 
 def phase_named(name: str) -> Phase:

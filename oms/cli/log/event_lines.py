@@ -19,7 +19,7 @@ from oms.messages.order import REFUSALS, happened, read_event
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
 from oms.messages.sent_quantity import sent_quantity
-from oms.messages.trips import is_canceled_by_trip, trip_at
+from oms.messages.trips import is_canceled_by_limit, trip_at
 from oms.messages.words import Words
 
 _K = EventKind
@@ -81,6 +81,7 @@ class EventLine(msgspec.Struct, frozen=True, omit_defaults=True):
     link_id: int = 0
     link_role: str = ""
     dormant: bool = False  # The order is open, but waits for its link's entry or its auction.
+    limit: str = ""  # The reject reason of the limit that has canceled or reduced the order.
 
 
 class LogNames(NamedTuple):
@@ -133,7 +134,7 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
     if event.ord_type == OrdType.MARKET:
         price = "market"
     explained, link = "", membership_at(data, offset)
-    if kind in REFUSALS or is_canceled_by_trip(event):
+    if kind in REFUSALS or is_canceled_by_limit(event):
         explained = refusal_at(data, offset, (SCALE - scale, scale)).text
     return EventLine(
         event.event_seq,
@@ -150,6 +151,7 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
         order=event.user_ref_num,
         client_order_id=client_order_id,
         explanation=explained,
+        limit=words.EXACT_REFUSALS[event.reject_reason] if is_canceled_by_limit(event) else "",
         link_id=link.link_id,
         link_role=link.role,
         dormant=bool(leaves and event.flags & _DORMANT),
@@ -168,8 +170,8 @@ def text_line(line: EventLine) -> str:
         end += f" {line.explanation}"  # the wrong field
     elif line.what == WORDS[_K.ACCOUNT_TRIPPED]:
         end += f" {line.explanation.rpartition(': ')[2]}"  # the figures
-    elif line.what == WORDS[_K.ORDER_CANCELED] and line.explanation:
-        end += " DAY_LIMIT"
+    elif line.limit:
+        end += f" {line.limit}"
     if line.link_id:
         end = f"{end} link {line.link_id}".lstrip()
     if line.dormant:

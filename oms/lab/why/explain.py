@@ -315,6 +315,8 @@ class Why:
                 end = "canceled on request"
             elif is_canceled_by_trip(event):
                 end = "canceled by a daily limit"
+            elif event.reject_reason and not event.orig_user_ref_num:
+                end = f"canceled by the venue ({RejectReason(event.reject_reason).name})"
             elif event.reason == CancelReason.LINKED and cause:
                 end = "canceled by its link"
             self._add_line(event.timestamp_ns, f"{end}{because}")
@@ -328,6 +330,9 @@ class Why:
             return self._others.cause_of_cancel(events, offset)
         if event.reason == CancelReason.CROSS:
             return self._collar.cause_of_cancel(engine)
+        if event.reject_reason and not is_canceled_by_trip(event):
+            scales = SCALE - self._quantity_scale, self._quantity_scale
+            return refusal_at(events, offset, scales).text
         account = engine.account(event.account_id) if is_canceled_by_trip(event) else None
         trip = None if account is None else trip_of(account)
         return "" if trip is None else trip.text
@@ -345,7 +350,10 @@ class Why:
         elif event.reason == RestatedReason.RELEASED:
             self._is_dormant = False
             self._collar.note_release(event)
-            self._add_line(event.timestamp_ns, why_links.release_text(self._order))
+            text = why_links.release_text(self._order)
+            if self._terms.ord_type == OrdType.LIMIT and event.price != self._terms.price:
+                text += f"; its limit has moved to {self._price(event.price)}"
+            self._add_line(event.timestamp_ns, text)
         elif event.reason == RestatedReason.ELECTED:
             text = f"triggered, and can trade at {self._price(event.price)} or better"
             self._add_line(event.timestamp_ns, text)

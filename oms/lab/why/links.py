@@ -77,6 +77,8 @@ class OtherOrders:
 
         A triggered stop leg cancels the other leg first, so only that cause follows the cancel.
         """
+        if unpack_event(events, offset).leaves_qty and not self._cause:
+            return "a leg cannot close more than its entry opens"
         if not unpack_event(events, offset).leaves_qty:
             other, event = next(self._others_after(events, offset), (None, None))
             if other is not None and event is not None and _is_trigger(event):
