@@ -7,6 +7,7 @@
 
 `--links`: one sale fills the entries of so many brackets, which releases their legs. Then one
 purchase fills all limit legs, or one trade triggers all stop legs. Both cancel the other legs.
+In a third run the position becomes close-only, and one order meets legs that must all be canceled.
 
 A print elects stop orders, each of which trades. A new best price moves pegs at a hundred prices;
 then a halt suspends them all in one entry, and its end brings them back. An entry of a thousand
@@ -38,7 +39,7 @@ from oms.admin.samples import demo_config
 from oms.bounds import BATCH_COMMANDS_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
+from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Restriction, Side, TimeInForce
 from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
@@ -111,13 +112,14 @@ class Followers:
             trail=trail_ticks * tick,
         )  # fmt: skip
 
-    def bracket(self) -> c.NewLink:
-        """A purchase one tick below the reference price, with legs ten ticks above and below."""
+    def bracket(self, side: Side = Side.BUY) -> c.NewLink:
+        """An entry one tick from the reference price, with legs ten ticks above and below."""
         client_seq = self.client_seq + 1
+        other, sign = (Side.SELL, 1) if side == Side.BUY else (Side.BUY, -1)
         orders = (
-            self.order(Side.BUY, -1, 1),
-            self.order(Side.SELL, 10, 1),
-            self.order(Side.SELL, -10, 1, OrdType.STOP),
+            self.order(side, -sign, 1),
+            self.order(other, 10 * sign, 1),
+            self.order(other, -10 * sign, 1, OrdType.STOP),
         )
         self.client_seq = client_seq
         return c.NewLink(SESSION, 1, client_seq, NEVER, link_policy(has_entry=True), orders)
@@ -162,6 +164,18 @@ def brackets(links: int, *, is_stopped: bool) -> list[float]:
     steps += venue.steps(last)
     if venue.engine.open_orders != (0 if is_stopped else 1):
         raise SystemExit("the brackets have not ended")
+    return steps
+
+
+def surplus(links: int) -> list[float]:
+    """Make a position close-only, and sell to as many legs as would enlarge it."""
+    venue = Followers()
+    venue.enter([venue.bracket(Side.SELL) for _ in range(links)])
+    venue.steps(venue.order(Side.BUY, 1, links))
+    venue.steps(ac.SetRestriction(ADMIN, 1, 1, NEVER, 1, 0, Restriction.CLOSE_ONLY))
+    steps = venue.steps(venue.order(Side.SELL, -10, 1))
+    if venue.engine.open_orders != links + 1:
+        raise SystemExit("the limit legs were not canceled")
     return steps
 
 
@@ -271,6 +285,7 @@ def main() -> None:
         ("stop orders", asked.stops, cascade),
         ("brackets that take profit", asked.links, partial(brackets, is_stopped=False)),
         ("brackets that are stopped", asked.links, partial(brackets, is_stopped=True)),
+        ("brackets of a close-only position", asked.links, surplus),
         ("pegs", asked.pegs, storm),
         ("trailing stops", asked.trailing, climb),
         ("displayed pegs", asked.shown, show),

@@ -7,6 +7,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 from typing import Final
 
 from tests.mutants.engine_faults_corrections import CORRECTIONS
+from tests.mutants.engine_faults_guarantees import GUARANTEES
 from tests.mutants.engine_faults_links import LINKS
 from tests.mutants.engine_faults_money import MONEY
 from tests.mutants.engine_faults_names import NAMES
@@ -198,5 +199,6 @@ QUEUES: Final = [
 CHANGES: Final = [
     *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS,
     *LINKS,
+    *GUARANTEES,
     *ROLES,
 ]

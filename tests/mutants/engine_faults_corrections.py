@@ -21,7 +21,7 @@ CORRECTIONS: Final = [
     ),
     Change(
         "trip removes the stop", "a trip cancels a stop order that exceeds the position",
-        "mass_cancel.pxd", "kept == 0", "1", "if kept == 0:",
+        "breach.pxd", "is_protective(state, order)", "0", "if is_protective(state, order) else 0",
     ),
     Change(
         "stop rest canceled", "the rest of a triggered stop order leaves the book",

@@ -37,16 +37,16 @@ LINKS: Final = [
         "link.shape & POLICY_LINK_PROTECTS", "1", "protects = link.shape & POLICY_LINK_PROTECTS",
     ),
     Change(
-        "owner cancels one leg", "the other leg survives its owner's cancel", "links.pxd",
-        "change.is_by_owner", "0", "(change.is_by_owner or not protects)",
+        "owner cancels one leg", "the other leg survives its owner's cancel",
+        "links.pxd", "change.is_by_owner", "0", "is_ended = change.is_by_owner",
     ),
     Change(
         "entry without its leg", "an entry goes on after a leg was canceled", "links.pxd",
         "change.is_leg_canceled", "0", "if entry and change.is_leg_canceled:",
     ),
     Change(
-        "legs keep a busted fill", "a bust of the entry does not reduce the legs", "links.pxd",
-        "change.busted", "0", "lost + change.busted",
+        "legs keep a busted fill", "a bust of the entry does not reduce the legs",
+        "links.pxd", "change.busted", "0", "else 0) - change.busted",
     ),
     Change(
         "both legs in the book", "a triggered leg leaves the other leg open", "stops.pxd",
@@ -70,13 +70,13 @@ LINKS: Final = [
         "best and record.post_only", "0", "if best and record.post_only and not (",
     ),
     Change(
-        "old collar for the call", "a released market order keeps its old collar", "release.pxd",
-        "order.price = market_price(state, slot)", "pass",
+        "old collar for the call", "a released market order keeps its old collar",
+        "late_checks.pxd", "return auction_price(state, order)", "return order.price",
     ),
     Change(
         "collar without cash", "a released purchase gets a collar that it cannot pay",
-        "release.pxd", "needed > balance.cash - balance.hold", "0",
-        "and needed > balance.cash - balance.hold",
+        "late_checks.pxd", "can_pay(state, order, price)", "1",
+        "not can_pay(state, order, price) or",
     ),
     Change(
         "swapped legs", "a take-profit may be below its stop-loss", "link_checks.pxd",
@@ -135,9 +135,9 @@ LINKS: Final = [
         "search_all(state, BREACH_OF_TRIP)", "pass",
     ),
     Change(
-        "trip cancels a stop leg", "a trip treats legs like other orders", "breach.pxd",
-        "is_leg(&state.links, &state.pool, order)", "0",
-        "return is_leg(&state.links, &state.pool, order) or (",
+        "trip cancels a stop leg", "a trip treats legs like other orders",
+        "close_only.pxd", "is_leg(&state.links, &state.pool, order)", "0",
+        "is_leg(&state.links, &state.pool, order)",
     ),
     Change(
         "trip lets orders in", "a tripped account is not close-only", "restriction.pxd",

@@ -74,10 +74,10 @@ CHECKS: Final = [
         "or trade.match_id <= state.instruments[trade.instrument_id].scaled_match_id",
     ),
     Change(
-        "value at its bound", "an order of exactly the largest value is refused", "risk.pxd",
-        "terms.worst * order_qty > account.max_order_value",
-        "terms.worst * order_qty >= account.max_order_value",
-        "if terms.worst * order_qty > account.max_order_value:",
+        "value at its bound", "an order of exactly the largest value is refused",
+        "order_value.pxd", "price * record.order_qty > account.max_order_value",
+        "price * record.order_qty >= account.max_order_value",
+        "if price * record.order_qty > account.max_order_value:",
     ),
     Change(
         "quantity at its bound", "an order of exactly the largest quantity is refused",

@@ -105,7 +105,7 @@ STOPS: Final = [
         "order.time_in_force == TIF_IOC", "0", "or order.time_in_force == TIF_IOC",
     ),
     Change(
-        "cheap prevention", "own orders that go are no work", "matcher.pxd",
-        "spend_matches(state, 1)", "pass",
+        "cheap prevention", "own orders that go are no work",
+        "matcher.pxd", "1", "0", "spend_matches(state, 1)  # it counts",
     ),
 ]

@@ -61,11 +61,11 @@ def test_its_snapshot_goes_on_like_the_log(released):
 
 
 @pytest.mark.parametrize("name", ENGINES)
-@pytest.mark.parametrize("version", [3, 10])
+@pytest.mark.parametrize("version", [3, 11])
 def test_rules_that_no_release_had_are_refused(name, version):
     """Applying other rules silently would lead to a different state than the log's."""
     genesis = c.Genesis(1, version, 0, 10, 1, 1, 1, 1, 1, 1)
     with pytest.raises(
-        ValueError, match=f"has rule version {version}, but this release supports 4 to 9: run"
+        ValueError, match=f"has rule version {version}, but this release supports 4 to 10: run"
     ):
         make_engine(name).apply(1, pack_batch(1, [genesis]))

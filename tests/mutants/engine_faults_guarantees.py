@@ -1,0 +1,91 @@
+"""The faults of the group `engine` that break a guarantee (docs/trading.md, Guarantees)."""
+
+from typing import Final
+
+from tests.mutants.planting import Change
+
+# fmt: off
+GUARANTEES: Final = [
+    Change(
+        "auction cancels a stop", "a volatility auction cancels the orders that still cross",
+        "auction.pxd", "state.numbers.rule_version < RULES_GUARANTEES", "1",
+        "state.numbers.rule_version < RULES_GUARANTEES",
+    ),
+    Change(
+        "one edge of the band", "an order trades outside the band if the price favors it",
+        "risk.pxd", "not band.low <= first <= band.high", "0", "not band.low <= first <= band.high",
+    ),
+    Change(
+        "close-only reverses", "a resting order trades more than its close-only position",
+        "matcher.pxd", "cut_to_position(state, slot)", "0", "cut_to_position(state, slot)",
+    ),
+    Change(
+        "close-only reverses in an auction", "an auction ignores a close-only seller",
+        "auction.pxd", "cut_to_position(state, ask.head)", "0", "cut_to_position(state, ask.head)",
+    ),
+    Change(
+        "close-only forgets", "an order under a restriction counts as older than it", "matcher.pxd",
+        "mark_if_close_only(state, order)", "pass",
+    ),
+    Change(
+        "shares counted twice", "fill-or-kill counts every order of a close-only position",
+        "close_only.pxd", "close_only_cause(state, resting.position) == 0", "1",
+        "close_only_cause(state, resting.position) == 0",
+    ),
+    Change(
+        "surplus stays displayed", "orders stay in the book after their position is closed",
+        "stops.pxd", "search_after_moves(state)", "0", "search_after_moves(state)",
+    ),
+    Change(
+        "stop cannot move", "a close-only account cannot replace one of two stops",
+        "restriction.pxd", "keeps_fitting(position, asked)", "0", "keeps_fitting(position, asked)",
+    ),
+    Change(
+        "leg without a fill", "legs lose only the unfilled quantity of their entry", "links.pxd",
+        "state.numbers.rule_version < RULES_GUARANTEES", "1",
+        "state.numbers.rule_version < RULES_GUARANTEES",
+    ),
+    Change(
+        "reduction cancels", "a reduction that a fill overtakes ends the link", "changes.pxd",
+        "count_as_reduction(&state.links, &state.pool, order)", "pass",
+    ),
+    Change(
+        "replace cancels", "a replace that a fill overtakes ends the link", "link_events.pxd",
+        "count_as_reduction(&state.links, &state.pool, order)", "pass",
+    ),
+    Change(
+        "guessed trail", "a trailing leg keeps its expected entry price", "release.pxd",
+        "stop.price = restarted(state, slot, entry_price)", "pass",
+    ),
+    Change(
+        "entry at the last price", "legs are not measured from the best price", "link_checks.pxd",
+        "last = best", "pass",
+    ),
+    Change(
+        "leg beyond the collar", "a released leg is not compared with its entry", "late_checks.pxd",
+        "return Allowance(0, REJECT_PRICE_COLLAR)", "pass",
+    ),
+    Change(
+        "limit beats protection", "the maximum value cancels a stop-loss", "late_checks.pxd",
+        "return closable_by(state, order)", "return 0",
+    ),
+    Change(
+        "sale at its limit", "a sale is valued at its limit price", "order_value.pxd",
+        "state.numbers.rule_version < RULES_GUARANTEES", "1",
+        "state.numbers.rule_version < RULES_GUARANTEES",
+    ),
+    Change(
+        "wrong auction", "an order trades in another auction than its own", "phases.pxd",
+        "state.numbers.rule_version < RULES_GUARANTEES", "1",
+        "state.numbers.rule_version < RULES_GUARANTEES",
+    ),
+    Change(
+        "duplicate by entry", "only the first order of a link is compared", "duplicates.pxd",
+        "count", "1", "for i in range(count):",
+    ),
+    Change(
+        "links forget their fills", "a change of rule version ignores the fills of entries",
+        "admin.pxd", "derive_link_bases(state)", "pass",
+    ),
+]
+# fmt: on
