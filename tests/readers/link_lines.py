@@ -82,4 +82,39 @@ def trade_with_link(dice):
         yield f"{who} {order} #{dice.next_number()} ioc"
 
 
-KINDS = {link: 12, trade_with_link: 8}
+def late_release(dice):
+    """The market and the limits change before a bracket's legs are released."""
+    who, sign, qty = dice.person(), dice.choice((1, -1)), dice.quantity()
+    other, view, price = "alice" if who == "bob" else "bob", dice.instrument, dice.price(0)
+    legs = [_take_profit(dice, who, -sign, qty), _stop_loss(dice, who, -sign, qty)]
+    yield (
+        f"admin instrument {dice.symbol} lot={view.lot_size} tick={dice.money(view.tick_size)}"
+        f" reference={dice.money(view.reference_price)} collar=300"
+    )
+    yield f"admin phase {dice.symbol} CLOSING_AUCTION"
+    yield from _enter(dice, who, [(_order(dice, sign, qty, price), ""), *legs], has_entry=True)
+    yield f"{other} {_order(dice, -sign, qty, price)} #{dice.next_number()}"
+    yield f"admin phase {dice.symbol} CLOSED"
+    yield f"admin last price {dice.symbol} {dice.price(sign * 60)}"
+    if dice.chance(0.4):
+        yield f"admin limits {who} short=10000 max_value=1.00"
+        dice.soon(f"admin limits {who} short=10000")
+    yield f"admin phase {dice.symbol} CONTINUOUS"
+
+
+def close_only_pair(dice):
+    """A close-only position is smaller than a limit leg that another trader takes."""
+    who, lot = dice.person(), dice.instrument.lot_size
+    other, price = "alice" if who == "bob" else "bob", dice.price(1)
+    held = dice.truth.accounts[world.account_id(who)].positions
+    qty = sum(one.qty for one in held if one.instrument_id == dice.instrument.instrument_id)
+    sale = f"short {(abs(qty) // lot + 2) * lot} {dice.symbol} @"
+    legs = [(f"{sale} {price}", ""), (f"{sale} market", f"stop={dice.price(-8)}")]
+    yield from _enter(dice, who, legs, has_entry=False)
+    yield f"admin restricts {dice.symbol} {who} bits=close_only"
+    yield f"{other} {_order(dice, 1, 30 * lot, price)} #{dice.next_number()} ioc"
+    dice.soon(f"admin mass cancels account={who} side=short")
+    dice.soon(f"admin restricts {dice.symbol} {who} bits=none")
+
+
+KINDS = {link: 12, trade_with_link: 8, late_release: 2, close_only_pair: 1}

@@ -146,9 +146,11 @@ PAIRS = [
 
 def answer(make_engine: Callable[[], Engine], *rules: str) -> str:
     """The reason why an order that breaks these rules is refused; empty: it is not."""
+    # Only an accepted order has duplicates, so the first of two sales needs the shares.
+    shares = GOOD.order_qty if "DUPLICATE_ORDER" in rules else 0
     setup = world.Setup(
         venue=world.VenueSetup(orders_max=1 if "CAPACITY" in rules else 4096),
-        accounts={name: world.AccountSetup(AAPL=0, short=10**9) for name in world.FIRMS},
+        accounts={name: world.AccountSetup(AAPL=shares, short=10**9) for name in world.FIRMS},
     )
     setup.instruments["AAPL"].lot = 10
     engine = make_engine()
