@@ -281,6 +281,8 @@ def _own_complaints(status: Status) -> Iterator[str]:
         yield "no majority has free disk space, so new orders are rejected and cancels are accepted"
     if status.outputs_missing:
         yield f"is still fetching {status.outputs_missing:,} events from the other nodes"
+    if status.is_fetching_archive:
+        yield "is still fetching archived days from the other nodes"
 
 
 def _is_clock_wrong(status: Status) -> bool:

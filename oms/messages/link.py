@@ -81,6 +81,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         rules_known: The highest rule version that the node supports, or 4 if unknown.
         release: The node's release as ``oms version`` prints it, or "" if unknown.
         replaced: The node replacements that the log records, or None if the node has seen none.
+        is_fetching_archive: Whether the node is still fetching archived days from other nodes.
     """
 
     node_id: str
@@ -113,6 +114,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     rules_known: int = 4
     release: str = ""
     replaced: tuple[Replaced, ...] | None = None
+    is_fetching_archive: bool = False
 
 
 def by_name(status: Status) -> dict[str, object]:
@@ -315,6 +317,20 @@ class ReleaseEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     gateway_id: U64
 
 
+class ListStored(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=30):
+    """-> StoredNames in ".", "journal", "snapshots", "archive" or "archive/YYYYMMDD"."""
+
+    directory: Annotated[str, msgspec.Meta(max_length=255)]
+
+
+class ReadStored(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=31):
+    """-> StoredPiece of a file that `ListStored` names. The files contain password hashes."""
+
+    name: Annotated[str, msgspec.Meta(max_length=255)]  # It is relative to the node's directory.
+    offset: Annotated[int, msgspec.Meta(ge=0, le=1 << 62)] = 0
+    is_header: bool = False  # The response is the uncompressed header of a segment instead.
+
+
 Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
 
 Request = (
@@ -339,6 +355,8 @@ Request = (
     | SubmitOrder
     | HoldEvents
     | ReleaseEvents
+    | ListStored
+    | ReadStored
 )
 
 
@@ -391,6 +409,18 @@ class Entries(msgspec.Struct, frozen=True, array_like=True):
     first_index: int  # the first that this node has
     applied_index: int  # no entry between the last one here and this index is missing
     is_end: bool = False  # The node has applied no later entry. Older releases do not report this.
+
+
+class StoredNames(msgspec.Struct, frozen=True, array_like=True):
+    """The sorted names in one directory of a node."""
+
+    names: list[str]
+
+
+class StoredPiece(msgspec.Struct, frozen=True, array_like=True):
+    """A part of a node's file, which is empty at the end of the file."""
+
+    data: bytes
 
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True):

@@ -24,6 +24,7 @@ from oms.errors import StorageError, VenueUnavailable
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 from oms.node import genesis, poison, restoring
+from oms.node.archive_fetch import ArchiveFetch
 from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.digests import DigestWatch, Scrub
@@ -134,6 +135,7 @@ class Node:
         is_new = not self._restored.log_index
         self._genesis = genesis.load_entries(Path(settings.genesis)) if is_new else []
         self._sockets = NodeSockets(settings, say)
+        self._archive_fetch = ArchiveFetch(settings, say)
         self.wakeup = Wakeup()
         self.parts = self._compose(snapshot_folder)
 
@@ -255,6 +257,7 @@ class Node:
             durability=self._settings.durability,
             scrub=scrub,
             skip_orders=self._guard.order_count,
+            archive_fetch=self._archive_fetch,
             say=self._say,
         )
 
@@ -320,6 +323,7 @@ class Node:
     def _on_installed(self, log_index: int, path: Path) -> None:
         """The leader's snapshot is here: this process' state is of the past."""
         self._say.warning("snapshot_installed", log_index=log_index, file=path.name)
+        self._archive_fetch.request(self.parts.days.trading_date)
         self.wakeup.is_restart_wanted = True
 
     def run(self) -> None:
@@ -328,6 +332,9 @@ class Node:
         """
         self.wakeup.catch_signals()
         MetricsServer(NodeNumbers(self.parts, self._data), self._settings.metrics, self._say)
+        if self._restored.log_index and self.parts.log.status().is_joining:
+            self._archive_fetch.request(0)  # A crash may have preceded `_on_installed`.
+        self._archive_fetch.start(self.parts.status.latest)
         pin_to_core(self._settings.core)  # the other threads exist: they must not share the core
         gc.collect()
         gc.freeze()  # what exists now lives as long as the process: no collection looks at it again

@@ -5,7 +5,8 @@ clients ask for it. Promises: a helper thread does it, and rests most of the tim
 in the middle is begun again by the next one; what fails costs disk, not the node.
 """
 
-import re
+import contextlib
+import os
 import threading
 import time
 from collections.abc import Generator, Iterator
@@ -14,19 +15,20 @@ from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import EVENTS
+from oms.node.stored_files import FILE_OF_A_DAY
 from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
+from oms.replication.stored_log import DAY
 from oms.runtime import system
 from oms.runtime.process_log import Log
 
 REST: Final = 4  # The thread sleeps this many times as long as the last step took.
-_DAY: Final = re.compile(r"[0-9]{8}")
-_FILE_OF_A_DAY: Final = re.compile(r"(events\.log|segment-[0-9]{8})(\.packed(\.making)?)?")
+_MAKING: Final = ".making"
 
 
 def archived_days(archive: Path) -> list[Path]:
     """The directories of trading days, oldest first. Other directories are not the node's."""
-    return sorted(path for path in archive.glob("*") if _DAY.fullmatch(path.name) and path.is_dir())
+    return sorted(path for path in archive.glob("*") if DAY.fullmatch(path.name) and path.is_dir())
 
 
 class OldDays:
@@ -39,6 +41,14 @@ class OldDays:
         self._say = say
         self._cores = system.allowed_cores()
         self._thread: threading.Thread | None = None
+
+    def keep_snapshot(self, snapshot: Path, day: Path) -> None:
+        """Link the state at a day's end into its directory, so that later days can be replayed."""
+        try:
+            with contextlib.suppress(FileExistsError):
+                os.link(snapshot, day / snapshot.name)
+        except OSError as error:
+            self._say.warning("snapshot_not_archived", reason=str(error))
 
     def tidy(self) -> None:
         """Start the helper thread, unless it runs."""
@@ -76,7 +86,7 @@ class OldDays:
             raise OSError(f"{day} is a symbolic link and is not removed")
         others: list[str] = []
         for path in sorted(day.iterdir()):
-            if _FILE_OF_A_DAY.fullmatch(path.name):
+            if FILE_OF_A_DAY.fullmatch(path.name.removesuffix(_MAKING)):
                 path.unlink()
                 yield
             else:

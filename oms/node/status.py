@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from oms.messages import link
 from oms.messages.records import RULES_KNOWN
+from oms.node.archive_fetch import ArchiveFetch
 from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.digests import Scrub
@@ -55,6 +56,7 @@ class StatusReader:
     scrub: Scrub
     skip_orders: int
     say: Log
+    archive_fetch: ArchiveFetch | None = None
 
     def __post_init__(self) -> None:
         self.loop_state = LoopState(
@@ -112,9 +114,14 @@ class StatusReader:
             rules_known=RULES_KNOWN,
             release=_RELEASE,
             replaced=log.replaced,
+            is_fetching_archive=self.archive_fetch is not None and self.archive_fetch.is_pending,
         )
         self.seen = Seen(status, self.clock.monotonic_ns(), engine.open_orders)
         return status
+
+    def latest(self) -> link.Status | None:
+        """Return the last status that the loop has made. Any thread may call this method."""
+        return None if self.seen is None else self.seen.status
 
     def not_leader(self) -> link.NotLeader:
         log = self.loop_state.log

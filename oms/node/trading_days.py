@@ -19,6 +19,7 @@ from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.old_days import OldDays, archived_days
 from oms.node.snapshots import Snapshots, Taken
+from oms.replication.snapshot_file import path_of
 from oms.runtime.process_log import Log
 
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
@@ -56,6 +57,7 @@ class TradingDays:
         in the archive; 0: all.
         """
         self._archive = data / ARCHIVE
+        self._snapshot_folder = data / "snapshots"
         self._old_days = OldDays(self._archive, archive_days, say)
         self._engine = engine
         self._event_log = event_log
@@ -144,4 +146,5 @@ class TradingDays:
         if moved:
             self._say.info("log_archived", day=folder.name, segments=len(moved))
         if self._is_archived:
+            self._old_days.keep_snapshot(path_of(self._snapshot_folder, day_end_index), folder)
             self._old_days.tidy()

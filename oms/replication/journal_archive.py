@@ -112,6 +112,11 @@ def check_numbers(journal: Path, numbers: Sequence[int], lowest: int | None) -> 
         )
 
 
+def has_excerpts(archive: Path) -> bool:
+    """Whether an archive has entries that come from another node (stored_log.py)."""
+    return any(archive.glob(f"*/entries-*{PACKED}"))
+
+
 def find_segments(journal: Path, cluster_id: int, archive: Path | None) -> dict[int, Path]:
     """Where each segment of a node's log is, by number: the journal's, and with `archive` also
     what is in its folders, of a node that may be archiving meanwhile.
@@ -129,5 +134,8 @@ def find_segments(journal: Path, cluster_id: int, archive: Path | None) -> dict[
         if first == before:
             break
     numbers = sorted(found)
+    if archive is not None and has_excerpts(archive):  # They can take the place of a segment.
+        start = max((n for n in numbers if n <= first and n - 1 not in found), default=0)
+        numbers = [number for number in numbers if number >= start]
     check_numbers(journal, numbers, first if archive is None else None)
     return {number: found[number] for number in numbers}

@@ -10,7 +10,6 @@ more; and what it archives meanwhile is looked for in its new place.
 
 import contextlib
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, Self
 
@@ -18,30 +17,20 @@ from oms.config import SettingsError
 from oms.errors import StorageError
 from oms.replication import journal_format as fmt
 from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_archive import find_segments
+from oms.replication.journal_archive import find_segments, has_excerpts
 from oms.replication.journal_map import unpack_position
 from oms.replication.journal_recovery import Recovered, check_end, read_mark
 from oms.replication.packed_file import read_file
+from oms.replication.stored_log import OWN_TYPE, JournalEntry, LocalFiles, SegmentDamaged, StoredLog
+
+__all__ = ["OWN_TYPE", "JournalEntry", "JournalReader", "OnProgress", "no_progress"]
 
 OnProgress = Callable[[int, int], None]  # done, of how many in all
 
-OWN_TYPE: Final = b"\x20"  # first byte of a payload that is a batch; others are the library's
 _ATTEMPTS: Final = 3
 
 
 def no_progress(_done: int, _total: int) -> None: ...
-
-
-@dataclass(frozen=True, slots=True)
-class JournalEntry:
-    """One entry of the log; `batch` is empty for the library's own."""
-
-    log_index: int
-    term: int
-    batch: bytes
-    is_ours: bool
-    segment: int
-    offset: int
 
 
 class JournalReader:
@@ -69,6 +58,7 @@ class JournalReader:
         self._segment, self._segment_number = b"", 0
         self._paths: dict[int, Path] = {}
         self._found, self._data = Recovered(), b""  # the segment read last
+        self._earlier: StoredLog | None = None  # It has the entries from other nodes.
         self.damage: JournalDamagedError | None = None  # of the first entry that is in doubt
         try:
             self._read_all()
@@ -82,11 +72,12 @@ class JournalReader:
     @property
     def base_index(self) -> int:
         """The log begins after this entry; 0: all of it is here."""
-        return self._found.map.base_index
+        own = self._found.map.base_index
+        return own if self._earlier is None else min(own, self._earlier.base_index)
 
     @property
     def first_index(self) -> int:
-        return self._found.map.base_index + 1
+        return self.base_index + 1
 
     @property
     def last_index(self) -> int:
@@ -125,7 +116,15 @@ class JournalReader:
         Raises: JournalDamagedError when one is not any more what it was.
         """
         last = self.last_index if to_index is None else min(to_index, self.last_index)
-        for log_index in range(max(self.first_index, from_index), last + 1):
+        first, own_base = max(self.first_index, from_index), self._found.map.base_index
+        if self._earlier is not None:
+            try:
+                for entry in self._earlier.entries(first, min(last, own_base)):
+                    yield entry
+                    first = entry.log_index + 1
+            except OSError as error:
+                raise JournalDamagedError(first, str(error)) from error
+        for log_index in range(first, last + 1):
             yield self._entry(log_index)
 
     def close(self) -> None:
@@ -164,6 +163,11 @@ class JournalReader:
                 found.walk(data)
             self._on_progress(sum(sizes[: place + 1]), sum(sizes))
         check_end(found, self._data, synced)
+        if self._archive is not None and found.map.base_index and has_excerpts(self._archive):
+            try:
+                self._earlier = StoredLog(LocalFiles(self._archive.parent))
+            except SegmentDamaged as error:
+                raise JournalDamagedError(found.map.base_index, str(error)) from error
         self._on_progress(sum(sizes), sum(sizes))
 
     def _archived_owner(self, data: bytes) -> tuple[int, str]:

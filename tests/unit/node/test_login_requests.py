@@ -207,6 +207,8 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.GetGateways(),
         link.HoldEvents(1, link.Interests()),
         link.ReleaseEvents(1),
+        link.ListStored("archive"),
+        link.ReadStored("events.log"),
     ],
 )
 def test_nothing_but_topics_and_status_is_answered(

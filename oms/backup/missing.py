@@ -1,0 +1,66 @@
+"""Determines which log entries and trading days a node's directory, or its copy, lacks.
+
+The result is derived from the files and not from `backup.toml`, so it is also right for the backups
+of earlier releases. Entries and events are numbered from 1 without gaps, which makes it exact.
+"""
+
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import NamedTuple
+
+from oms.node.event_file import EVENTS, EventFile, archived
+from oms.replication.stored_log import LocalFiles, StoredLog
+
+
+class MissingDays(NamedTuple):
+    """The events between two stored days, which are given as YYYYMMDD."""
+
+    events: range
+    after: str  # It is empty if no earlier day is stored.
+    before: str  # It is empty for the current day.
+
+
+class Missing(NamedTuple):
+    """The gaps in a history, oldest first."""
+
+    entries: list[range]
+    days: list[MissingDays]
+
+    @property
+    def counts(self) -> tuple[int, int]:
+        """The numbers of missing entries and events."""
+        return sum(map(len, self.entries)), sum(len(one.events) for one in self.days)
+
+    def texts(self) -> list[str]:
+        """Name each gap with a noun phrase."""
+        texts = [f"log entries {gap[0]:,} to {gap[-1]:,}" for gap in self.entries]
+        for events, after, before in self.days:
+            since = f"after {after} and " if after else ""
+            texts.append(
+                f"the trading days {since}before {before or 'the current day'}"
+                f" (events {events[0]:,} to {events[-1]:,})"
+            )
+        return texts
+
+
+def missing_in(node: Path, event_seq: int) -> Missing:
+    """`event_seq` is the last event, and is used if today has no events yet. Raises: OSError."""
+    return Missing(StoredLog(LocalFiles(node)).gaps, list(_missing_days(node, event_seq)))
+
+
+def _missing_days(node: Path, event_seq: int) -> Iterator[MissingDays]:
+    last, last_day = 0, ""
+    days = [(path.parent.name, _events_of(path)) for path in archived(node)]
+    today = _events_of(node / EVENTS) or range(event_seq + 1, event_seq + 2)
+    for day, events in [*reversed(days), ("", today)]:
+        if not events:
+            continue
+        if events[0] > last + 1:
+            yield MissingDays(range(last + 1, events[0]), last_day, day)
+        last, last_day = max(last, events[-1]), day
+
+
+def _events_of(path: Path) -> range:
+    with closing(EventFile.open(path)) as file:
+        return range(file.base + 1, file.event_seq + 1)

@@ -1,0 +1,89 @@
+"""Runs the process that fetches the history which a node has skipped by installing a snapshot.
+
+The file `fetch-archive` in the node's directory exists until that work is done, so the work resumes
+after a crash. It contains the first trading date to fetch, and is empty for all days. The work is
+done by oms/backup/fetching.py, because a thread would compete with orders for the interpreter.
+"""
+
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from oms.config import NodeSettings
+from oms.messages.link import Status
+from oms.replication.segment_maker import sync_folder, write_aside
+from oms.runtime import children
+from oms.runtime.process_log import Log
+
+MARKER: Final = "fetch-archive"
+EXIT_UNSUPPORTED: Final = 3  # Only nodes of an older release could have the rest.
+_MODULE: Final = "oms.backup.fetching"
+_POLL_S: Final = 0.1
+_RETRY_MAX_S: Final = 30.0
+
+
+class Task(msgspec.Struct, frozen=True):
+    """The line of JSON that the process reads. It exits when its standard input is closed."""
+
+    settings: NodeSettings
+    status: Status
+
+
+class ArchiveFetch:
+    """`is_pending` is true while other nodes may have history that this node still has to fetch."""
+
+    def __init__(self, settings: NodeSettings, log: Log) -> None:
+        self._settings = settings
+        self._log = log
+        self._marker = Path(settings.data) / MARKER
+        self.is_pending = self._marker.exists()
+
+    def request(self, from_date: int) -> None:
+        """Record the work for `start`. Earlier days may have been moved away deliberately."""
+        if self._marker.exists():
+            return
+        try:
+            write_aside(self._marker, str(from_date or "").encode())
+            sync_folder(self._marker.parent)
+        except OSError as error:
+            self._log.error("archive_not_fetched", reason=str(error))
+        else:
+            self.is_pending = True
+
+    def start(self, status: Callable[[], Status | None]) -> None:
+        """`status` is called on another thread, and returns the node's latest status."""
+        if self.is_pending:
+            threading.Thread(target=self._run, args=(status,), name="archive", daemon=True).start()
+
+    def _run(self, latest_status: Callable[[], Status | None]) -> None:
+        retry_s = 1.0
+        while self._marker.exists():
+            status = latest_status()
+            # A day that ends while its events are missing must be fetched too.
+            if status is None or status.outputs_missing or status.leader_id is None:
+                time.sleep(_POLL_S)
+            elif exit_code := self._fetch(status):
+                self.is_pending = exit_code != EXIT_UNSUPPORTED  # An upgrade waits for health.
+                time.sleep(retry_s)
+                retry_s = min(2 * retry_s, _RETRY_MAX_S)
+        self.is_pending = False
+
+    def _fetch(self, status: Status) -> int:
+        try:
+            with subprocess.Popen(  # noqa: S603  # The command is this package's own module.
+                children.module_command(_MODULE),
+                stdin=subprocess.PIPE,
+                env=children.child_environment(),
+            ) as process:
+                assert process.stdin is not None
+                process.stdin.write(msgspec.json.encode(Task(self._settings, status)) + b"\n")
+                process.stdin.flush()
+                return process.wait()
+        except OSError as error:
+            self._log.warning("archive_not_fetched", reason=str(error))
+            return 1

@@ -1,0 +1,262 @@
+"""Finds and reads all log entries that a node or a backup stores, and names those that it lacks.
+
+A node's segments are its own: another node has other boundaries and checksums. Entries that come
+from another node are therefore stored as excerpts. An excerpt is that node's segment, cut after the
+last entry used, and compressed. Its name is `archive/<date>/entries-FIRST-LAST-BEFORE-TERM.packed`,
+with its range, the term of the entry before that range, and the term of its last entry.
+Two ranges are joined only if they agree on the term where they meet. By Raft's log matching
+property, every entry that is joined to a committed entry is then committed too.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final, NamedTuple, Protocol
+
+from oms.plane.log import record_bytes
+from oms.plane.log_constants import KIND_BASE, KIND_ENTRY, RECORD_HEADER_BYTES
+from oms.replication import journal_format as fmt
+from oms.replication.packed_file import PACKED, PackedFile, is_packed, read_file
+
+OWN_TYPE: Final = b"\x20"  # This is the first byte of a payload that is a batch.
+DAY: Final = re.compile(r"[0-9]{8}")
+SEGMENT: Final = re.compile(r"segment-([0-9]{8})(?:\.packed)?")
+EXCERPT: Final = re.compile(r"entries-([0-9]+)-([0-9]+)-([0-9]+)-([0-9]+)\.packed")
+
+
+class SegmentDamaged(OSError):
+    """A segment or an excerpt cannot be read completely. The text names the file."""
+
+
+@dataclass(frozen=True, slots=True)
+class JournalEntry:
+    """One entry of the log; `batch` is empty for the library's own."""
+
+    log_index: int
+    term: int
+    batch: bytes
+    is_ours: bool
+    segment: int
+    offset: int
+
+
+class Files(Protocol):
+    """A node's files, named relative to its directory. All methods raise OSError."""
+
+    def names(self, directory: str) -> list[str]:
+        """Return the sorted names in a directory, which may be missing."""
+
+    def header(self, name: str) -> bytes:
+        """Return the uncompressed header of a segment."""
+
+    def read(self, name: str) -> bytes:
+        """Return the uncompressed content of a file."""
+
+
+class Extent(NamedTuple):
+    """Consecutive entries in one file. The extent is empty if `last` is less than `first`."""
+
+    name: str
+    first: int
+    last: int
+    term_before: int
+    last_term: int
+
+    @property
+    def excerpt_name(self) -> str:
+        return f"entries-{self.first}-{self.last}-{self.term_before}-{self.last_term}{PACKED}"
+
+
+class StoredLog:
+    """The stored entries, with one file in memory at a time. All methods raise OSError.
+
+    Attributes:
+        extents: All entries, oldest first.
+        gaps: The ranges of log indexes that are missing, oldest first.
+        base_index: The log is complete from the entry after this index to `last_index`.
+    """
+
+    def __init__(self, files: Files) -> None:
+        self._files = files
+        self._loaded: tuple[str, bytes, dict[int, fmt.Record]] = "", b"", {}
+        segments, excerpts = _list(files)
+        own = self._own_extents(segments)
+        if not own:
+            raise SegmentDamaged(f"{files}/journal has no segment")
+        self.extents = self._joined(own[-1], [*excerpts, *own[:-1]])
+        ends = [0, *(extent.last for extent in self.extents)]
+        between = (range(end + 1, one.first) for end, one in zip(ends, self.extents, strict=False))
+        self.gaps = [gap for gap in between if gap]
+        self.base_index = self.gaps[-1][-1] if self.gaps else 0
+        self.last_index = own[-1].last
+
+    def entries(self, from_index: int = 1, to_index: int | None = None) -> Iterator[JournalEntry]:
+        """Yield the stored entries of a range, both ends included."""
+        last = self.last_index if to_index is None else to_index
+        for extent in self.extents:
+            match = SEGMENT.search(extent.name)
+            number = int(match[1]) if match else 0
+            for index in range(max(from_index, extent.first), min(last, extent.last) + 1):
+                data, record = self._record(extent.name, index)
+                start = record.offset + RECORD_HEADER_BYTES
+                is_ours = data[start : start + 1] == OWN_TYPE
+                batch = data[start + 1 : start + record.length] if is_ours else b""
+                yield JournalEntry(index, record.term, batch, is_ours, number, record.offset)
+
+    def last_batch(self, log_index: int) -> JournalEntry | None:
+        """Return the last entry with commands up to `log_index`, or None if it may be missing."""
+        for index in range(log_index, 0, -1):
+            entry = next(self.entries(index, index), None)
+            if entry is None or entry.is_ours:
+                return entry
+        return None
+
+    def clipped(self, extent: Extent, first: int, last: int) -> Extent:
+        """Return the part of an extent that is within a range. The two must overlap."""
+        first, last = max(first, extent.first), min(last, extent.last)
+        terms = self._term_at(extent, first - 1), self._term_at(extent, last)
+        return Extent(extent.name, first, last, *terms)
+
+    def excerpt(self, extent: Extent) -> bytes:
+        """Return the checked content of an excerpt that has the entries of `extent`."""
+        data, record = self._record(extent.name, extent.last)
+        if record.term != extent.last_term:
+            raise SegmentDamaged(f"{self._files}/{extent.name} is damaged, or has changed")
+        return data[: record.offset + record_bytes(record.length)]
+
+    def _own_extents(self, segments: dict[int, str]) -> list[Extent]:
+        headers = {
+            number: self._header(name, self._files.header(name))
+            for number, name in sorted(segments.items())
+        }
+        extents: list[Extent] = []
+        for number, header in headers.items():
+            if header is None:  # The node has prepared this segment, but has not used it yet.
+                continue
+            first, term, after = header.first_index, header.term_before, headers.get(number + 1)
+            extents.append(Extent(segments[number], first, first - 1, term, term))
+            if after and after.first_index - first == after.records_before - header.records_before:
+                # Each record has added one entry, so the segment need not be read.
+                last = after.first_index - 1
+                extents[-1] = extents[-1]._replace(last=last, last_term=after.term_before)
+            else:
+                self._scan(segments[number], header, extents)
+        return extents
+
+    def _scan(self, name: str, header: fmt.SegmentHeader, extents: list[Extent]) -> None:
+        """Apply a segment's entries, truncations and base records to `extents`."""
+        for record in records(self._files.read(name), header):
+            index, term, newest = record.log_index, record.term, extents[-1]
+            if record.kind == KIND_ENTRY:
+                extents[-1] = Extent(name, newest.first, index, newest.term_before, term)
+                continue
+            while extents and extents[-1].first > index + 1:
+                extents.pop()
+            if extents:
+                extents[-1] = self.clipped(extents[-1], 1, index)
+                term = term if record.kind == KIND_BASE else extents[-1].last_term
+            extents.append(Extent(name, index + 1, index, term, term))
+
+    def _joined(self, newest: Extent, others: Sequence[Extent]) -> list[Extent]:
+        """Leave out duplicates, and the entries of a deposed leader that a snapshot replaced."""
+        joined = [newest]
+        for extent in sorted(others, key=lambda one: one.last, reverse=True):
+            wanted = joined[-1].first - 1
+            if extent.first <= min(wanted, extent.last):
+                part = self.clipped(extent, 1, wanted)
+                if part.last < wanted or part.last_term == joined[-1].term_before:
+                    joined.append(part)
+        return joined[::-1]
+
+    def _term_at(self, extent: Extent, index: int) -> int:
+        if index < extent.first:
+            return extent.term_before
+        if index == extent.last:
+            return extent.last_term
+        return self._record(extent.name, index)[1].term
+
+    def _record(self, name: str, index: int) -> tuple[bytes, fmt.Record]:
+        if self._loaded[0] != name:
+            data = self._files.read(name)
+            header = self._header(name, data)
+            found = () if header is None else records(data, header)
+            by_index = {one.log_index: one for one in found if one.kind == KIND_ENTRY}
+            self._loaded = name, data, by_index
+        _, data, by_index = self._loaded
+        if index not in by_index:
+            raise SegmentDamaged(f"{self._files}/{name} is damaged: it lacks log index {index:,}")
+        return data, by_index[index]
+
+    def _header(self, name: str, data: bytes) -> fmt.SegmentHeader | None:
+        try:
+            return fmt.unpack_segment_header(data)
+        except ValueError as error:
+            raise SegmentDamaged(f"{self._files}/{name}: {error}") from error
+
+
+def records(data: bytes, header: fmt.SegmentHeader) -> Iterator[fmt.Record]:
+    """Yield a segment's records, up to the first that is not intact."""
+    view, offset, chain = memoryview(data), fmt.SEGMENT_HEADER_BYTES, header.chain
+    while (record := fmt.read_record(view, offset, chain)) is not None:
+        yield record
+        offset, chain = offset + record_bytes(record.length), record.chain
+
+
+def days_of(files: Files) -> list[str]:
+    """Return the archived trading dates as YYYYMMDD, oldest first."""
+    return [name for name in files.names("archive") if DAY.fullmatch(name)]
+
+
+def _list(files: Files) -> tuple[dict[int, str], list[Extent]]:
+    """The journal is listed first, so that a segment which is archived meanwhile is found."""
+    names = [f"journal/{name}" for name in files.names("journal")]
+    for day in days_of(files):
+        names += [f"archive/{day}/{name}" for name in files.names(f"archive/{day}")]
+    segments, excerpts = {}, []
+    for name in names:
+        if match := SEGMENT.fullmatch(Path(name).name):
+            segments[int(match[1])] = name
+        elif match := EXCERPT.fullmatch(Path(name).name):
+            excerpts.append(Extent(name, *map(int, match.groups())))
+    return segments, excerpts
+
+
+class LocalFiles:
+    """The files of a node's directory on this host."""
+
+    def __init__(self, node: Path) -> None:
+        self._node = node
+
+    def __str__(self) -> str:
+        return str(self._node)
+
+    def names(self, directory: str) -> list[str]:
+        try:
+            return sorted(path.name for path in (self._node / directory).iterdir())
+        except (FileNotFoundError, NotADirectoryError):
+            return []
+
+    def header(self, name: str) -> bytes:
+        return read_header(self._find(name))
+
+    def read(self, name: str) -> bytes:
+        return read_file(self._find(name))
+
+    def _find(self, name: str) -> Path:
+        """A running node may have archived or compressed a segment since it was listed."""
+        path = self._node / name
+        if path.exists() or not SEGMENT.fullmatch(path.name):
+            return path
+        return min(self._node.glob(f"archive/*/{path.name}*"), default=path)
+
+
+def read_header(segment: Path) -> bytes:
+    """Return the uncompressed header of a segment. Raises: OSError."""
+    with segment.open("rb") as file:
+        if not is_packed(segment):
+            return file.read(fmt.SEGMENT_HEADER_BYTES)
+        try:
+            return PackedFile(file.fileno()).read(fmt.SEGMENT_HEADER_BYTES, 0)
+        except OSError as error:
+            raise SegmentDamaged(f"{segment}: {error}") from error
