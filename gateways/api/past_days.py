@@ -18,6 +18,7 @@ from oms.gateways.api import describe
 from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
+from oms.history.gaps import missing_days
 from oms.history.sqlite_library import unmet_requirement
 from oms.history.standings import COLUMNS, standing_of
 from oms.messages import words
@@ -60,7 +61,8 @@ WHERE e.time_ns >= :since_ns AND {_WHICH.format("e", "e.event_seq", ":cursor")}
 _ORDERS: Final = f"""
 SELECT {COLUMNS}
 FROM orders AS w JOIN order_rows AS o USING (first_seq) JOIN kinds AS k USING (kind)
-WHERE w.order_id > 0 AND (:is_open IS NULL OR :is_open = (w.open_e4 > 0))
+WHERE w.order_id > 0 AND w.status <> 'UNKNOWN'
+  AND (:is_open IS NULL OR :is_open = (w.open_e4 > 0))
   AND (NOT :since_ns OR w.entered_ns >= :since_ns)
   AND {_WHICH.format("w", "w.first_seq", _BEHIND_ORDER)}
 """  # noqa: S608 - no value is in it
@@ -72,7 +74,7 @@ SELECT {COLUMNS} FROM order_rows AS o JOIN kinds AS k USING (kind) WHERE first_s
   SELECT first_seq FROM order_rows JOIN numbers USING (order_id)
   UNION SELECT first_seq FROM event_rows JOIN numbers USING (order_id)
     WHERE what IN ('ACCEPTED', 'REPLACED')
-)
+) AND k.status <> 'UNKNOWN'
 """  # noqa: S608 - no value is in it
 # The same rows as the view `bars`. The `+` makes SQLite use the index of days, not read all days.
 _MINUTES: Final = f"""
@@ -256,6 +258,9 @@ class PastDays:
                 if found is None or not found[0]:
                     text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
                     raise Refusal("NOT_YET", text)
+                if wanted.account_id and (gaps := missing_days(db, wanted.date, wanted.date)):
+                    text = f"{gaps[0].sentence()}; /v1/reports has the rows that exist"
+                    raise Refusal("NOT_OFFERED", text)
                 return db.execute(query, values).fetchall()
         except sqlite3.Error as error:
             raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error

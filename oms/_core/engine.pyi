@@ -9,7 +9,7 @@ from typing import Final, SupportsIndex, final
 import numpy as np
 import numpy.typing as npt
 
-from oms.messages.views import AccountView, BookView, Directory, OrderView, Totals
+from oms.messages.views import AccountView, BookView, Directory, OrderDetails, OrderView, Totals
 
 @final
 class Engine:
@@ -105,6 +105,19 @@ class Engine:
     def directory(self) -> Directory: ...
     def account(self, account_id: int) -> AccountView | None: ...
     def session_orders(self, session_id: int) -> list[OrderView]: ...
+    @property
+    def is_day_ending(self) -> bool:
+        """Whether the day has been closed, but its orders are still expiring."""
+
+    def order_details(self) -> list[OrderDetails]:
+        """All open orders, for a reader that starts from a snapshot."""
+
+    def posting_keys(self) -> list[int]:
+        """The keys of the deposits and transfers that cannot be repeated, oldest first."""
+
+    def fee_account_of_trade(self, match_id: int, *, is_buy: bool) -> int:
+        """The account that received one side's fee, or 0 if the trade is no longer stored."""
+
     def topic_seq(self, account_id: int, instrument_id: int) -> int: ...
     def book(self, instrument_id: int, depth: int) -> BookView | None: ...
     def totals(self) -> Totals: ...

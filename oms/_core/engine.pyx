@@ -317,6 +317,28 @@ cdef class Engine:
                 found.append((order.order_id, slot))
         return [_order_view(&self.state, slot) for _order_id, slot in sorted(found)]
 
+    @property
+    def is_day_ending(self):
+        return self.state.numbers.sweep_slot != 0
+
+    def order_details(self):
+        return [
+            _order_details(&self.state, slot)
+            for slot in range(1, self.state.pool.highest + 1)
+            if self.state.pool.orders[slot].leaves
+        ]
+
+    def posting_keys(self):
+        cdef uint64_t taken = self.state.keys_taken, nth
+        return [
+            self.state.keyed[nth % POSTING_KEYS_MAX].key
+            for nth in range(taken - keyed_count(&self.state), taken)
+        ]
+
+    def fee_account_of_trade(self, uint64_t match_id, *, bint is_buy):
+        cdef const TradeRecord* trade = trade_find(&self.state, match_id)
+        return 0 if trade == NULL else trade.sides[0 if is_buy else 1].fee_account_id
+
     def topic_seq(self, uint32_t account_id, uint32_t instrument_id):
         """The last number of an account's topic, or without one of an instrument's; 0: none."""
         if has_account(&self.state, account_id):

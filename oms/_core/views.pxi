@@ -29,15 +29,16 @@ from oms._core.state.identities cimport CREDENTIALS, Credential, SessionTerms, c
 from oms._core.state.ledger cimport Account, Position
 from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State, grant_of
-from oms._core.state.state_parts cimport TickTable
+from oms._core.state.state cimport State, grant_of, keyed_count
+from oms._core.state.state_parts cimport TickTable, TradeRecord
+from oms._core.state.trades cimport trade_find
 from oms._core.trading.day_limits cimport day_used
 from oms._core.trading.sliced_orders cimport waits_for_slice
 from oms._core.trading.reserve cimport peak_of
 
 from oms.messages.views import (
     BalanceView, CredentialView, CurrencyTotals, DayLimitsView, FirmView, InstrumentView, LevelView,
-    LimitsView, OrderView, PositionView, SessionView, TickTableView, UserView,
+    LimitsView, OrderDetails, OrderView, PositionView, SessionView, TickTableView, UserView,
 )
 
 
@@ -337,6 +338,21 @@ cdef object _order_view(const State* state, uint32_t slot):
         is_dormant=order.flags & ORDER_DORMANT != 0,
         first_stop=stop.first if is_waiting else 0,
         expires_ns=timer_due(&state.timers, slot),
+    )
+
+
+cdef object _order_details(const State* state, uint32_t slot):
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef bint is_named = order.flags & ORDER_NAMED != 0
+    cdef const uint64_t* name = state.order_names.in_force[slot].text
+    cdef Py_ssize_t name_bytes = sizeof(state.order_names.in_force[slot].text)
+    cdef OrderTerms terms = state.pool.terms[slot]
+    return OrderDetails(
+        view=_order_view(state, slot),
+        client_order_id=_text_of(name, name_bytes) if is_named else None,
+        value=root_of(state, order).value if is_named else 0,
+        fee_account_id=state.pool.fees[slot].fee_account_id if order.flags & ORDER_HAS_FEES else 0,
+        terms=<dict>terms if order.flags & ORDER_HAS_TERMS else {},
     )
 
 

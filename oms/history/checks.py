@@ -27,6 +27,10 @@ WITH split AS MATERIALIZED (
     json_extract(value, '$[1]') AS canceled FROM json_each(:split_totals)
 )
 """
+# The events of an order that was open during a gap cannot add up to its totals.
+_COMPLETE_ORDERS: Final = """(
+  SELECT * FROM orders WHERE first_seq NOT IN (SELECT first_seq FROM gap_orders)
+)"""
 
 AS_WRITTEN: Final = "every table is intact"
 CHECKS: Final = {
@@ -80,7 +84,7 @@ CHECKS: Final = {
     """,
     "each order's fills add up to its filled quantity, value and fees": f"""
       {_SPLIT_TOTALS}
-      SELECT 'order ' || o.order_id FROM orders AS o
+      SELECT 'order ' || o.order_id FROM {_COMPLETE_ORDERS} AS o
       LEFT JOIN (
         SELECT first_seq, sum(quantity_e4) AS filled, sum(value_e4) AS value, sum(fee_e4) AS fee
         FROM executions GROUP BY first_seq
@@ -90,7 +94,7 @@ CHECKS: Final = {
     """,
     "each order's history has its entry, fills and cancels exactly once": f"""
       {_SPLIT_TOTALS}
-      SELECT 'order ' || o.order_id FROM orders AS o
+      SELECT 'order ' || o.order_id FROM {_COMPLETE_ORDERS} AS o
       LEFT JOIN (
         SELECT first_seq, sum(what IN ('ACCEPTED', 'REJECTED')) AS entries,
           sum(iif(what = 'EXECUTED', quantity_e4, 0)) AS filled,
@@ -115,7 +119,7 @@ CHECKS: Final = {
           iif(
             max(what = 'RESTATED' AND reason = 'SPLIT'),
             legs.open_e4 + sum(iif(what IN ('EXECUTED', 'CANCELED'), quantity_e4, 0)),
-            sum(iif(what = 'ACCEPTED', quantity_e4, 0))
+            max(iif(what IN ('ACCEPTED', 'GAP'), quantity_e4, 0))
           ) AS size
         FROM legs JOIN order_events USING (first_seq) GROUP BY first_seq
       ) GROUP BY link HAVING sum(filled) > max(size)

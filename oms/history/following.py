@@ -1,7 +1,8 @@
 """Brings a venue's history up to date with its log, from a running venue or a file.
 
 Called by `oms report` and by the process that keeps the tables. Promises: killed at any moment, it
-continues after the last entry in the tables; a log with another past is refused.
+continues after the last entry in the tables; a log with another past is refused. Where
+entries no longer exist, it continues from the next snapshot.
 """
 
 import contextlib
@@ -14,7 +15,9 @@ from oms._core.engine import Engine
 from oms.config import SettingsError
 from oms.errors import StorageError
 from oms.history import process_logs
+from oms.history.bridging import bridge
 from oms.history.engine_state import stored_engine
+from oms.history.gaps import LogGapError, history_of
 from oms.history.names import Names
 from oms.history.older_tables import copy_tables
 from oms.history.projector import Projector
@@ -69,19 +72,47 @@ def open_projector(
     if progress is None:
         return Projector(Engine(), store, cluster_id, has_fast_path=has_fast_path)
     engine = _restored_engine(store.path, store.db, "state")
-    state_seq, done = engine.event_seq, store.state_index
-    more = entries(done + 1) if done < progress.log_index else iter(())
-    while done < progress.log_index:
-        done, batch = next(more, (0, b""))
-        if not done:  # another node answers now
-            raise _log_too_short(store, progress)
-        if batch:
-            engine.apply(done, batch)
-        else:
-            engine.skip_to(done)
+    state_seq = engine.event_seq
+    while engine.applied_index < progress.log_index:
+        try:
+            _replay(engine, store, progress, entries)
+        except LogGapError as gap:
+            engine.restore(gap.snapshot)
+    if engine.applied_index > progress.log_index:
+        return _continue_from(engine, store, cluster_id)
     if f"{engine.digest():016x}" != progress.digest:
         raise _other_log(store, "replaying the log produces a different state from the stored one")
     return Projector(engine, store, cluster_id, state_seq=state_seq, has_fast_path=has_fast_path)
+
+
+def _replay(engine: Engine, store: Store, progress: Progress, entries: Entries) -> None:
+    """Apply the entries that the tables already contain. Raises: SettingsError."""
+    for log_index, batch in entries(engine.applied_index + 1):
+        if log_index > progress.log_index:
+            raise _other_log(store, f"the log has no entry at index {progress.log_index:,}")
+        if batch:
+            engine.apply(log_index, batch)
+        else:
+            engine.skip_to(log_index)
+        if log_index == progress.log_index:
+            return
+    raise _log_too_short(store, progress)  # Another node responds now.
+
+
+def _after_gap(projector: Projector, gap: LogGapError) -> Projector:
+    """Store what precedes a gap, and return the projector for what follows it."""
+    if projector.next_index > 1:
+        projector.commit(has_balances=True)
+    projector.engine.restore(gap.snapshot)
+    return _continue_from(projector.engine, projector.store, projector.cluster_id)
+
+
+def _continue_from(engine: Engine, store: Store, cluster_id: str) -> Projector:
+    """Raises: SettingsError after a restore, which may have discarded entries of the tables."""
+    if store.progress() is not None and history_of(store.db) != engine.directory().history:
+        raise _other_log(store, "the venue was restored from a backup")
+    bridge(store, engine, cluster_id)
+    return Projector(engine, store, cluster_id, state_seq=engine.event_seq)
 
 
 def _restored_engine(path: Path, db: sqlite3.Connection, table: str) -> Engine:
@@ -108,7 +139,12 @@ def _checked_progress(store: Store, cluster_id: str, entries: Entries) -> Progre
             f" {cluster_id}"
         )
         raise _other_log(store, why)
-    last = next(entries(progress.log_index), None)
+    if not progress.entry_hash:  # The tables end with a snapshot.
+        return progress
+    try:
+        last = next(entries(progress.log_index), None)
+    except LogGapError:
+        return progress
     if last is None:
         raise _log_too_short(store, progress)
     if last[0] != progress.log_index or hash_of(last[1]) != progress.entry_hash:
@@ -121,11 +157,16 @@ def _checked_progress(store: Store, cluster_id: str, entries: Entries) -> Progre
 
 def follow(projector: Projector, entries: Entries, on_index: OnIndex) -> None:
     """Apply all present entries, and complete what an earlier run has left unfinished."""
-    for log_index, batch in entries(projector.next_index):
-        projector.apply(log_index, batch)
-        if projector.is_full:
-            projector.commit()
-            on_index(log_index)
+    while True:
+        try:
+            for log_index, batch in entries(projector.next_index):
+                projector.apply(log_index, batch)
+                if projector.is_full:
+                    projector.commit()
+                    on_index(log_index)
+            break
+        except LogGapError as gap:
+            projector = _after_gap(projector, gap)
     if not projector.is_whole:
         projector.commit(is_whole=True)
         on_index(projector.next_index - 1)
@@ -156,13 +197,17 @@ class Keeper:
             projector = self._open_projector()
             entries, self._more = self._more or self._entries(projector.next_index), None
             ends_s = now_s() + PIECE_S
-            for log_index, batch in entries:
-                projector.apply(log_index, batch)
-                self._rest()
-                if projector.is_full or now_s() > ends_s:
-                    projector.commit()
-                    self._more = entries
-                    return None
+            try:
+                for log_index, batch in entries:
+                    projector.apply(log_index, batch)
+                    self._rest()
+                    if projector.is_full or now_s() > ends_s:
+                        projector.commit()
+                        self._more = entries
+                        return None
+            except LogGapError as gap:
+                self._projector = _after_gap(projector, gap)
+                return None
             if projector.is_whole:
                 return None
             began_s = now_s()

@@ -5,6 +5,7 @@ are compared with the engine's figures for each account that has moved.
 """
 
 from collections import OrderedDict, defaultdict
+from copy import deepcopy
 from typing import Final
 
 from oms._core.engine import Engine
@@ -21,10 +22,6 @@ _POSITION: Final = into("positions", 8)
 _ISSUED: Final = into("issued", 3)
 SPLIT: Final = "SPLIT"
 _ISSUES: Final = frozenset(("DEPOSIT", "WITHDRAWAL", SPLIT))
-_KEYS: Final = """
-SELECT posting_key FROM move_rows WHERE posting_key <> ''
-ORDER BY log_index DESC, line DESC LIMIT 2 * ?
-"""  # a transfer has two rows
 
 Amounts = defaultdict[int, defaultdict[int, int]]  # by account, and by currency or instrument
 
@@ -44,9 +41,7 @@ class Holdings:
         self._shares, self._shares_before = _read_amounts(
             store, "SELECT account_id, instrument_id, quantity_e4, opening_e4 FROM positions"
         )
-        keys = store.db.execute(_KEYS, (POSTING_KEYS_MAX,)).fetchall()
-        last = list(dict.fromkeys(str(key) for (key,) in keys))[:POSTING_KEYS_MAX]
-        self._keys = OrderedDict.fromkeys(reversed(last))
+        self._keys = OrderedDict.fromkeys(map(str, engine.posting_keys()))
         self._touched: set[int] = set()  # accounts
         self._is_issued_new = False
         self._log_index = self._time_ns = self.line = 0
@@ -151,6 +146,14 @@ class Holdings:
             self._cash_before[account_id] = self._cash[account_id].copy()
             self._shares_before[account_id] = self._shares[account_id].copy()
         self._touched.update(account_ids)
+
+    def end_day_as_stored(self, trading_date: int) -> None:
+        """Close a day whose end is missing from the log with its last stored balances."""
+        for table, statement in (("balances", _BALANCE), ("positions", _POSITION)):
+            query = f"SELECT * FROM {table} WHERE trading_date = 0"  # noqa: S608
+            stored = self._store.db.execute(query)
+            self._rows[statement] += [(trading_date, *row[1:]) for row in stored]
+        self._cash_before, self._shares_before = deepcopy(self._cash), deepcopy(self._shares)
 
     def write_balances(self, account_id: int, trading_date: int) -> None:
         """Write an account's balances: the present ones (`trading_date` 0), or those at a day's

@@ -11,7 +11,9 @@ from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.links import NOT_LINKED, Membership
 from oms.messages.order import read_standing
 
-_ROWS: Final = "SELECT first_seq, standing FROM order_rows JOIN kinds USING (kind) WHERE first_seq"
+_ROWS: Final = """
+SELECT first_seq, standing, order_id FROM order_rows JOIN kinds USING (kind) WHERE first_seq
+"""
 _BEFORE: Final = f"{_ROWS} < ? ORDER BY first_seq DESC LIMIT ?"
 _FROM: Final = f"{_ROWS} >= ? ORDER BY first_seq LIMIT ?"
 
@@ -29,10 +31,12 @@ def orders_of_link(db: sqlite3.Connection, first_seq: int) -> list[int]:
     if not own.bits:
         return [first_seq]
     before = db.execute(_BEFORE, (first_seq, own.place)).fetchall()
+    if link_id := _link_id(*rows[0][1:]):  # Some of its orders can be missing after a gap.
+        return [seq for seq, *order in (*reversed(before), *rows) if _link_id(*order) == link_id]
     places = dict(enumerate([*reversed(before), *rows], own.place - len(before)))
     return [
         seq
-        for place, (seq, standing) in places.items()
+        for place, (seq, standing, _) in places.items()
         if place < own.size and _link(standing).place == place
     ]
 

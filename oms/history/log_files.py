@@ -101,6 +101,7 @@ class LogFile:
         return InvalidArgument(
             what=f"{self._path} is not a valid exported log",
             why=why,
-            do="export the complete log with `oms log export --raw --out FILE`",
+            do="export the complete log with `oms log export --raw --out FILE`; if the venue no"
+            " longer has its first days, use --data DIR instead",
             read="docs/reports.md",
         )

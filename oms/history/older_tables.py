@@ -1,4 +1,4 @@
-"""Converts tables of layouts 2 and 3 to the present layout, without the log.
+"""Converts tables of layouts 2 to 4 to the present layout, without the log.
 
 Called by `following.py`, with new tables beside the old ones. Promises: every query that the old
 tables could answer has the same answer. Layout 2 has of an order's terms only price and time in
@@ -15,12 +15,13 @@ from typing import Final
 from oms.history.names import NO_SCALES
 from oms.history.order_rows import ENTRY, EVENT, FILL, ORDER, EventRow, Kinds, OrderRow
 from oms.history.standings import factors_of
-from oms.history.store import Row, Rows, write_rows
+from oms.history.store import Row, Rows, summed, write_rows
 from oms.messages import words
 from oms.messages.order import OrderState, StoredOrder, read_standing, settle
 
 AT_ONCE: Final = 50_000  # orders
 _WITH_STANDING: Final = 3  # the first layout with the column `standing`
+_WITH_ROWS: Final = 4  # Later layouts have only added tables and indexes.
 _ALIKE: Final = (
     "progress", "state", "instruments", "accounts", "sessions", "currencies", "balances",
     "positions", "issued", "admin", "logins",
@@ -71,6 +72,23 @@ _FOR_EVER: Final = (1 << 63) - 1
 def copy_tables(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[int, int]]) -> None:
     """Copy all from the database `older`. `scales`: see Names.scales."""
     db.execute("BEGIN")
+    if layout >= _WITH_ROWS:
+        _copy_unchanged(db)
+    else:
+        _convert(db, layout, scales)
+    db.execute("COMMIT")
+
+
+def _copy_unchanged(db: sqlite3.Connection) -> None:
+    """The checksums are copied too, so that a check still finds a row that was altered before."""
+    older = {name for (name,) in db.execute("SELECT name FROM older.sqlite_schema")}
+    for table in ("state", *summed(db)):
+        if table in older:
+            db.execute(f"INSERT INTO {table} SELECT * FROM older.{table}")  # noqa: S608
+    db.execute("REPLACE INTO sums SELECT * FROM older.sums")
+
+
+def _convert(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[int, int]]) -> None:
     for table in _ALIKE:
         db.execute(f"INSERT INTO {table} SELECT * FROM older.{table}")  # noqa: S608
     days, seq = {}, 1
@@ -97,7 +115,6 @@ def copy_tables(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[
     _write_and_clear(db, rows)
     db.execute(_MOVES)
     db.execute(_PHASES)
-    db.execute("COMMIT")
 
 
 def _write_and_clear(db: sqlite3.Connection, rows: Rows) -> None:

@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from oms.history.gaps import GAP, UNKNOWN
 from oms.history.splits import Quantities, Ratio
 from oms.history.standings import COLUMNS, factors_of, rest_of, standing_of
 from oms.history.store import Row, Rows, into, once_into
@@ -160,7 +161,8 @@ class Kinds:
         key = rest, has_entry, has_end
         return self._numbers.get(key) or self._add_kind(
             key, words.SIDES[order.side], words.ORD_TYPES[order.ord_type],
-            words.TIMES_IN_FORCE[order.time_in_force], words.STATUSES[order.status], order.reason,
+            words.TIMES_IN_FORCE[order.time_in_force],
+            UNKNOWN if order.reason == GAP else words.STATUSES[order.status], order.reason,
             "", 0, int(has_entry), int(has_end), rest,
         )  # fmt: skip
 

@@ -86,6 +86,9 @@ SELECT f.event_seq, f.first_seq, f.fee_account_id FROM fill_rows AS t
   JOIN kinds AS k ON k.kind = f.kind
 WHERE t.match_id = ? AND t.pair > 0 AND f.account_id = ? AND (k.side = 'BUY') = ?
 """
+_OPEN_AFTER_GAP: Final = """
+SELECT max(first_seq) FROM event_rows WHERE what = 'GAP' AND order_id = ? AND open_e4 > 0
+"""
 _FOR_EVER: Final = (1 << 63) - 1
 _NOW: Final = tuple(
     f"DELETE FROM {table} WHERE trading_date = 0"  # noqa: S608
@@ -108,7 +111,7 @@ class Projector:
         self.engine = engine
         self.store = store
         self.progress = store.progress()
-        self._cluster_id = cluster_id
+        self.cluster_id = cluster_id
         self._log_index = 0 if self.progress is None else self.progress.log_index
         last = "SELECT day, trading_date, first_seq FROM days ORDER BY day DESC LIMIT 1"
         # Its number, its date (0: it has not begun) and its first event.
@@ -235,7 +238,10 @@ class Projector:
     def _apply_order_event(self, kind: int, data: bytes, offset: int) -> None:
         if kind == BUSTED:
             event = unpack_event(data, offset)
-            row, place = self._undo_fill(event), event.event_seq - self._entry_seq
+            found, place = self._undo_fill(event), event.event_seq - self._entry_seq
+            if found is None:
+                return
+            row = found
             bust(row, data, offset)
             row.last_place = place
         else:
@@ -312,27 +318,32 @@ class Projector:
             shares, paid, None,
         ))  # fmt: skip
 
-    def _undo_fill(self, event: Event) -> OrderRow:
-        """Undo one side of a busted trade. Returns its order, live or ended."""
+    def _undo_fill(self, event: Event) -> OrderRow | None:
+        """Undo one side of a busted trade. Returns its order, unless that ended during a gap."""
         match_id, account_id, instrument_id = event.match_id, event.account_id, event.instrument_id
         side = match_id, account_id, event.side == _BUY
-        fill = self._fills.get(side) or self.store.db.execute(_FILL_OF, side).fetchone()
-        fill_seq, first_seq, payee = fill
-        self.plain.release(first_seq)
-        row = self._changed.get(first_seq) or self._orders.live(first_seq)
-        if row is None:
-            query = f"{LOAD} WHERE o.first_seq = ?"
-            row = load(*self.store.db.execute(query, (first_seq,)).fetchone())
+        if fill := self._fills.get(side) or self.store.db.execute(_FILL_OF, side).fetchone():
+            fill_seq, first_seq, payee = fill
+            self._rows[_BUSTED].append((event.event_seq, fill_seq))
+        else:  # The trade was made during a gap.
+            (first_seq,) = self.store.db.execute(_OPEN_AFTER_GAP, (event.order_id,)).fetchone()
+            payee = self.engine.fee_account_of_trade(match_id, is_buy=event.side == _BUY)
+            payee = payee or self._fee_accounts.of(account_id)
         currency_id = self._names.currency_of[instrument_id]
-        value, (_, quantity) = event.price * event.qty, _in_smallest_units(event, row)
+        value, quantity = event.price * event.qty, event.qty * self._names.factors[instrument_id][1]
         sign = 1 if event.side == _BUY else -1
         self._holdings.move_cash(account_id, currency_id, sign * value, "BUST", match_id)
         self._holdings.move_shares(account_id, instrument_id, -sign * quantity, "BUST", match_id)
         if event.fee and payee:
             self._holdings.move_cash(account_id, currency_id, -event.fee, "FEE", match_id)
             self._holdings.move_cash(payee, currency_id, event.fee, "FEE", match_id)
-        self._rows[_BUSTED].append((event.event_seq, fill_seq))
-        return row
+        return None if first_seq is None else self._order_row(first_seq)
+
+    def _order_row(self, first_seq: int) -> OrderRow:
+        self.plain.release(first_seq)
+        row = self._changed.get(first_seq) or self._orders.live(first_seq)
+        query = f"{LOAD} WHERE o.first_seq = ?"
+        return row or load(*self.store.db.execute(query, (first_seq,)).fetchone())
 
     # ---- the venue
 
@@ -423,7 +434,7 @@ class Projector:
         else:
             entry_hash = "" if self.progress is None else self.progress.entry_hash
         now = Progress(
-            self._cluster_id,
+            self.cluster_id,
             self._log_index,
             self.engine.event_seq,
             f"{self.engine.digest():016x}",

@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from oms.history import admin_words, links
 from oms.history.cells import Holds, Value
+from oms.history.gaps import MissingDays, missing_days
 from oms.history.order_rows import e4
 from oms.history.standings import factors_of
 from oms.messages.order import read_standing
@@ -102,19 +103,21 @@ ORDERS: Final = Report(
         "stop_price": _A, "shown": _A, "entry_stop_price": _A, "link_id": _N, "link_role": _W,
     },
     f"""
-    SELECT o.trading_date, o.entered_ns, o.changed_ns, a.account, s.user_name, i.symbol, o.side,
-      o.ord_type, o.time_in_force, o.price_e4, o.ordered_e4, o.filled_e4, o.canceled_e4, o.open_e4,
-      o.busted_e4,
-      CASE WHEN {_KEPT} > 0 THEN
+    SELECT iif(g.lacks_entry, NULL, o.trading_date), iif(g.lacks_entry, NULL, o.entered_ns),
+      o.changed_ns, a.account, s.user_name, i.symbol, o.side, o.ord_type, o.time_in_force,
+      o.price_e4, o.ordered_e4, o.filled_e4, iif(o.status = 'UNKNOWN', NULL, o.canceled_e4),
+      o.open_e4, o.busted_e4,
+      CASE WHEN {_KEPT} > 0 AND g.lacks_value IS NOT 1 THEN
         {_KEPT_VALUE} / {_KEPT} * 10000
         + ({_KEPT_VALUE} % {_KEPT} * 20000 + {_KEPT}) / (2 * {_KEPT})
       END,
-      o.value_e4, o.fee_e4, o.status, o.reason, o.order_id, o.client_order_id,
+      iif(g.lacks_value, NULL, o.value_e4), iif(g.lacks_fills, NULL, o.fee_e4),
+      o.status, o.reason, o.order_id, o.client_order_id,
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
       iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
       link_id(o.standing, o.order_id), link_role(o.standing), o.first_seq
-    FROM orders AS o
+    FROM orders AS o LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
       LEFT JOIN sessions AS s ON s.session_id = o.session_id
@@ -299,11 +302,15 @@ ADMIN: Final = Report(
     # A command belongs to the day that was started last, and the venue's creation to the first.
     f"""
     WITH starts AS (
-      SELECT json_extract(fields, '$.trading_date') AS trading_date,
+      SELECT trading_date,
         iif(row_number() OVER in_order = 1, 0, log_index) AS first_index, place AS first_place,
         lead(log_index, 1, 1 << 62) OVER in_order AS end_index,
         lead(place, 1, 0) OVER in_order AS end_place
-      FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
+      FROM (
+        SELECT json_extract(fields, '$.trading_date') AS trading_date, log_index, place
+        FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
+        UNION ALL SELECT to_date, log_index, 0 FROM gaps WHERE to_date > 0
+      )
       WINDOW in_order AS (ORDER BY log_index, place)
     )
     SELECT d.trading_date, c.time_ns, s.user_name, c.command,
@@ -400,6 +407,11 @@ def prepare(
         if value:  # lets SQLite use an index
             query = query.replace(f":{name} = 0 OR ", "")
     return query, values
+
+
+def missing(db: sqlite3.Connection, report: Report, wanted: Selection) -> list[MissingDays]:
+    """The gaps that affect a report. The messages of processes do not come from the log."""
+    return [] if report is PROCESSES else missing_days(db, wanted.from_date, wanted.to_date)
 
 
 def order_selection(name: str) -> Selection:

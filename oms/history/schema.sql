@@ -14,7 +14,7 @@ CREATE TABLE progress (
   digest TEXT NOT NULL,  -- the engine's, as every node has it behind that entry
   time_ns INTEGER NOT NULL,  -- the log's time of that entry
   trading_date INTEGER NOT NULL,  -- the day that runs; 0: none does
-  entry_hash TEXT NOT NULL  -- of that entry: tells whether a log is the same one
+  entry_hash TEXT NOT NULL  -- of that entry: tells whether a log is the same one; empty after a gap
 ) STRICT;
 
 -- The engine's whole state, so that a report need not replay the whole log: one row.
@@ -59,6 +59,23 @@ CREATE TABLE days (
   trading_date INTEGER NOT NULL,  -- 0: it has not begun
   first_seq INTEGER NOT NULL,  -- its first event
   last_seq INTEGER NOT NULL  -- its last event; of the last day: the highest number there is
+) STRICT;
+
+-- A part of the log that no longer existed. The tables continue from a snapshot after it.
+CREATE TABLE gaps (
+  log_index INTEGER PRIMARY KEY,  -- the last missing entry
+  from_date INTEGER NOT NULL,  -- the first date that is missing or incomplete; 0: the venue's first
+  to_date INTEGER NOT NULL,  -- the last such date
+  history INTEGER NOT NULL,  -- the number of the last restore before the snapshot; 0: none
+  names TEXT NOT NULL  -- the snapshot's names and decimal places by their IDs, as JSON
+) STRICT;
+
+-- An order that was open at the start or the end of a gap.
+CREATE TABLE gap_orders (
+  first_seq INTEGER PRIMARY KEY,  -- the order
+  lacks_entry INTEGER NOT NULL,  -- 1: its date and time of entry are those of the snapshot
+  lacks_fills INTEGER NOT NULL,  -- 1: fills may be missing, so its fee is incomplete
+  lacks_value INTEGER NOT NULL  -- 1: its value is incomplete too
 ) STRICT;
 
 -- An entry of the log with events of orders.
@@ -156,6 +173,7 @@ CREATE TABLE event_rows (
   PRIMARY KEY (first_seq, event_seq)
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX later_order_numbers ON event_rows (order_id) WHERE what IN ('ACCEPTED', 'REPLACED');
+CREATE INDEX gap_order_numbers ON event_rows (order_id) WHERE what = 'GAP';
 
 -- A movement of money or shares that is of no trade, or takes one back.
 CREATE TABLE move_rows (
@@ -279,7 +297,7 @@ CREATE VIEW orders (
   busted_e4,  -- how much of what has traded was taken back
   value_e4,  -- money for what has traded, in the instrument's currency
   fee_e4,  -- what that cost; below zero: what the account was paid
-  status,  -- NEW, PARTIALLY_FILLED, FILLED, CANCELED, EXPIRED or REJECTED
+  status,  -- NEW, PARTIALLY_FILLED, FILLED, CANCELED, EXPIRED, REJECTED or UNKNOWN
   reason,  -- why it was refused, or why something of it was canceled last
   entered_ns,  -- when the log had it
   changed_ns,  -- when something happened to it last
@@ -321,7 +339,7 @@ WHERE k.has_entry
 UNION ALL SELECT o.first_seq, f.event_seq,
   coalesce((
     SELECT order_id FROM event_rows AS r WHERE r.first_seq = o.first_seq
-      AND r.event_seq < f.event_seq AND what IN ('ACCEPTED', 'REPLACED')
+      AND r.event_seq < f.event_seq AND what IN ('ACCEPTED', 'REPLACED', 'GAP')
     ORDER BY r.event_seq DESC LIMIT 1
   ), o.order_id),
   e.log_index, e.time_ns, 'EXECUTED', '', f.price_e4, f.quantity_e4, f.open_e4, k.is_asked_for, ''
@@ -402,7 +420,7 @@ CREATE VIEW movements (
   instrument_id,  -- which shares; 0: it is money
   amount_e4,  -- below zero: the account has paid or given
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST or SPLIT
+  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
   match_id,  -- the trade; 0: it is of none
   posting_key  -- the key that the administrator gave a deposit or transfer
 ) AS
@@ -443,7 +461,7 @@ CREATE VIEW cash_moves (
   currency_id,  -- which money
   amount_e4,  -- below zero: the account has paid
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST or SPLIT
+  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
   match_id,  -- the trade; 0: it is of none
   posting_key  -- the key that the administrator gave a deposit or transfer
 ) AS
@@ -461,7 +479,7 @@ CREATE VIEW share_moves (
   instrument_id,  -- which shares
   amount_e4,  -- below zero: the account has given
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST or SPLIT
+  what,  -- TRADE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
   match_id,  -- the trade; 0: it is of none
   posting_key  -- the key that the administrator gave a deposit or transfer
 ) AS

@@ -28,7 +28,7 @@ from oms.config import SettingsError
 from oms.errors import StorageError
 from oms.history.sqlite_library import require_sqlite
 
-LAYOUT: Final = 4  # of the tables
+LAYOUT: Final = 5  # of the tables
 LAYOUT_OLDEST: Final = 2  # that can be converted (older_tables.py)
 _FOLDER: Final = "history"  # in a venue's data folder
 FILE: Final = "history.sqlite"
@@ -351,13 +351,16 @@ def drop_unfinished(path: Path) -> None:
         _with_suffix(path, _ANEW + suffix).unlink(missing_ok=True)
 
 
-def put_in_place(rebuilt: Store, path: Path) -> Path | None:
+def put_in_place(rebuilt: Store, path: Path, *, keeps_previous: bool = False) -> Path | None:
     """Close complete new tables and replace those at the path with them.
 
-    A file that is too damaged to be recognized is renamed instead. Returns its new path, if any.
+    A file that is too damaged to be recognized is renamed instead, as is any file with
+    `keeps_previous`. Returns its new path, if any.
     """
-    aside = _set_aside(path) if _is_unrecognizable(path) else None
+    aside = _set_aside(path, "damaged") if _is_unrecognizable(path) else None
     rebuilt.keep_from(path)
+    if keeps_previous and path.exists():
+        aside = _set_aside(path, "previous")
     rebuilt.close()  # SQLite then deletes the journal
     for suffix in _JOURNALS:
         _with_suffix(path, suffix).unlink(missing_ok=True)
@@ -370,8 +373,8 @@ def _with_suffix(path: Path, suffix: str) -> Path:
     return Path(f"{os.path.realpath(path) if path.is_symlink() else path}{suffix}")
 
 
-def _set_aside(path: Path) -> Path:
-    names = (_with_suffix(path, f".damaged.{number}") for number in itertools.count(1))
+def _set_aside(path: Path, label: str) -> Path:
+    names = (_with_suffix(path, f".{label}.{number}") for number in itertools.count(1))
     aside = next(name for name in names if not os.path.lexists(name))
     for suffix in (*_JOURNALS, ""):
         with contextlib.suppress(FileNotFoundError):

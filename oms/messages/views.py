@@ -384,6 +384,16 @@ class OrderView(msgspec.Struct, frozen=True, array_like=True):
         return Membership(self.link_id, self.link_bits)
 
 
+class OrderDetails(msgspec.Struct, frozen=True):
+    """An open order with the facts that a reader otherwise takes from its earlier events."""
+
+    view: OrderView
+    client_order_id: str | None  # The engine stores neither this nor `value` for an OUCH order.
+    value: int
+    fee_account_id: int
+    terms: dict[str, int]  # The attributes that its events repeat, by name.
+
+
 class LevelView(msgspec.Struct, frozen=True, array_like=True, dict=True):
     """One price level on one side of an order book.
 

@@ -19,6 +19,10 @@ PAGE_ROWS_MAX: Final = 10_000
 _COLUMNS: Final[dict[str, dict[str, str]]] = tomllib.loads(
     (resources.files(__package__) / "columns.toml").read_text(encoding="utf-8")
 )
+_MISSING_DAYS: Final = (
+    "The ranges of missing or incomplete trading days that overlap the requested dates, such as"
+    " `2026-12-01/2026-12-03`. A range that starts with `..` includes all earlier days."
+)
 
 Field = tuple[str, object, object]  # A name, a type and a default.
 
@@ -117,6 +121,7 @@ def page_type(name: str, report: Report) -> type[msgspec.Struct]:
         ("next", str | None),
         ("log_index", _text("The last log entry that the reporting database contained.")),
         ("seq", _text("The last event that the reporting database contained.")),
+        ("missing_days", Annotated[list[str], Meta(description=_MISSING_DAYS)]),
     ]
     return msgspec.defstruct(
         f"{name.title()}Report", fields,

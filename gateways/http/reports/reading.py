@@ -23,6 +23,7 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.http.reports.cursors import Cursor
 from oms.history import reports
 from oms.history.cells import Value, formatter
+from oms.history.gaps import MissingDays, history_of
 from oms.history.pages import Page
 from oms.history.reports import Report, Selection
 from oms.history.safe_text import date_text, inert
@@ -33,11 +34,7 @@ READERS_MAX: Final = 2  # The loop's other threads stay free for the lookups of 
 PENDING_MAX: Final = 4
 READ_WITHIN_S: Final = 30.0
 _STEPS_BETWEEN_CHECKS: Final = 100_000  # Instructions of SQLite, a few milliseconds.
-_PROGRESS: Final = """
-SELECT cluster_id, log_index, event_seq, (
-  SELECT coalesce(max(json_extract(fields, '$.history')), 0) FROM admin WHERE command = 'RESTORE'
-) FROM progress
-"""
+_PROGRESS: Final = "SELECT cluster_id, log_index, event_seq FROM progress"
 _encode = msgspec.json.Encoder().encode
 
 
@@ -59,6 +56,7 @@ class PageRead(NamedTuple):
     row_count: int
     next: str | None
     log_index: int
+    missing: list[MissingDays]
 
 
 class Reader:
@@ -117,13 +115,15 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     page = Page(db, report, wanted, () if cursor is None else cursor.key, request.limit)
     lines = _csv_lines(report, page) if request.is_csv else _json_objects(report, page)
     following = None if page.next is None else Cursor(request.mark, first, last, page.next).text()
+    missing = reports.missing(db, report, wanted)
     if request.is_csv:
-        return PageRead(b"".join(lines), len(lines) - 1, following, log_index)
+        return PageRead(b"".join(lines), len(lines) - 1, following, log_index, missing)
     body = _encode({
         "rows": msgspec.Raw(b"[%s]" % b",".join(lines)), "next": following,
         "log_index": str(log_index), "seq": str(event_seq),
+        "missing_days": [days.interval() for days in missing],
     })  # fmt: skip
-    return PageRead(body, len(lines), following, log_index)
+    return PageRead(body, len(lines), following, log_index, missing)
 
 
 def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
@@ -138,8 +138,8 @@ def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
     found = db.execute(_PROGRESS).fetchone() if layout else None
     if found is None:
         raise Refusal("NOT_YET", "the reporting database is still being built", retry_after_s=1)
-    cluster_id, log_index, event_seq, history = found
-    if (int(cluster_id, 16), history) != (directory.cluster_id, directory.history):
+    cluster_id, log_index, event_seq = found
+    if (int(cluster_id, 16), history_of(db)) != (directory.cluster_id, directory.history):
         raise Refusal("UNAVAILABLE", f"the reporting database does not match the log; {rebuild}")
     return log_index, event_seq
 

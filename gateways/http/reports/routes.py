@@ -40,8 +40,8 @@ _PROBLEMS: Final = ("NOT_FOUND", "NOT_OFFERED", "NOT_ENTITLED", "FORBIDDEN", "NO
 _DESCRIPTION: Final = """
 
 Returns a page of `oms report {name}`, limited to what the user may read. With `format=csv` or
-`Accept: text/csv`, the page is CSV, and the headers `Quorate-Next` and `Quorate-Log-Index` replace
-the fields `next` and `log_index`.
+`Accept: text/csv`, the page is CSV, and the headers `Quorate-Next`, `Quorate-Log-Index` and
+`Quorate-Missing-Days` replace the fields `next`, `log_index` and `missing_days`.
 """
 
 
@@ -83,7 +83,8 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
         if report is TICKET and not page.row_count and request.cursor is None:
             order = request.wanted.client_order_id
             text = f"order {order!r} does not exist, or the user may not read it"
-            raise Refusal("NOT_FOUND", text)
+            gaps = [days.sentence() for days in page.missing]
+            raise Refusal("NOT_FOUND", "; ".join([text, *gaps]))
         return Answer(_document(name, page, is_csv=request.is_csv))
 
     handle.__doc__ = report.summary + _DESCRIPTION.format(name=name)
@@ -170,6 +171,8 @@ def _document(name: str, page: PageRead, *, is_csv: bool) -> Document:
     }
     if page.next is not None:
         headers["quorate-next"] = page.next
+    if page.missing:
+        headers["quorate-missing-days"] = ", ".join(days.interval() for days in page.missing)
     if is_csv:
         headers["content-disposition"] = f'attachment; filename="{name}.csv"'
     return Document(page.body, [(key.encode(), text.encode()) for key, text in headers.items()])

@@ -23,14 +23,14 @@ function showParameters() {
     return label;
   }));
 }
-/** All pages of a report, with one header line. */
+/** All pages of a report, with one header line, and the days that it lacks. */
 async function readAll(name, query) {
   const parts = [];
   for (;;) {
     const answer = await send("GET", `/v1/reports/${name}?${query}`), text = await answer.text();
     parts.push(parts.length ? text.slice(text.indexOf("\n") + 1) : text);
     const next = answer.headers.get("Quorate-Next");
-    if (!next) return new Blob(parts, {type: "text/csv"});
+    if (!next) return {file: new Blob(parts, {type: "text/csv"}), missing: answer.headers.get("Quorate-Missing-Days")};
     query.set("cursor", next);
   }
 }
@@ -41,11 +41,12 @@ $("reports").onsubmit = async (event) => {
   $("download").disabled = true;
   put($("downloaded"), "Reading the report…", "soft");
   try {
-    const file = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS]]));
+    const {file, missing} = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS]]));
     const link = make("a", "", {href: URL.createObjectURL(file), download: `${[name, ...given.map(([, value]) => value)].join("-")}.csv`});
     link.click();
     setTimeout(URL.revokeObjectURL, 60000, link.href);
-    put($("downloaded"), `Downloaded ${link.download}.`, "buy");
+    const warning = missing ? ` Missing or incomplete days: ${missing.replaceAll("../", "up to ").replaceAll("/", " to ")}.` : "";
+    put($("downloaded"), `Downloaded ${link.download}.${warning}`, missing ? "warn" : "buy");
   } catch (error) {
     put($("downloaded"), error.message, "sell");
   }

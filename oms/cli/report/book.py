@@ -14,11 +14,13 @@ from oms.cli.dates import trading_date
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import FORMS, output
-from oms.cli.report.places import Data, File, ReportPaths, no_day, wrong
+from oms.cli.report.places import Data, File, ReportPaths, no_day, warn_of, wrong
 from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
 from oms.history.cells import Holds, Value
+from oms.history.gaps import MissingDays
+from oms.history.replaying import existing_entries
 from oms.history.reports import Report
 from oms.messages.decimals import SCALE
 from oms.messages.enums import EventKind
@@ -80,7 +82,8 @@ def _replay_to_day(
 ) -> tuple[int, int]:  # fmt: skip
     """Returns the day's first log index and the instrument's number. Raises: SettingsError."""
     day, days, state, begun = trading_date(date) if date else 0, list[int](), b"", 0
-    for log_index, entry in entries(1):
+    missing: list[MissingDays] = []
+    for log_index, entry in existing_entries(engine, entries, missing):
         engine.apply(log_index, entry)
         if EventKind.DAY_STARTED in engine.events()[::EVENT_BYTES]:
             days.append(engine.directory().trading_date)
@@ -88,6 +91,7 @@ def _replay_to_day(
                 state, begun = engine.snapshot(), log_index
     instrument_id = Names(engine.directory()).instrument(symbol).instrument_id
     if not state:
+        warn_of(missing)
         raise no_day(day, days)
     engine.restore(state)
     return begun, instrument_id

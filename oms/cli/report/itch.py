@@ -11,9 +11,11 @@ from oms.cli.dates import trading_date
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output
-from oms.cli.report.places import Data, File, ReportPaths, no_day
+from oms.cli.report.places import Data, File, ReportPaths, no_day, warn_of, wrong
 from oms.cli.report.reports import Day
 from oms.cli.report.tables import entries_with_progress, log_of, log_progress
+from oms.history.gaps import MissingDays
+from oms.history.replaying import existing_entries
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.node.symbols import Symbols
@@ -45,7 +47,10 @@ def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
     ):
         engine, stream = Engine(), None
         symbols = Symbols(engine).symbol
-        for log_index, entry in entries_with_progress(log, on_progress)(1):
+        entries, missing = entries_with_progress(log, on_progress), list[MissingDays]()
+        for log_index, entry in existing_entries(engine, entries, missing):
+            if stream is not None and missing and missing[-1].from_date == days[-1]:
+                raise wrong(missing[-1].sentence(), "choose another --date")
             if not engine.apply(log_index, entry):
                 continue
             events = engine.events()
@@ -62,5 +67,6 @@ def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
                 if stream.is_over:
                     return
         if stream is None:
+            warn_of(missing)
             raise no_day(wanted, days)
         target.write(stream.end())

@@ -1,5 +1,6 @@
 """Options of `oms report` that name a log and the folder of its tables, and errors about them."""
 
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Annotated, Final, NamedTuple
 
@@ -7,8 +8,11 @@ import typer
 
 from oms.admin.suggestions import there_are
 from oms.cli.options import VENUE
+from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
+from oms.history import gaps
+from oms.history.gaps import MissingDays
 from oms.history.safe_text import date_text
 from oms.history.store import FILE, tables_of
 
@@ -52,6 +56,11 @@ def path_of(places: ReportPaths) -> Path:
 
 def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> SettingsError:
     return kind(what="cannot create the report", why=why, do=do, read=_READ)
+
+
+def warn_of(missing: Iterable[MissingDays]) -> None:
+    for days in missing:
+        say(f"warning: {days.sentence()}; see {gaps.READ}")
 
 
 def no_day(day: int, days: list[int]) -> SettingsError:

@@ -13,12 +13,13 @@ import typer
 
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.output import FORMS, output
-from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
+from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, warn_of, wrong
 from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
 from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.reports import REPORTS, order_selection, rows
+from oms.history.gaps import missing_days
+from oms.history.reports import REPORTS, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
 
@@ -134,6 +135,8 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
             )
             print(f"{'no ' if found else 'yes'}  {name}{': ' if found else ''}{', '.join(found)}")
             is_right = is_right and not found
+        if is_right:
+            warn_of(missing_days(tables.db))
     if not is_right:
         raise typer.Exit(1)
 
@@ -151,6 +154,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
             _say_if_incomplete(store)
         catalog = catalog_of(store.db, REPORTS[name])
         wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
+        warn_of(missing(store.db, REPORTS[name], wanted))
         with contextlib.closing(rows(store.db, REPORTS[name], wanted)) as found:
             first = next(found, None)
             if first is None and name == "order":

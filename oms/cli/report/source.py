@@ -11,8 +11,10 @@ import msgspec
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
+from oms.cli.report.snapshot_choice import oldest_snapshot
 from oms.datadir.folder import is_of_several, is_operators, open_folder
 from oms.errors import StorageError, VenueUnavailable
+from oms.history.gaps import LogGapError
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders
@@ -156,22 +158,22 @@ class VenueLog:
         ends = [_shared_end(reader, newest) for reader in readers]
         last = sorted(ends, reverse=True)[node_count // 2] if to_index is None else to_index
         self.last_index = max(self.last_index, last)
-        for folder, reader, end in zip(folders, readers, ends, strict=True):
-            if reader.first_index <= from_index and end >= last:
-                skips = skip_orders.load(folder.path)
-                for entry in reader.entries(from_index, last):
-                    if entry.is_ours:
-                        is_out = skip_orders.find(skips, entry.log_index, entry.batch)
-                        yield entry.log_index, b"" if is_out else entry.batch
-                return
-        raise StorageError(
-            what=f"no node's directory contains the log from index {from_index:,}",
-            why="each node's log starts later, because older days were removed or the node"
-            " started from a snapshot",
-            do="move the archived days back, or use a reporting database that already contains"
-            " them",
-            read="docs/reports.md",
-        )
+        logs = list(zip(folders, readers, ends, strict=True))
+        while from_index <= last:
+            having = [log for log in logs if log[1].first_index <= from_index <= log[2]]
+            if not having:
+                raise LogGapError(from_index, self.snapshot_after(from_index))
+            folder, reader, end = max(having, key=lambda log: log[2])
+            skips = skip_orders.load(folder.path)
+            for entry in reader.entries(from_index, min(end, last)):
+                if entry.is_ours:
+                    is_out = skip_orders.find(skips, entry.log_index, entry.batch)
+                    yield entry.log_index, b"" if is_out else entry.batch
+            from_index = end + 1
+
+    def snapshot_after(self, from_index: int) -> bytes:
+        """The oldest state from which the log continues after a gap. Raises: SettingsError."""
+        return oldest_snapshot(self._folders()[0], self._readers, from_index)
 
     def _folders(self) -> tuple[list[NodeFolder], int]:
         """Those on this machine, and the number of all nodes. Raises: SettingsError."""

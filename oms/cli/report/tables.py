@@ -11,12 +11,13 @@ import typer
 from oms.cli.progress import OnProgress, progress
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import interruptible
-from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, wrong
+from oms.cli.report.places import Data, File, ReportPaths, Where, path_of, warn_of, wrong
 from oms.cli.report.source import VenueLog
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.errors import StorageError
 from oms.history import following, process_logs, rebuilding
+from oms.history.gaps import missing_days
 from oms.history.log_files import LogFile
 from oms.history.store import Store, exclusive, put_in_place
 
@@ -60,11 +61,14 @@ def rebuild(data: Data = None, store: Where = None, file: File = None) -> None:
             say(f"resuming the interrupted rebuild after log index {reached.log_index:,}")
         try:
             _follow_log(made, log, places)
-            done = made.progress()
-            aside = put_in_place(made, path)
+            done, missing = made.progress(), missing_days(made.db)
+            aside = put_in_place(made, path, keeps_previous=bool(missing))
         finally:
             made.close()
-    if aside is not None:
+    warn_of(missing)
+    if aside is not None and missing:
+        say(f"the previous database may contain those days; it was kept as {aside}")
+    elif aside is not None:
         say(f"the previous file is not a readable database; it was kept as {aside}")
     if done is not None:
         print(f"{path}: {done.event_seq:,} events, up to log index {done.log_index:,}")
@@ -133,7 +137,7 @@ def _follow_log(store: Store, log: _Log, places: ReportPaths) -> None:
             on_progress(log_index, max(log_index, log.last_index))
 
         following.follow(projector, log.entries, show_progress)
-    if projector.progress is not None:
-        log.compare(projector.progress.log_index, projector.progress.digest)
+    if (reached := store.progress()) is not None:
+        log.compare(reached.log_index, reached.digest)
     if places.file is None and places.data is not None:
         process_logs.take(store, places.data / "logs")

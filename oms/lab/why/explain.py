@@ -16,6 +16,7 @@ from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
+from oms.history.gaps import MissingDays
 from oms.lab.tape import Rows, fills_of, play_alone
 from oms.lab.why import auctions as why_auctions
 from oms.lab.why import links as why_links
@@ -77,7 +78,8 @@ def explain(log: Log | Entries, name: str, user: str = "", units: Units | None =
     log, user = StreamedLog(log) if callable(log) else log, user.upper()
     found, directory = log.find(name, user)
     if found is None:
-        raise _no_such_order(name, user, directory)
+        missing = log.missing if isinstance(log, StreamedLog) else []
+        raise _no_such_order(name, user, directory, missing)
     order, replay = found.order, log.replay_from(found.time_ns)
     why = Why(replay.engine, order, units)
     offset = (found.event_seq - replay.engine.event_seq - 1) * EVENT_BYTES
@@ -92,9 +94,13 @@ def explain(log: Log | Entries, name: str, user: str = "", units: Units | None =
     return why
 
 
-def _no_such_order(name: str, user: str, directory: Directory) -> InvalidArgument:
+def _no_such_order(
+    name: str, user: str, directory: Directory, missing: list[MissingDays]
+) -> InvalidArgument:
     users = [one.name.strip(_BLANKS) for one in directory.users]
     why = "no order was entered with this order ID or client order ID"
+    if missing:
+        why = f"the order's entry was not found, and {missing[-1].sentence()}"
     if user not in ("", *users):
         why = f"the user does not exist; the users are {', '.join(users)}"
     return InvalidArgument(

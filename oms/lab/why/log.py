@@ -15,7 +15,9 @@ import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
+from oms.history.gaps import MissingDays
 from oms.history.log_files import LogFile, numbered
+from oms.history.replaying import existing_entries
 from oms.lab.past import Past
 from oms.lab.venue import Venue
 from oms.messages.decimals import SCALE
@@ -107,12 +109,13 @@ class StreamedLog:
 
     def __init__(self, entries: Entries) -> None:
         self._entries = entries
+        self.missing: list[MissingDays] = []  # The gaps that `find` has passed.
         self._indexes: dict[int, int] = {}  # of the entries with a matching order, by time
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
         engine, found, number = Engine(), dict[int, Found](), _number_in(name)  # by session
         written = [name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
-        for log_index, entry in self._entries(1):
+        for log_index, entry in existing_entries(engine, self._entries, self.missing):
             before = engine.event_seq
             engine.apply(log_index, entry)
             events = engine.events()
@@ -129,7 +132,7 @@ class StreamedLog:
 
     def replay_from(self, time_ns: int) -> Replay:
         engine, first = Engine(), self._indexes[time_ns]
-        for log_index, entry in self._entries(1):
+        for log_index, entry in existing_entries(engine, self._entries, []):
             if log_index == first:
                 break
             engine.apply(log_index, entry)
