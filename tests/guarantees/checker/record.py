@@ -1,0 +1,110 @@
+"""The checker's own record of a venue, and the questions that several checks ask about it.
+
+`bookkeeping.py` and `administration.py` write the record. A check sees it as it was just before the
+event that is checked. Each log entry has at most one command.
+"""
+
+from typing import NamedTuple
+
+from oms.bounds import EVENT_BYTES
+from oms.messages import commands as c
+from oms.messages.enums import EventFlag, KillScope, Restriction, Side, Trigger
+from oms.messages.event_records import unpack_terms
+from tests.guarantees.checker.accounts import NO_LIMITS
+from tests.guarantees.checker.market import INSTRUMENT_ID
+
+CLOSE_ONLY = int(Restriction.CLOSE_ONLY)
+HAS_TERMS = int(EventFlag.HAS_TERMS)
+FORBIDDEN_BY = {
+    Side.BUY: int(Restriction.NO_BUY),
+    Side.SELL: int(Restriction.NO_SELL),
+    Side.SELL_SHORT: int(Restriction.NO_SELL | Restriction.NO_SHORT),
+}
+
+
+class Violation(NamedTuple):
+    kind: str  # The guarantee and the circumstances, without figures.
+    detail: str
+
+
+class Record:
+    def __init__(self):
+        self.market = None
+        self.accounts = {}
+        self.default_limits = dict(NO_LIMITS)
+        self.restriction = 0
+        self.kills = set()
+        self.disabled_sessions = set()
+        self.sessions_that_cancel = set()
+        self.day_ended_ns = self.rules_set_ns = 0
+        self.awaits_upgrade = False
+        self.orders = {}  # The open orders, by order ID.
+        self.links = {}
+        self.fills = {}  # The orders, by match ID and side.
+        self.begin_entry(0, None, b"", [])
+
+    def begin_entry(self, now_ns, command, data, events):
+        self.now_ns = now_ns
+        self.command = command
+        self.request = command.request if isinstance(command, c.Named) else command
+        self.target = self._target()  # The order that the request cancels or replaces.
+        self.data = data
+        self.events = events
+        self.offset = 0  # Where the current event is in `data`.
+        self.ended = []
+        self.incoming = self.busted_order = None
+        self.auction_matches = set()
+        self.canceled_by_owner = []
+        self.canceled_by_operator = []
+
+    def _target(self):
+        request = self.request
+        if not isinstance(request, c.CancelOrder | c.ReplaceOrder):
+            return None
+        own = [o for o in self.orders.values() if o.session_id == self.command.session_id]
+        if request is not self.command:
+            return next((o for o in own if o.name == self.command.meant.client_order_id), None)
+        is_cancel = isinstance(request, c.CancelOrder)
+        number = request.user_ref_num if is_cancel else request.orig_user_ref_num
+        return next((o for o in own if o.number == number), None)
+
+    def stop_price_in(self, event):
+        """The stop price that the current event reports, or 0."""
+        if not event.flags & HAS_TERMS:
+            return 0
+        return unpack_terms(self.data, self.offset - EVENT_BYTES).stop_price
+
+    def orders_of(self, account_id):
+        """The open orders of an account, or those of all accounts for 0."""
+        return [order for order in self.orders.values() if account_id in (0, order.account_id)]
+
+    def restriction_of(self, order):
+        return self.restriction | self.accounts[order.account_id].restriction
+
+    def is_close_only(self, order):
+        is_restricted = bool(self.restriction_of(order) & CLOSE_ONLY)
+        return is_restricted or self.accounts[order.account_id].is_tripped
+
+    def is_killed(self, order):
+        scopes = (
+            (KillScope.VENUE, 0),
+            (KillScope.SESSION, order.session_id),
+            (KillScope.ACCOUNT, order.account_id),
+            (KillScope.INSTRUMENT, INSTRUMENT_ID),
+        )
+        return order.session_id in self.disabled_sessions or not self.kills.isdisjoint(scopes)
+
+    def closable(self, order):
+        """The part of the position that the order's side reduces."""
+        return max(-order.sign * self.accounts[order.account_id].position, 0)
+
+    def covered(self, order):
+        """The number of shares for which the order is a stop-loss."""
+        if not order.is_stop or order.trigger == Trigger.IF_TOUCHED:
+            return 0
+        if not order.closes_entry:
+            return 0 if order.is_dormant else min(order.leaves, self.closable(order))
+        shares = max(order.link.unclosed - order.link.busted_of_entry, 0)
+        if self.is_close_only(order):
+            shares = min(shares, self.closable(order))
+        return min(order.leaves, shares)
