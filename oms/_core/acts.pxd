@@ -6,6 +6,7 @@ The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
 from libc.string cimport memset
 
 from oms._core.admin.commands cimport answer_admin, apply_admin, is_admin_kind
+from oms._core.admin.officer_limits cimport own_mask, remember_officer
 from oms._core.admin.roles cimport account_concerned, check_role
 from oms._core.events.order_events cimport command_outcome
 from oms._core.layout.types cimport *
@@ -130,9 +131,9 @@ cdef inline void carry_out_act(
 cdef inline uint8_t apply_for_user(
     State* state, uint32_t user_id, const CommandRecord* command
 ) noexcept nogil:
-    """Apply one command. A risk officer's limit still follows later changes of the default."""
+    """Apply one command. A risk officer's limit does not stop following the default."""
     cdef uint32_t account_id
-    cdef uint64_t own_day_limits
+    cdef uint64_t own_day_limits, following
     cdef uint16_t own_limits
     cdef uint8_t reason
     if grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN:
@@ -140,7 +141,10 @@ cdef inline uint8_t apply_for_user(
     account_id = account_concerned(state, command)
     own_limits = state.account_limits[account_id].own
     own_day_limits = state.day_usage.limits[account_id].own
+    following = ~own_mask(state, account_id)
     reason = apply_admin(state, command, False)
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        remember_officer(state, account_id, own_mask(state, account_id) & following)
     state.account_limits[account_id].own = own_limits
     state.day_usage.limits[account_id].own = own_day_limits
     return reason

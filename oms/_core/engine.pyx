@@ -299,7 +299,7 @@ cdef class Engine:
             is_killed=account.is_killed != 0,
             live_orders=account.live_orders,
             exposure=INT64_MAX if exposure > INT64_MAX else <int64_t>exposure,
-            limits=_limits_view(&state.account_limits[account_id]),
+            limits=_limits_view(&state.account_limits[account_id], officer_mask(state, account_id)),
             fee_schedule=account.fee_schedule,
             is_overdrawn=any(balance.cash < balance.hold for balance in balances),
             balances=balances,

@@ -7,6 +7,7 @@ priority in the market.
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdlib cimport free
 
+from oms._core.admin.officer_limits cimport officer_mask
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.link_table cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
@@ -28,6 +29,7 @@ from oms._core.state.directory cimport Instrument, User, reference_of
 from oms._core.state.identities cimport CREDENTIALS, Credential, SessionTerms, credential_at
 from oms._core.state.ledger cimport Account, Position
 from oms._core.state.limits cimport Limits
+from oms._core.state.officer_values cimport DAY_SHIFT
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, grant_of, keyed_count
 from oms._core.state.state_parts cimport TickTable, TradeRecord
@@ -215,7 +217,7 @@ cdef object _session_view(State* state, uint32_t session_id):
     )
 
 
-cdef object _limits_view(const Limits* limits):
+cdef object _limits_view(const Limits* limits, uint64_t by_officer=0):
     return LimitsView(
         own=limits.own,
         short_sale=limits.short_sale,
@@ -225,6 +227,7 @@ cdef object _limits_view(const Limits* limits):
         order_rate=limits.order_rate,
         cancel_reserve=limits.cancel_reserve,
         rate_window_ns=limits.rate_window_ns,
+        by_officer=by_officer & LIMITS_OF_ACCOUNTS,
     )
 
 
@@ -244,6 +247,7 @@ cdef object _day_limits_view(const State* state, uint32_t account_id):
         tripped_by=limits.tripped_by,
         tripped_used=limits.tripped_used,
         tripped_limit=limits.tripped_limit,
+        by_officer=officer_mask(state, account_id) >> DAY_SHIFT,
     )
 
 

@@ -29,6 +29,8 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
         order_rate: The maximum number of requests in each rate window.
         cancel_reserve: The part of `order_rate` that only cancel requests may use.
         rate_window_ns: The length of the rate window, in nanoseconds.
+        by_officer: A bit mask of the limits that follow the defaults, but that a risk officer has
+            tightened.
     """
 
     own: int
@@ -39,6 +41,7 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
     order_rate: int
     cancel_reserve: int
     rate_window_ns: int
+    by_officer: int = 0
 
     def __repr__(self) -> str:
         codes = {
@@ -67,6 +70,8 @@ class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
             0 if the account has not been tripped.
         tripped_used: The amount or number that had been used when the account was tripped.
         tripped_limit: The limit at that moment.
+        by_officer: A bit mask of the limits that follow the defaults, but that a risk officer has
+            tightened.
     """
 
     max_day_loss: int = 0
@@ -79,6 +84,7 @@ class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
     tripped_by: int = 0
     tripped_used: int = 0
     tripped_limit: int = 0
+    by_officer: int = 0
 
     def __repr__(self) -> str:
         texts = {name: code_text(DayLimit, getattr(self, name)) for name in ("own", "tripped_by")}

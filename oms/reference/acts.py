@@ -24,7 +24,7 @@ from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
 from oms.messages import records
 from oms.messages.enums import Entitlement, EventKind, LaterKind, Protocol, StatusFlag
 from oms.messages.reasons import NameReject, RejectReason
-from oms.reference import admin, named_commands, roles
+from oms.reference import admin, named_commands, officer_limits, roles
 from oms.reference.budget import Budget
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.draft import Draft
@@ -131,12 +131,17 @@ def _signed(asker: Session, place: int) -> Session:
 
 
 def _apply(acting: Acting, asker: Session, record: bytes) -> int:
-    """Apply one command. A risk officer's limit still follows later changes of the default."""
+    """Apply one command. A risk officer's limit does not stop following the default."""
     venue = acting.venue
     if venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN:
         return admin.apply(venue, acting.events, acting.budget, asker, record)
-    limits = venue.account_limits[roles.account_concerned(venue, record)]
+    account_id = roles.account_concerned(venue, record)
+    limits = venue.account_limits[account_id]
+    following = ~officer_limits.own_mask(venue, account_id)
     own = limits.own, limits.day.own
     reason = admin.apply(venue, acting.events, acting.budget, asker, record)
+    if venue.has_rules_10:
+        changed = officer_limits.own_mask(venue, account_id) & following
+        officer_limits.remember(venue, account_id, changed)
     limits.own, limits.day.own = own
     return reason

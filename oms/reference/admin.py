@@ -23,6 +23,7 @@ from oms.reference import (
     last_price,
     link_basis,
     mass_cancel,
+    officer_limits,
     phase_change,
     phases,
     postings,
@@ -202,6 +203,7 @@ def _set_limits(venue: Venue, record: bytes) -> Answer:
     account.max_order_qty, account.max_order_value = limits[:2]
     account.long_limit, account.short_limit = limits[2:]
     venue.account_limits[account_id].own |= risk_admin.BASIC
+    officer_limits.forget(venue, account_id, risk_admin.BASIC)
     return RejectReason.NONE, account_id
 
 
@@ -224,6 +226,7 @@ def _set_rules(venue: Venue, record: bytes) -> Answer:
         return RejectReason.BAD_VALUE, rule_version
     if rule_version == records.RULES_OF_GUARANTEES:
         link_basis.derive_all(venue)
+        officer_limits.adopt_all(venue)
     venue.numbers.begin_rules(rule_version)
     return RejectReason.NONE, rule_version
 

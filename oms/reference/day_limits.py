@@ -13,7 +13,7 @@ from oms.bounds import CURRENCY_RATE_ONE
 from oms.messages import records, views
 from oms.messages.enums import DayLimit, EventKind, LaterKind
 from oms.messages.reasons import RejectReason
-from oms.reference import breach, mass_cancel
+from oms.reference import breach, mass_cancel, officer_limits
 from oms.reference.draft import Draft
 from oms.reference.order_events import Events
 from oms.reference.state import I64_MAX, Answer, DayLimits, Venue
@@ -40,6 +40,7 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
     _copy(day, fields, DayLimits(loss, value, fills))
     if account_id:
         day.own = (day.own | fields) & ~defaults
+        officer_limits.forget(venue, account_id, (fields | defaults) << officer_limits.DAY_SHIFT)
         _follow_defaults(venue, account_id, defaults)
     else:
         for account in venue.accounts:
@@ -51,7 +52,8 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
 def _follow_defaults(venue: Venue, account_id: int, fields: int) -> None:
     """Take these limits from the defaults, and check the account."""
     day = venue.account_limits[account_id].day
-    _copy(day, fields, venue.account_limits[0].day)
+    values = officer_limits.defaults_for(venue, account_id)
+    _copy(day, fields, DayLimits(*(values[name] for name in _NAMES.values())))
     if day.has_any():
         venue.numbers.day_limits_due.add(account_id)
     else:
@@ -114,6 +116,7 @@ def view(venue: Venue, account_id: int) -> views.DayLimitsView:
         _in_first_currency(venue, [balance.day_loss for balance in balances]),
         _in_first_currency(venue, [balance.day_value for balance in balances]),
         day.fills, day.tripped_by, day.tripped_used, day.tripped_limit,
+        officer_limits.officer_mask(venue, account_id) >> officer_limits.DAY_SHIFT,
     )  # fmt: skip
 
 

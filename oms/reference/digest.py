@@ -11,6 +11,7 @@ import msgspec
 from oms.bounds import OUTCOME_WINDOW
 from oms.messages.enums import CredentialKind, OrdType, Side
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
+from oms.reference import officer_limits
 from oms.reference.client_order_ids import ClientOrderIds
 from oms.reference.hashing import finish, mix, words_of
 from oms.reference.instrument import Instrument, Pegs, Stops
@@ -189,6 +190,7 @@ def limits_words(x: Limits) -> Iterator[int]:
     day = msgspec.structs.astuple(x.day)
     if any(day):
         yield from day
+    yield from officer_limits.digest_words(x.officer)
 
 
 def id_counter_words(ids: ClientOrderIds) -> Iterator[int]:

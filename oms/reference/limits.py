@@ -72,7 +72,7 @@ def take_rate(
         return None
     limited = [limits for limits in (its, own) if limits.order_rate]
     for limits in limited:
-        _give_back(limits, venue.numbers.last_timestamp)
+        give_back(limits, venue.numbers.last_timestamp)
     chosen = [_bucket(limits, is_cancel=is_cancel) for limits in limited]
     if "" in chosen:
         full = limited[chosen.index("")]
@@ -83,7 +83,7 @@ def take_rate(
     return None
 
 
-def _give_back(limits: Limits, now_ns: int) -> None:
+def give_back(limits: Limits, now_ns: int) -> None:
     """Restore the rate for the time since the last command: all of it in one window."""
     elapsed = min(now_ns - limits.used_ns, limits.rate_window_ns)
     orders = limits.order_rate - limits.cancel_reserve

@@ -12,7 +12,7 @@ from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
-from oms.reference import breach, mass_cancel
+from oms.reference import breach, limits, mass_cancel, officer_limits
 from oms.reference.money import Position
 from oms.reference.state import Answer, CancelTask, Limits, Session, Venue
 
@@ -24,7 +24,7 @@ _OPTIONS_MAX = 1  # every bit of LimitOption
 _FIELDS_MAX = 511  # every bit of RiskField
 _SESSION_FIELDS = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
 BASIC = 15  # the RiskField bits of SET_LIMITS
-BASICS = ("max_order_qty", "max_order_value", "long_limit", "short_limit")
+BASICS = officer_limits.SIZES
 
 
 def set_restriction(venue: Venue, session: Session | None, record: bytes) -> Answer:
@@ -91,10 +91,11 @@ def set_risk(venue: Venue, session: Session | None, record: bytes) -> Answer:
         return RejectReason.BAD_VALUE, scope_id
     if risk.options and mass_cancel.is_full(venue):
         return RejectReason.CAPACITY, scope_id
-    _copy_limits(tables[scope_id], risk.fields, risk)
+    _copy_limits(venue, tables[scope_id], risk.fields, risk)
     basics = [getattr(risk, name) for name in BASICS]
     if is_account:
         _copy_basics(venue, scope_id, risk.fields, basics)
+        officer_limits.forget(venue, scope_id, risk.fields | risk.defaults)
     if scope_id:
         own = tables[scope_id]
         own.own = (own.own | risk.fields) & ~risk.defaults
@@ -143,22 +144,36 @@ def _bad_fields(risk: Risk, *, is_account: bool) -> dict[str, object]:
     }
 
 
-def _copy_limits(target: Limits, fields: int, source: Limits | Risk) -> None:
-    """Copy the limits in `fields`; used rates and recent orders start from zero."""
+def _copy_limits(venue: Venue, target: Limits, fields: int, source: Limits | Risk) -> None:
+    """Copy the limits in `fields`. Before rule version 10, this clears their usage."""
     if fields & RiskField.ORDER_RATE:
+        if venue.has_rules_10 and target.order_rate and source.order_rate:
+            _convert_used_rate(target, source, venue.numbers.last_timestamp)
+        else:
+            target.used_ns = target.used_orders = target.used_cancels = 0
         target.order_rate = source.order_rate
         target.cancel_reserve = source.cancel_reserve
         target.rate_window_ns = source.rate_window_ns
-        target.used_ns = target.used_orders = target.used_cancels = 0
     if fields & RiskField.DUPLICATES:
         target.duplicate_window_ns = source.duplicate_window_ns
-        target.recent = []
+        if not (venue.has_rules_10 and source.duplicate_window_ns):
+            target.recent = []
     if fields & RiskField.OPEN_ORDERS:
         target.max_open_orders = source.max_open_orders
     if fields & RiskField.EXPOSURE:
         target.max_exposure = source.max_exposure
     if fields & RiskField.SHORT_SALE:
         target.short_sale = source.short_sale
+
+
+def _convert_used_rate(target: Limits, new: Limits | Risk, now_ns: int) -> None:
+    """Keep the number of used requests, as far as the new rate has room for them."""
+    limits.give_back(target, now_ns)
+    window = new.rate_window_ns
+    orders = target.used_orders * window // target.rate_window_ns
+    cancels = target.used_cancels * window // target.rate_window_ns
+    target.used_orders = min(orders, (new.order_rate - new.cancel_reserve) * window)
+    target.used_cancels = min(cancels, new.cancel_reserve * window)
 
 
 def _copy_basics(venue: Venue, account_id: int, fields: int, values: list[int]) -> None:
@@ -171,7 +186,18 @@ def _copy_basics(venue: Venue, account_id: int, fields: int, values: list[int]) 
 
 
 def _follow_defaults(venue: Venue, number: int, fields: int, *, is_account: bool) -> None:
-    tables = venue.account_limits if is_account else venue.session_limits
-    _copy_limits(tables[number], fields, tables[0])
-    if is_account:
-        _copy_basics(venue, number, fields, venue.default_limits)
+    if not is_account:
+        _copy_limits(venue, venue.session_limits[number], fields, venue.session_limits[0])
+        return
+    values = officer_limits.defaults_for(venue, number)
+    defaults = Limits(
+        short_sale=values["short_sale"],
+        max_open_orders=values["max_open_orders"],
+        max_exposure=values["max_exposure"],
+        duplicate_window_ns=values["duplicate_window_ns"],
+        order_rate=values["order_rate"],
+        cancel_reserve=values["order_rate"] - values["rate_for_orders"],
+        rate_window_ns=values["rate_window_ns"],
+    )
+    _copy_limits(venue, venue.account_limits[number], fields, defaults)
+    _copy_basics(venue, number, fields, [values[name] for name in BASICS])

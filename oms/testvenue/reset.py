@@ -119,8 +119,6 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
     """Reset the venue until nothing differs, and return the log's time. Raises: SettingsError."""
     session = AdminSession(asks)
     directory = session.read(link.GetDirectory(linearizable=True), views.Directory)
-    for limits in _reset_order_counts(beginning.commands):
-        session.execute(limits)
     why = "new orders keep arriving; stop the trading clients first"
     deadline = time.monotonic() + TIMEOUT_S
     while commands := _next_commands(session, beginning, directory, time_zone):
@@ -140,6 +138,8 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
                 read=_READ,
             )
         directory = session.read(link.GetDirectory(), views.Directory)
+    for limits in _reset_order_counts(beginning.commands):
+        session.execute(limits)
     if directory.rule_version >= ac.RULES_OF_LAST_PRICE:
         # This also clears daily usage and trips. It comes last, after the reports of the cancels.
         session.execute(ac.ForgetNames(*_UNSIGNED, restarts_numbers=1))
@@ -256,12 +256,12 @@ def _reset_limits(
     added = {item.account_id: item for item in commands if isinstance(item, ac.AddAccount)}
     for now in accounts:
         own = now.limits.own if now.limits else 0
+        if changed := own & ~ALL_SIZES | (now.limits.by_officer if now.limits else 0):
+            yield _follow_defaults(RiskScope.ACCOUNT, now.account_id, changed)
         if now.account_id in added:
             values = [getattr(added[now.account_id], name) for name in SIZES]
             if values != [getattr(now, name) for name in SIZES] or own & ALL_SIZES != ALL_SIZES:
                 yield ac.SetLimits(*_UNSIGNED, now.account_id, *values)
-        if own & ~ALL_SIZES:
-            yield _follow_defaults(RiskScope.ACCOUNT, now.account_id, own & ~ALL_SIZES)
         if now.is_killed:
             yield ac.SetKill(*_UNSIGNED, KillScope.ACCOUNT, now.account_id, 0)
         for position in now.positions:
@@ -284,7 +284,8 @@ def _reset_day_limits(
         changes.append(defaults)
     for account in accounts:
         wanted = first.get(account.account_id, ac.SetDayLimits(*_UNSIGNED, account.account_id, 0))
-        if account.day_limits.own != wanted.fields or _has_other_values(account.day_limits, wanted):
+        now = account.day_limits
+        if now.own != wanted.fields or now.by_officer or _has_other_values(now, wanted):
             following = _ALL_DAY_LIMITS & ~wanted.fields
             changes.append(msgspec.structs.replace(wanted, defaults=following))
     # The usage is cleared first, so that a lower limit does not trip an account during the reset.
@@ -352,10 +353,11 @@ def _first_defaults(commands: Sequence[_Kept], scope: RiskScope) -> ac.SetRisk:
 
 
 def _reset_order_counts(commands: Sequence[_Kept]) -> Iterator[ac.SetRisk]:
-    """Limits that count orders, to be set again: that clears the counts of the last test."""
+    """Remove the limits that count orders and set them again, which clears their counts."""
     for scope in RiskScope:
         limit = _first_defaults(commands, scope)
         if limit.order_rate or limit.duplicate_window_ns:
+            yield _first_defaults((), scope)
             yield limit
 
 

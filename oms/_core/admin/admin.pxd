@@ -6,6 +6,7 @@ Promises: only the files of this folder write the directory.
 """
 
 from oms._core.admin.link_basis cimport derive_link_bases
+from oms._core.admin.officer_limits cimport adopt_officer_limits, forget_officer
 from oms._core.admin.scale_admin cimport are_scales_good
 from oms._core.admin.tick_admin cimport has_orders, settle_grid
 from oms._core.books.triggers cimport set_waiting
@@ -121,6 +122,7 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
         return bad(state, &record.rule_version)
     if record.rule_version == RULES_GUARANTEES:
         derive_link_bases(state)
+        adopt_officer_limits(state)
     begin_rules(state, record.rule_version)
     review_close_only(state)
     for i in range(1, state.numbers.instrument_count + 1):
@@ -288,6 +290,7 @@ cdef inline uint8_t apply_set_limits(State* state, const AccountRecord* record) 
         return REJECT_BAD_VALUE
     set_limits(&state.accounts[record.account_id], record)
     state.account_limits[record.account_id].own |= LIMITS_OF_SET_LIMITS
+    forget_officer(state, record.account_id, LIMITS_OF_SET_LIMITS)
     return REJECT_NONE
 
 

@@ -5,13 +5,14 @@ and has no effect unless it is NONE. Promises: live orders are canceled only whe
 for it, and then in bounded steps.
 """
 
+from oms._core.admin.officer_limits cimport defaults_for, forget_officer
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_RESTRICTION
 from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, Position, position_find, position_make
-from oms._core.state.limits cimport Limits
+from oms._core.state.limits cimport Limits, convert_used_rate
 from oms._core.state.state cimport State, bad, has_account, has_instrument, session_of
 from oms._core.state.state_parts cimport CancelTask
 from oms._core.trading.day_limits cimport follow_day_defaults
@@ -122,19 +123,26 @@ cdef inline const void* bad_risk(const RiskRecord* record) noexcept nogil:
     return &record.short_sale if record.short_sale > SHORT_SALE_FORBIDDEN else NULL
 
 
-cdef inline void set_fields(Limits* target, uint32_t fields, const Limits* source) noexcept nogil:
-    """Copy the limits in `fields`; used rates and recent orders start from zero."""
+cdef inline void set_fields(
+    const State* state, Limits* target, uint32_t fields, const Limits* source
+) noexcept nogil:
+    """Copy the limits in `fields`. Before rule version 10, this clears their usage."""
+    cdef bint keeps_usage = state.numbers.rule_version >= RULES_GUARANTEES
     if fields & RISK_ORDER_RATE:
+        if keeps_usage and target.order_rate and source.order_rate:
+            convert_used_rate(target, source, state.numbers.last_timestamp)
+        else:
+            target.used_ns = 0
+            target.used_orders = 0
+            target.used_cancels = 0
         target.order_rate = source.order_rate
         target.cancel_reserve = source.cancel_reserve
         target.rate_window_ns = source.rate_window_ns
-        target.used_ns = 0
-        target.used_orders = 0
-        target.used_cancels = 0
     if fields & RISK_DUPLICATES:
         target.duplicate_window_ns = source.duplicate_window_ns
-        target.first = 0
-        target.count = 0
+        if not (keeps_usage and source.duplicate_window_ns):
+            target.first = 0
+            target.count = 0
     if fields & RISK_OPEN_ORDERS:
         target.max_open_orders = source.max_open_orders
     if fields & RISK_EXPOSURE:
@@ -161,12 +169,15 @@ cdef inline void follow_default(
     State* state, uint8_t scope, uint32_t id, uint32_t fields
 ) noexcept nogil:
     """Copy these limits from the defaults."""
+    cdef Limits defaults
+    cdef Account sizes
     if scope == RISK_SCOPE_SESSION:
-        set_fields(&state.session_limits[id], fields, &state.session_limits[0])
+        set_fields(state, &state.session_limits[id], fields, &state.session_limits[0])
         state.sessions[id].gate = session_gate(state, id)
     else:
-        set_fields(&state.account_limits[id], fields, &state.account_limits[0])
-        set_account_fields(&state.accounts[id], fields, &state.accounts[0])
+        defaults_for(state, id, &defaults, &sizes)
+        set_fields(state, &state.account_limits[id], fields, &defaults)
+        set_account_fields(&state.accounts[id], fields, &sizes)
         state.accounts[id].gate = account_gate(state, id)
 
 
@@ -189,10 +200,11 @@ cdef inline void set_risk(State* state, const RiskRecord* record) noexcept nogil
     basics.max_order_value = record.max_order_value
     basics.long_limit = record.long_limit
     basics.short_limit = record.short_limit
-    set_fields(&tables[record.scope_id], record.fields, &said)
+    set_fields(state, &tables[record.scope_id], record.fields, &said)
     if not is_session:
         count = state.numbers.account_count
         set_account_fields(&state.accounts[record.scope_id], record.fields, &basics)
+        forget_officer(state, record.scope_id, record.fields | record.defaults)
     if record.scope_id:
         i = record.scope_id
         tables[i].own = (tables[i].own | record.fields) & ~record.defaults

@@ -153,7 +153,7 @@ cdef inline bint tightens_risk(const State* state, const RiskRecord* risk) noexc
         looser |= RISK_EXPOSURE
     if risk.short_sale < limits.short_sale:
         looser |= RISK_SHORT_SALE
-    # Setting these two clears their usage, so they must not be set to their present values.
+    # These two must become tighter, because setting them clears their usage in version 9.
     if limits.duplicate_window_ns and risk.duplicate_window_ns <= limits.duplicate_window_ns:
         looser |= RISK_DUPLICATES
     if limits.order_rate and not lowers_rate(risk, limits):

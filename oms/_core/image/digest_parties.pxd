@@ -6,6 +6,7 @@ Called by the digest and by the scrub.
 from libc.stdlib cimport calloc, free, qsort
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
+from oms._core.image.officer_image cimport hash_officer
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS_WORDS, DayLimits, has_day_state
 from oms._core.state.directory cimport User
@@ -226,3 +227,5 @@ cdef inline void hash_limits(
     if limits == &state.account_limits[account_id] and has_day_state(day):
         for place in range(<uint32_t>DAY_LIMITS_WORDS):
             take(hash_, (<const uint64_t*>day)[place])
+    if limits == &state.account_limits[account_id]:
+        hash_officer(hash_, &state.officers[account_id])

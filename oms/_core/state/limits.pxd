@@ -7,6 +7,8 @@ in commands x rate_window_ns: it fits, ORDER_RATE_MAX x LIMIT_WINDOW_MAX_NS is b
 
 from libc.stdint cimport int64_t, uint8_t, uint16_t, uint32_t
 
+from oms._core.layout.types cimport wide
+
 cdef struct Limits:  # 72 bytes
     int64_t max_exposure  # 10^-4 currency units
     int64_t duplicate_window_ns
@@ -48,6 +50,21 @@ cdef inline void give_back(Limits* limits, int64_t now_ns) noexcept nogil:
     if limits.used_cancels < 0:
         limits.used_cancels = 0
     limits.used_ns = now_ns
+
+
+cdef inline void convert_used_rate(
+    Limits* limits, const Limits* changed, int64_t now_ns
+) noexcept nogil:
+    """Keep the number of used requests, as far as the changed rate has room for them."""
+    cdef int64_t window = changed.rate_window_ns
+    cdef int64_t orders, cancels
+    give_back(limits, now_ns)
+    if limits.used_orders == 0 and limits.used_cancels == 0:
+        return
+    orders = <int64_t>(<wide>limits.used_orders * window // limits.rate_window_ns)
+    cancels = <int64_t>(<wide>limits.used_cancels * window // limits.rate_window_ns)
+    limits.used_orders = min(orders, (changed.order_rate - changed.cancel_reserve) * window)
+    limits.used_cancels = min(cancels, changed.cancel_reserve * window)
 
 
 cdef inline int64_t* bucket_of(Limits* limits, bint is_cancel) noexcept nogil:

@@ -27,6 +27,7 @@ from oms._core.state.identities cimport Identities, identities_close, identities
 from oms._core.state.ledger cimport Account, PositionPool, positions_close, positions_open
 from oms._core.state.limits cimport Limits, Recent
 from oms._core.state.names cimport Names, names_close, names_open
+from oms._core.state.officer_values cimport OfficerValues
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
@@ -138,6 +139,7 @@ cdef struct State:
     PositionBefore* positions_before  # likewise
     CloseOnly close_only
     DayUsage day_usage
+    OfficerValues* officers  # By account id.
     ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
     uint64_t acts_taken
     uint64_t directory_changes  # from rule version 9 on
@@ -182,6 +184,7 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     close_only_open(&state.close_only, capacities.accounts_max)
     state.dormant = <Dormant*>take_pages((<size_t>capacities.instruments_max + 1) * sizeof(Dormant))
     day_usage_open(&state.day_usage, capacities.accounts_max, &state.positions)
+    state.officers = <OfficerValues*>take_pages(state.day_usage.accounts * sizeof(OfficerValues))
     order_names_open(
         &state.order_names, capacities.client_order_ids_max, capacities.orders_max,
         capacities.users_max,
@@ -274,6 +277,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(
             state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
         )
+        release_pages(state.officers, state.day_usage.accounts * sizeof(OfficerValues))
         day_usage_close(&state.day_usage)
         order_names_close(&state.order_names)
         release_pages(

@@ -6,6 +6,7 @@ that has reached a limit is tripped. oms/reference/day_limits.py has the rule.
 
 from libc.stdlib cimport qsort
 
+from oms._core.admin.officer_limits cimport default_for, forget_officer
 from oms._core.checks.breach cimport BREACH_OF_TRIP
 from oms._core.checks.gate cimport account_gate
 from oms._core.layout.types cimport *
@@ -14,6 +15,7 @@ from oms._core.state.day_usage cimport (
     skip_realised,
 )
 from oms._core.state.ledger cimport Account, position_find
+from oms._core.state.officer_values cimport AT_DAY_LIMITS, DAY_SHIFT
 from oms._core.state.state cimport State, add_event, bad
 from oms._core.trading.auction cimport compare_ids
 from oms._core.trading.mass_cancel cimport search_all
@@ -43,6 +45,7 @@ cdef inline uint8_t apply_set_day_limits(
         copy_day_limits(limits, record.fields, values)
         state.day_usage.limited += has_day_limit(limits)
         limits.own = (limits.own | record.fields) & ~<uint64_t>record.defaults
+        forget_officer(state, id, <uint64_t>(record.fields | record.defaults) << DAY_SHIFT)
         follow_day_defaults(state, id, record.defaults)
         count_account_from_now(state, id)
     else:
@@ -68,8 +71,13 @@ cdef inline void follow_day_defaults(
     """Take these limits from the defaults, and check the account."""
     cdef DayUsage* usage = &state.day_usage
     cdef DayLimits* limits = &usage.limits[account_id]
+    cdef uint32_t i
     usage.limited -= has_day_limit(limits)
-    copy_day_limits(limits, fields, usage.limits[0].most)
+    for i in range(<uint32_t>DAY_LIMITS):
+        if fields >> i & 1:
+            limits.most[i] = default_for(
+                &state.officers[account_id], AT_DAY_LIMITS + i, usage.limits[0].most[i]
+            )
     usage.limited += has_day_limit(limits)
     usage.events_seen = state.buffer.count  # Earlier fills have been counted, if they had to be.
     if has_day_limit(limits):

@@ -27,7 +27,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money
 from oms.messages.enums import DayLimit, LimitOption, RiskField, RiskScope, ShortSale
-from oms.messages.records import RULES_OF_LINKS
+from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
 from oms.messages.trips import trip_of
 
 _RATE_WINDOW_MS: Final = 1_000
@@ -366,11 +366,28 @@ def _notes_on_defaults(facts: Facts, risk: ac.SetRisk, daily: ac.SetDayLimits) -
         if daily.fields & bit
     }
     if is_account:
-        return reach_notes("--account", "accounts", follows)
+        notes = reach_notes("--account", "accounts", follows)
+        return notes + _notes_on_officers(facts, risk, daily)
     notes = reach_notes("--user", "sessions", follows)
     if any(one.name.strip(BLANKS) == DEFAULT.upper() for one in facts.directory.users):
         notes.append(f"to select the user named {DEFAULT.upper()} instead, write capital letters")
     return notes
+
+
+def _notes_on_officers(facts: Facts, risk: ac.SetRisk, daily: ac.SetDayLimits) -> list[str]:
+    accounts = facts.views(views.AccountView)
+    count = sum(
+        1
+        for one in accounts
+        if one.day_limits.by_officer & daily.fields
+        or (one.limits and one.limits.by_officer & risk.fields)
+    )
+    if not count:
+        return []
+    effect = "the tighter value applies"
+    if facts.directory.rule_version < RULES_OF_GUARANTEES:
+        effect = f"before rule version {RULES_OF_GUARANTEES}, the default replaces that limit"
+    return [f"a risk officer has set a limit for {count} of {len(accounts)} accounts; {effect}"]
 
 
 def _check_window(milliseconds: int | None, field: str) -> None:

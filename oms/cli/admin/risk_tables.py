@@ -115,7 +115,7 @@ def limits_rows(limits: views.LimitsView) -> list[tuple[str, str, str]]:
         ("exposure", to_text(exposure) if exposure else "none", RiskField.EXPOSURE),
         ("short sales", ShortSale(limits.short_sale).name.lower(), RiskField.SHORT_SALE),
     ]
-    return [(name, text, "own" if limits.own & bit else "default") for name, text, bit in rows]
+    return [(name, text, _origin(limits, bit)) for name, text, bit in rows]
 
 
 def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[str, str, str]]:
@@ -129,8 +129,14 @@ def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[s
         text = _figure(bit, limit) if limit else "none"
         if limit and has_usage:
             text += f" ({_figure(bit, used)} used)"
-        rows.append((name, text, "own" if day.own & bit else "default"))
+        rows.append((name, text, _origin(day, bit)))
     return rows
+
+
+def _origin(limits: views.LimitsView | views.DayLimitsView, bit: int) -> str:
+    if limits.by_officer & bit:
+        return "risk officer"
+    return "own" if limits.own & bit else "default"
 
 
 def _figure(bit: DayLimit, amount: int) -> str:

@@ -80,6 +80,12 @@ class Both:
         self.events = unpack_events(compiled.events())
         return self.events
 
+    def restart(self):
+        snapshots = [engine.snapshot() for engine in self.engines]
+        self.engines = [Engine(), Reference()]
+        for engine, snapshot in zip(self.engines, snapshots, strict=True):
+            engine.restore(snapshot)
+
     def sign(self, session):
         self.sent[session] += 1
         return session, 1, self.sent[session], NEVER
