@@ -248,6 +248,7 @@ cdef object _day_limits_view(const State* state, uint32_t account_id):
         tripped_used=limits.tripped_used,
         tripped_limit=limits.tripped_limit,
         by_officer=officer_mask(state, account_id) >> DAY_SHIFT,
+        day_loss_from_close=state.day_basis.accounts[account_id].is_from_close != 0,
     )
 
 

@@ -16,7 +16,7 @@ from oms.config import (
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.decimals import quantity_text, to_money, to_rate
-from oms.messages.enums import DayLimit, RiskField, RiskScope, SelfTrade, ShortSale
+from oms.messages.enums import DayLimit, DaySetting, RiskField, RiskScope, SelfTrade, ShortSale
 
 SELF_TRADE_MODES: Final = {  # by name in a configuration; 0: accounts trade with themselves
     "none": 0,
@@ -142,7 +142,7 @@ def day_limits(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Comma
     """SET_DAY_LIMITS for the defaults that are set, and for each account with its own limits."""
     defaults = _day_limits(config.risk.accounts, 0, "risk.accounts")
     has_defaults = defaults.max_day_loss or defaults.max_day_value or defaults.max_day_fills
-    made: list[c.Command] = [defaults] if has_defaults else []
+    made: list[c.Command] = [defaults] if has_defaults or defaults.day_loss_from_close else []
     for account in config.accounts:
         own = _day_limits(account, account_ids[account.firm], f"account {account.firm}")
         if own.fields:
@@ -154,13 +154,18 @@ def _day_limits(
     limits: AccountConfig | AccountLimitsConfig, account_id: int, what: str
 ) -> ac.SetDayLimits:
     loss, value, fills = given = limits.max_day_loss, limits.max_day_value, limits.max_day_fills
+    fields = sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None)
+    # The default is left out while it is off, so that older rule versions accept the command.
+    if limits.day_loss_from_close or (account_id and limits.day_loss_from_close is not None):
+        fields += DaySetting.LOSS_FROM_CLOSE
     return ac.SetDayLimits(
         *UNSIGNED,
         account_id,
-        fields=sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None),
+        fields=fields,
         max_day_loss=0 if loss is None else to_money(loss, f"{what}, max_day_loss"),
         max_day_value=0 if value is None else to_money(value, f"{what}, max_day_value"),
         max_day_fills=fills or 0,
+        day_loss_from_close=int(limits.day_loss_from_close or 0),
     )
 
 

@@ -116,6 +116,9 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             limit. If the key is omitted, the default of `risk.accounts` applies.
         max_day_fills: The daily limit on the number of fills. 0 means no limit. If the key is
             omitted, the default of `risk.accounts` applies.
+        day_loss_from_close: Whether the daily loss is measured from the previous close, and not
+            from the cost of the shares. If the key is omitted, the default of `risk.accounts`
+            applies.
     """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
@@ -135,6 +138,7 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     max_day_loss: str | None = None
     max_day_value: str | None = None
     max_day_fills: Natural | None = None
+    day_loss_from_close: bool | None = None
 
 
 class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -242,6 +246,8 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
         max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
             limit.
         max_day_fills: The daily limit on the number of fills. 0 means no limit.
+        day_loss_from_close: Whether the daily loss is measured from the previous close, and not
+            from the cost of the shares.
     """
 
     duplicate_window_ms: Natural = 0
@@ -250,6 +256,7 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
     max_day_loss: str = "0"
     max_day_value: str = "0"
     max_day_fills: Natural = 0
+    day_loss_from_close: bool = False
 
 
 class RiskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

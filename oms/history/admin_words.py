@@ -69,6 +69,7 @@ _SELECTED: Final[dict[str, dict[int, tuple[str, ...]]]] = {
         e.DayLimit.LOSS: ("max_day_loss",),
         e.DayLimit.VALUE: ("max_day_value",),
         e.DayLimit.FILLS: ("max_day_fills",),
+        e.DaySetting.LOSS_FROM_CLOSE: ("day_loss_from_close",),
     },
 }
 # The table leaves out fields that are 0. In these, 0 has a meaning that the description must show.

@@ -321,6 +321,7 @@ class SetDayLimits(Signed, frozen=True, tag=67):
     max_day_loss: I64 = 0  # Realized loss plus fees, in the venue's first currency.
     max_day_value: I64 = 0  # The value of all fills, likewise.
     max_day_fills: I64 = 0
+    day_loss_from_close: U8 = 0  # 0 or 1. Its bit in the two masks is a DaySetting.
 
 
 class AddCurrency(Signed, frozen=True, tag=51):

@@ -30,7 +30,7 @@ _CODES: Final[tuple[tuple[str, type[IntEnum | IntFlag]], ...]] = (
     ("LIQUIDITY", enums.Liquidity), ("CANCELED", reasons.CancelReason),
     ("RESTATED", reasons.RestatedReason), ("REJECT", reasons.RejectReason),
     ("NAME_REJECT", reasons.NameReject), ("LINK_FAULT", reasons.LinkFault),
-    ("DAY_LIMIT", enums.DayLimit),
+    ("DAY_LIMIT", enums.DayLimit), ("DAY_SETTING", enums.DaySetting),
 )  # fmt: skip
 _BOUNDS: Final = """
 COMMAND_BYTES EVENT_BYTES BATCH_HEADER_BYTES MATCHES_MAX WORK_STEPS_MAX SCAN_SLOTS_MAX

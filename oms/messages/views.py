@@ -72,6 +72,8 @@ class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
         tripped_limit: The limit at that moment.
         by_officer: A bit mask of the limits that follow the defaults, but that a risk officer has
             tightened.
+        day_loss_from_close: Whether the loss is measured from the previous close, and not from the
+            cost of the shares. Its bit in `own` is 8.
     """
 
     max_day_loss: int = 0
@@ -85,6 +87,7 @@ class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
     tripped_used: int = 0
     tripped_limit: int = 0
     by_officer: int = 0
+    day_loss_from_close: bool = False
 
     def __repr__(self) -> str:
         texts = {name: code_text(DayLimit, getattr(self, name)) for name in ("own", "tripped_by")}

@@ -18,7 +18,11 @@ def is_possible(venue: Venue, trade: Trade) -> bool:
     return trade.price_before is not None and later <= BUST_REPLAY_MAX
 
 
-def take_out(venue: Venue, busted: Trade, account_id: int) -> None:
+def take_out(
+    venue: Venue, busted: Trade, account_id: int, position: Position, *, of_day: bool
+) -> None:
+    """Correct a position. With `of_day`, its cost is the one of day_basis.py."""
+    qty, cost = ("day_qty_before", "day_cost_before") if of_day else ("qty_before", "cost_before")
     was, now = Position(), Position()
     for match_id in range(busted.match_id, venue.numbers.next_match_id):
         trade = venue.trades.get(match_id)  # Some match IDs belong to no trade.
@@ -29,12 +33,12 @@ def take_out(venue: Venue, busted: Trade, account_id: int) -> None:
         for side, shares in _in_booking_order(trade):
             if side.account_id != account_id:
                 continue
-            _catch_up(was, now, side.qty_before, side.cost_before)
+            _catch_up(was, now, getattr(side, qty), getattr(side, cost))
             ledger.move(was, shares, shares * trade.price)
             if trade is not busted:
-                side.qty_before, side.cost_before = now.qty, now.cost
+                setattr(side, qty, now.qty)
+                setattr(side, cost, now.cost)
                 ledger.move(now, shares, shares * trade.price)
-    position = venue.positions[account_id, busted.instrument_id]
     _catch_up(was, now, position.qty, position.cost)
     position.qty, position.cost = now.qty, now.cost
     position.realised = ledger.within_money(position.realised + now.realised - was.realised)

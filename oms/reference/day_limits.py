@@ -11,33 +11,38 @@ only its trip, so its next fill trips it again unless the limit has been raised.
 
 from oms.bounds import CURRENCY_RATE_ONE
 from oms.messages import records, views
-from oms.messages.enums import DayLimit, EventKind, LaterKind
+from oms.messages.enums import DayLimit, DaySetting, EventKind, LaterKind
 from oms.messages.reasons import RejectReason
-from oms.reference import breach, mass_cancel, officer_limits
+from oms.reference import breach, day_basis, mass_cancel, officer_limits
 from oms.reference.draft import Draft
 from oms.reference.order_events import Events
 from oms.reference.state import I64_MAX, Answer, DayLimits, Venue
 
 _FIELDS = records.pick(
     LaterKind.SET_DAY_LIMITS, "account_id", "fields", "defaults", "max_day_loss", "max_day_value",
-    "max_day_fills",
+    "max_day_fills", "day_loss_from_close",
 )  # fmt: skip
 _ALL = int(~DayLimit(0))
+_FROM_CLOSE = int(DaySetting.LOSS_FROM_CLOSE)
 _NAMES = {DayLimit.LOSS: "max_loss", DayLimit.VALUE: "max_value", DayLimit.FILLS: "max_fills"}
 
 
 def set_day_limits(venue: Venue, record: bytes) -> Answer:
-    account_id, fields, defaults, loss, value, fills = _FIELDS.unpack(record)
+    account_id, fields, defaults, loss, value, fills, from_close = _FIELDS.unpack(record)
     if account_id > len(venue.accounts):
         return RejectReason.UNKNOWN_ID, account_id
-    may_follow = _ALL & ~fields if account_id else 0
+    known = _ALL | _FROM_CLOSE if venue.has_rules_10 else _ALL
+    may_follow = known & ~fields if account_id else 0
     if venue.refuses(
-        fields=fields & ~_ALL, defaults=defaults & ~may_follow,
+        fields=fields & ~known, defaults=defaults & ~may_follow,
         max_day_loss=loss < 0, max_day_value=value < 0, max_day_fills=fills < 0,
+        day_loss_from_close=fields & _FROM_CLOSE and from_close > 1,
     ):  # fmt: skip
         return RejectReason.BAD_VALUE, account_id
     day = venue.account_limits[account_id].day
     _copy(day, fields, DayLimits(loss, value, fills))
+    if fields & _FROM_CLOSE:
+        venue.account_limits[account_id].basis.is_from_close = bool(from_close)
     if account_id:
         day.own = (day.own | fields) & ~defaults
         officer_limits.forget(venue, account_id, (fields | defaults) << officer_limits.DAY_SHIFT)
@@ -54,6 +59,10 @@ def _follow_defaults(venue: Venue, account_id: int, fields: int) -> None:
     day = venue.account_limits[account_id].day
     values = officer_limits.defaults_for(venue, account_id)
     _copy(day, fields, DayLimits(*(values[name] for name in _NAMES.values())))
+    if fields & _FROM_CLOSE:
+        default = venue.account_limits[0].basis
+        venue.account_limits[account_id].basis.is_from_close = default.is_from_close
+    day_basis.update(venue, account_id)
     if day.has_any():
         venue.numbers.day_limits_due.add(account_id)
     else:
@@ -67,6 +76,7 @@ def _copy(target: DayLimits, fields: int, source: DayLimits) -> None:
 
 
 def clear_all(venue: Venue) -> None:
+    day_basis.mark_all(venue)
     for account in venue.accounts:
         _clear_counts(venue, account.account_id)
         venue.account_limits[account.account_id].day.clear_trip()
@@ -117,6 +127,7 @@ def view(venue: Venue, account_id: int) -> views.DayLimitsView:
         _in_first_currency(venue, [balance.day_value for balance in balances]),
         day.fills, day.tripped_by, day.tripped_used, day.tripped_limit,
         officer_limits.officer_mask(venue, account_id) >> officer_limits.DAY_SHIFT,
+        venue.account_limits[account_id].basis.is_from_close,
     )  # fmt: skip
 
 

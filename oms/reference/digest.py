@@ -153,6 +153,9 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
             )  # fmt: skip
             if t.price_before is not None:
                 yield from (s.qty_before, s.cost_before)
+            basis = venue.account_limits[s.account_id].basis
+            if basis.is_active and match_id > basis.switched_at:
+                yield from (s.day_qty_before, s.day_cost_before)
             if s.entry_of in venue.instruments[t.instrument_id - 1].dormant.links:
                 yield s.entry_of
             if s.name_root:
@@ -191,6 +194,8 @@ def limits_words(x: Limits) -> Iterator[int]:
     if any(day):
         yield from day
     yield from officer_limits.digest_words(x.officer)
+    if x.basis.is_from_close or x.basis.switched_at:
+        yield from msgspec.structs.astuple(x.basis)
 
 
 def id_counter_words(ids: ClientOrderIds) -> Iterator[int]:
@@ -305,6 +310,8 @@ def position_words(key: tuple[int, int], position: Position) -> Iterator[int]:
         position.restriction,
         position.cost, position.realised,
     )  # fmt: skip
+    if position.day_cost:
+        yield position.day_cost
 
 
 def user_words(u: User) -> Iterator[int]:

@@ -8,7 +8,7 @@ from oms.bounds import MONEY_MAX, POSTING_KEYS_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind
 from oms.messages.reasons import RejectReason
-from oms.reference import ledger
+from oms.reference import day_basis, ledger
 from oms.reference.money import Balance, KeyedPosting, Position
 from oms.reference.state import Answer, Venue
 
@@ -90,6 +90,9 @@ def _deposit_shares(venue: Venue, posting: KeyedPosting) -> int:
         ledger.move(position, amount, cost)
     else:
         ledger.carry_out(position, -amount)
+    day_basis.follow_quantity(
+        venue, posting.account_id, posting.instrument_id, qty_before=position.qty - amount
+    )
     instrument.shares_issued += amount
     return RejectReason.NONE
 
@@ -132,6 +135,10 @@ def _transfer_shares(venue: Venue, posting: KeyedPosting) -> int:
         return RejectReason.CAPACITY
     target = venue.positions.setdefault((posting.to_account_id, instrument_id), Position())
     ledger.move(target, amount, ledger.carry_out(source, amount))
+    day_basis.follow_quantity(
+        venue, posting.account_id, instrument_id, qty_before=source.qty + amount
+    )
+    day_basis.follow_quantity(venue, posting.to_account_id, instrument_id, qty_before=target_qty)
     return RejectReason.NONE
 
 

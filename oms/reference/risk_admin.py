@@ -12,7 +12,7 @@ from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
-from oms.reference import breach, limits, mass_cancel, officer_limits
+from oms.reference import breach, day_basis, limits, mass_cancel, officer_limits
 from oms.reference.money import Position
 from oms.reference.state import Answer, CancelTask, Limits, Session, Venue
 
@@ -116,6 +116,8 @@ def open_account(venue: Venue) -> None:
     number = len(venue.account_limits) - 1
     _follow_defaults(venue, number, _FIELDS_MAX & ~BASIC, is_account=True)
     venue.account_limits[number].day = replace(venue.account_limits[0].day)
+    venue.account_limits[number].basis = replace(venue.account_limits[0].basis)
+    day_basis.update(venue, number)
 
 
 def open_session(venue: Venue) -> None:

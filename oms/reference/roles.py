@@ -13,6 +13,7 @@ from oms.messages.enums import (
     CommandKind,
     CredentialKind,
     DayLimit,
+    DaySetting,
     Entitlement,
     KillScope,
     LaterKind,
@@ -159,6 +160,8 @@ def _tightens_day_limits(venue: Venue, account: Account, record: bytes) -> bool:
     fields, defaults, *values = _fields(
         record, "fields", "defaults", "max_day_loss", "max_day_value", "max_day_fills"
     )
+    if venue.has_rules_10 and fields & DaySetting.LOSS_FROM_CLOSE:
+        return False  # Either way of measuring a loss can be the looser one.
     day = venue.account_limits[account.account_id].day
     present = day.max_loss, day.max_value, day.max_fills
     return not defaults and all(

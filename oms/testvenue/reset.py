@@ -21,7 +21,15 @@ from oms.errors import CommandRejected, VenueUnavailable
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages import link, views
-from oms.messages.enums import DayLimit, KillScope, Phase, Protocol, RiskField, RiskScope
+from oms.messages.enums import (
+    DayLimit,
+    DaySetting,
+    KillScope,
+    Phase,
+    Protocol,
+    RiskField,
+    RiskScope,
+)
 from oms.messages.reasons import RejectReason
 from oms.testvenue.reset_sessions import is_configured, reset_sessions
 from oms.testvenue.reset_units import restore_units, with_other_units
@@ -39,8 +47,9 @@ _DEFAULTS: Final = (
     "short_sale", "max_open_orders", "max_exposure", "duplicate_window_ns", "order_rate",
     "cancel_reserve", "rate_window_ns",
 )  # fmt: skip
-_DAY_LIMITS: Final = {
+_DAY_LIMITS: Final[dict[int, str]] = {
     DayLimit.LOSS: "max_day_loss", DayLimit.VALUE: "max_day_value", DayLimit.FILLS: "max_day_fills",
+    DaySetting.LOSS_FROM_CLOSE: "day_loss_from_close",
 }  # fmt: skip
 _ALL_DAY_LIMITS: Final = sum(DayLimit)
 _PASSING: Final = frozenset(  # refusals that end by themselves, as while a day ends
@@ -280,13 +289,15 @@ def _reset_day_limits(
     first = {one.account_id: one for one in commands if isinstance(one, ac.SetDayLimits)}
     changes: list[ac.AdminCommand] = []
     defaults = first.get(0, ac.SetDayLimits(*_UNSIGNED, 0, _ALL_DAY_LIMITS))
+    if directory.day_limit_defaults.day_loss_from_close:
+        defaults = msgspec.structs.replace(defaults, fields=sum(_DAY_LIMITS))
     if _has_other_values(directory.day_limit_defaults, defaults):
         changes.append(defaults)
     for account in accounts:
         wanted = first.get(account.account_id, ac.SetDayLimits(*_UNSIGNED, account.account_id, 0))
         now = account.day_limits
         if now.own != wanted.fields or now.by_officer or _has_other_values(now, wanted):
-            following = _ALL_DAY_LIMITS & ~wanted.fields
+            following = (_ALL_DAY_LIMITS | now.own) & ~wanted.fields
             changes.append(msgspec.structs.replace(wanted, defaults=following))
     # The usage is cleared first, so that a lower limit does not trip an account during the reset.
     return [ac.ForgetNames(*_UNSIGNED), *changes] if changes else []

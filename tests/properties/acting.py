@@ -70,6 +70,7 @@ class Acting:
                 ac.SetSelfTrade(*NOBODY, account_id, rng.choice((0, 0, 1)), rng.randint(0, 2)),
                 ac.SetLimits(*NOBODY, account_id, *limits),
                 ac.SetDayLimits(*NOBODY, account_id, 4, 0, 0, 0, rng.choice((0, 40, 400))),
+                ac.SetDayLimits(*NOBODY, account_id, rng.choice((1, 3, 9)), 0, 10**8, 10**11, 0, 1),
                 ac.AdminMassCancel(*NOBODY, of_account_id=account_id),
                 self._cancel(venue, NOBODY),
                 *(risk.set_risk(rng, NOBODY, venue) for _ in range(5)),

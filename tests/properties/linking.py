@@ -116,11 +116,12 @@ class Linking:
         """Limits that random orders reach, and some invalid ones."""
         rng = self._rng
         account_id = rng.choice((0, rng.randint(0, len(venue.accounts) + 1)))
-        fields = rng.choice((*DayLimit, 7, 7, 0, 8))
-        defaults = rng.choice((0, 0, 0, 7 & ~fields, 7))
+        fields = rng.choice((*DayLimit, 7, 7, 0, 8, 15, 15, 16))
+        defaults = rng.choice((0, 0, 0, 7 & ~fields, 15 & ~fields, 7))
         return ac.SetDayLimits(
             1, 0, 0, I64_MAX, account_id, fields, defaults,
             rng.choice((0, 0, 1, 10**4, 10**6, I64_MAX, -1)),
             rng.choice((0, 0, 10**7, 10**9, I64_MAX)),
             rng.choice((0, 3, 10, 40)),
+            rng.choice((0, 1, 1, 1, 1, 2)),
         )  # fmt: skip

@@ -9,6 +9,7 @@ from oms.messages import admin_commands as ac
 from oms.messages.enums import (
     CredentialKind,
     DayLimit,
+    DaySetting,
     Entitlement,
     KillScope,
     Phase,
@@ -274,14 +275,17 @@ def _day_limits(sign: Signature, options: dict[str, str], name: str) -> ac.SetDa
     """`day limits alice loss=100.00 value=5000.00 fills=10 default=loss`, or for `accounts`."""
     said = {limit: options.pop(limit.name.lower(), None) for limit in DayLimit}
     follows = [DayLimit[word.upper()] for word in options.pop("default", "").split(",") if word]
+    from_close = options.pop("from_close", "")
+    setting = DaySetting.LOSS_FROM_CLOSE if from_close else 0
     return ac.SetDayLimits(
         *sign,
         0 if name == "accounts" else world.account_id(name),
-        sum(limit for limit, text in said.items() if text is not None),
+        sum(limit for limit, text in said.items() if text is not None) + setting,
         sum(follows),
         world.units(said[DayLimit.LOSS] or "0"),
         world.units(said[DayLimit.VALUE] or "0"),
         int(said[DayLimit.FILLS] or "0"),
+        int(from_close or "0"),
     )
 
 

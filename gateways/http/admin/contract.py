@@ -48,6 +48,7 @@ class RiskLimits(SessionLimits, frozen=True, kw_only=True):
     max_day_loss: str | None
     max_day_value: str | None
     max_day_fills: str | None
+    day_loss_from_close: bool
     may_sell_short: bool
 
 

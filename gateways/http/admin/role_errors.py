@@ -13,7 +13,7 @@ from oms.admin.new_names import DEFAULT
 from oms.admin.operation import Definition
 from oms.gateways.api.text import write_decimal
 from oms.messages import admin_commands as ac
-from oms.messages.enums import DayLimit, RiskField
+from oms.messages.enums import DayLimit, DaySetting, RiskField
 from oms.messages.views import AccountView, LimitsView
 from oms.messages.words import MONEY_DIGITS
 
@@ -91,16 +91,23 @@ def _looser(command: ac.AdminCommand, now: AccountView) -> Iterator[Cause]:
     if isinstance(command, ac.SetRisk) and now.limits is not None:
         yield from _looser_risk(command, now.limits)
     elif isinstance(command, ac.SetDayLimits):
-        names = ("max_day_loss", "max_day_value", "max_day_fills")
-        for name, day_bit in zip(names, DayLimit, strict=True):
-            if command.fields & day_bit:
-                yield from _above(name, getattr(command, name), getattr(now.day_limits, name))
+        yield from _looser_day_limits(command, now)
     elif isinstance(command, ac.SetRestriction):
         for position in now.positions:
             if position.instrument_id == command.instrument_id:
                 for name in controls.restriction_names(position.restriction & ~command.restriction):
                     field = name.replace("-", "_")
                     yield Cause(field, f"{field} is set now, and must be included")
+
+
+def _looser_day_limits(command: ac.SetDayLimits, now: AccountView) -> Iterator[Cause]:
+    names = ("max_day_loss", "max_day_value", "max_day_fills")
+    for name, day_bit in zip(names, DayLimit, strict=True):
+        if command.fields & day_bit:
+            yield from _above(name, getattr(command, name), getattr(now.day_limits, name))
+    if command.fields & DaySetting.LOSS_FROM_CLOSE:
+        name = "day_loss_from_close"
+        yield Cause(name, f"{name} requires an administrator, because it can loosen the loss limit")
 
 
 def _looser_risk(command: ac.SetRisk, now: LimitsView) -> Iterator[Cause]:

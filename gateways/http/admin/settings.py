@@ -169,6 +169,7 @@ def _account_limits(
         max_day_loss=unless_0(day.max_day_loss, MONEY_DIGITS),
         max_day_value=unless_0(day.max_day_value, MONEY_DIGITS),
         max_day_fills=unless_0(day.max_day_fills),
+        day_loss_from_close=day.day_loss_from_close,
         may_sell_short=not limits.short_sale,
     )
 

@@ -15,6 +15,7 @@ from oms._core.state.state cimport (
     State, bad, has_account, has_currency, has_instrument, keyed_count,
 )
 from oms._core.state.state_parts cimport Currency, KeyedPosting
+from oms._core.trading.day_basis cimport follow_quantity
 
 
 cdef inline uint8_t apply_posting(State* state, const CommandRecord* command) noexcept nogil:
@@ -198,6 +199,7 @@ cdef inline uint8_t deposit_shares(State* state, const DepositRecord* record) no
         skip_realised(&state.day_usage, &state.positions, position)
     else:
         carry_out(position, -record.amount)
+    follow_quantity(state, position)
     instrument.shares_issued += record.amount
     return REJECT_NONE
 
@@ -254,4 +256,6 @@ cdef inline uint8_t transfer_shares(State* state, const DepositRecord* record) n
     target = &state.positions.positions[to_slot]
     carry_in(target, record.amount, carry_out(source, record.amount))
     skip_realised(&state.day_usage, &state.positions, target)
+    follow_quantity(state, source)
+    follow_quantity(state, target)
     return REJECT_NONE

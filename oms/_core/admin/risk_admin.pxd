@@ -15,7 +15,7 @@ from oms._core.state.ledger cimport Account, Position, position_find, position_m
 from oms._core.state.limits cimport Limits, convert_used_rate
 from oms._core.state.state cimport State, bad, has_account, has_instrument, session_of
 from oms._core.state.state_parts cimport CancelTask
-from oms._core.trading.day_limits cimport follow_day_defaults
+from oms._core.trading.day_limits cimport follow_day_defaults, known_day_fields
 from oms._core.trading.mass_cancel cimport add_admin_task, is_work_full
 
 
@@ -247,5 +247,5 @@ cdef inline void open_limits(State* state, uint8_t scope, uint32_t id) noexcept 
     if scope == RISK_SCOPE_ACCOUNT:
         state.account_limits[id].own = LIMITS_OF_SET_LIMITS
         fields = LIMITS_OF_ACCOUNTS & ~LIMITS_OF_SET_LIMITS
-        follow_day_defaults(state, id, DAY_LIMIT_ALL)
+        follow_day_defaults(state, id, known_day_fields(state))
     follow_default(state, scope, id, fields)

@@ -180,6 +180,10 @@ cdef inline bint tightens_day_limits(
 ) noexcept nogil:
     cdef const int64_t* values = &record.max_day_loss
     cdef uint32_t i
+    if state.numbers.rule_version >= RULES_GUARANTEES and (
+        record.fields & DAY_SETTING_LOSS_FROM_CLOSE
+    ):
+        return False  # Either way of measuring a loss can be the looser one.
     for i in range(<uint32_t>DAY_LIMITS):
         if record.fields >> i & 1 and not is_no_looser(
             values[i], state.day_usage.limits[record.account_id].most[i]

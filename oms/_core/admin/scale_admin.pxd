@@ -11,6 +11,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Position, position_find
 from oms._core.state.state cimport State, bad, has_instrument
+from oms._core.trading.day_basis cimport follow_units
 
 
 cdef inline bint are_scales_good(uint8_t price_scale, uint8_t quantity_scale) noexcept nogil:
@@ -80,6 +81,7 @@ cdef inline uint8_t apply_set_scales(State* state, const ScalesRecord* record) n
         position = position_of(state, i, record.instrument_id)
         if position != NULL:
             position.qty = position.qty * finer // coarser
+            follow_units(state, position, 0, 1)
     instrument.tick_size = instrument.tick_size * coarser // finer
     instrument.reference_price = instrument.reference_price * coarser // finer
     instrument.last_price = instrument.last_price * coarser // finer

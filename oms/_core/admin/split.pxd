@@ -33,6 +33,7 @@ from oms._core.state.day_usage cimport skip_realised
 from oms._core.state.directory cimport Instrument, price_key, reference_of
 from oms._core.state.ledger cimport Account, Position, ledger_hold, within_money
 from oms._core.state.state cimport State, bad, balance_of, has_instrument
+from oms._core.trading.day_basis cimport follow_units
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sums_forget
 from oms._core.trading.phase_change cimport has_left
@@ -328,6 +329,7 @@ cdef inline void change_positions(State* state, const Split* its) noexcept nogil
         position.realised = within_money(position.realised + paid - removed)
         skip_realised(&state.day_usage, &state.positions, position)
         position.qty = sign * (parts // its.old_shares)
+        follow_units(state, position, rest, parts)
         instrument.shares_issued += position.qty
         instrument.balances[i].cash += paid
         state.currencies[instrument.currency_id].issued += paid

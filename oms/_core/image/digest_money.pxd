@@ -4,6 +4,7 @@ Called by the digest and by the scrub.
 """
 
 from oms._core.books.order_pool cimport FeeTerms
+from oms._core.image.day_basis_image cimport day_before
 from oms._core.image.digest_names cimport hash_echo
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, take
@@ -71,6 +72,9 @@ cdef inline void hash_trades(
             )
             if trade.has_price_before:
                 before = &state.positions_before[side_place(state, match_id, i)]
+                each(take, hash_, before.qty, before.cost)
+            before = day_before(state, match_id, i)
+            if before != NULL:
                 each(take, hash_, before.qty, before.cost)
             if link_of_fill(state, match_id, i) != NULL:
                 take(hash_, link_of_fill(state, match_id, i).link_id)

@@ -8,6 +8,7 @@ from libc.stdlib cimport calloc, free, qsort
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.image.officer_image cimport hash_officer
 from oms._core.layout.types cimport *
+from oms._core.state.day_basis_table cimport DayBasis
 from oms._core.state.day_usage cimport DAY_LIMITS_WORDS, DayLimits, has_day_state
 from oms._core.state.directory cimport User
 from oms._core.state.hash cimport Hash, take
@@ -20,6 +21,7 @@ from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, numbers_of, session_oldest, session_outcome,
 )
 from oms._core.state.state cimport State, grant_of, ring_of
+from oms._core.trading.day_basis cimport day_cost_of
 
 cdef struct PositionKey:
     uint64_t key  # account_id, instrument_id
@@ -99,16 +101,20 @@ cdef inline void hash_positions(Hash* hash_, const State* state) noexcept nogil:
     cdef uint32_t i
     take(hash_, state.positions.count)
     for i in range(state.positions.count):
-        hash_position(hash_, &state.positions.positions[keys[i].slot])
+        hash_position(hash_, state, &state.positions.positions[keys[i].slot])
     free(keys)
 
 
-cdef inline void hash_position(Hash* hash_, const Position* position) noexcept nogil:
+cdef inline void hash_position(
+    Hash* hash_, const State* state, const Position* position
+) noexcept nogil:
     each(
         take, hash_, position.account_id, position.instrument_id, position.qty,
         position.open_qty[BOOK_BIDS], position.open_qty[BOOK_ASKS], held_qty(position),
         position.restriction, position.cost, position.realised,
     )
+    if day_cost_of(state, position):
+        take(hash_, <uint64_t>day_cost_of(state, position))
 
 
 cdef inline void hash_users(Hash* hash_, const State* state) noexcept nogil:
@@ -210,6 +216,7 @@ cdef inline void hash_limits(
 ) noexcept nogil:
     """Hash the limits of an account, or (id 0) a session, and how much of them is used."""
     cdef const DayLimits* day = &state.day_usage.limits[account_id]
+    cdef const DayBasis* basis = &state.day_basis.accounts[account_id]
     cdef const Recent* recent
     cdef uint32_t place
     each(
@@ -229,3 +236,5 @@ cdef inline void hash_limits(
             take(hash_, (<const uint64_t*>day)[place])
     if limits == &state.account_limits[account_id]:
         hash_officer(hash_, &state.officers[account_id])
+        if basis.is_from_close or basis.switched_at:
+            each(take, hash_, basis.is_from_close, basis.is_active, basis.switched_at)

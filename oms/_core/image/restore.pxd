@@ -11,6 +11,7 @@ from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
+from oms._core.image.day_basis_image cimport read_day_basis
 from oms._core.image.officer_image cimport read_officers
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
 from oms._core.image.restore_calls cimport read_calls, read_moving
@@ -137,6 +138,7 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         read_acts(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_GUARANTEES:
         read_officers(state, &reader)
+        read_day_basis(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)

@@ -145,6 +145,6 @@ cdef inline void hash_positions_of(Hash* hash_, const State* state, Window windo
         position = &state.positions.positions[state.positions.made[i]]
         if window.first <= position.account_id <= window.last:
             hash_start(&single)
-            hash_position(&single, position)
+            hash_position(&single, state, position)
             total += hash_end(&single)
     take(hash_, total)

@@ -18,6 +18,7 @@ from oms._core.books.peg_list cimport Peg
 from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
+from oms._core.image.day_basis_image cimport write_day_basis
 from oms._core.image.officer_image cimport write_officers
 from oms._core.image.snapshot_busts cimport write_positions_before
 from oms._core.image.snapshot_identities cimport write_identities
@@ -111,6 +112,7 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             put_block(writer, state.acts, acts_count(state) * sizeof(ActOutcome))
         if state.numbers.rule_version >= RULES_GUARANTEES:
             write_officers(writer, state)
+            write_day_basis(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

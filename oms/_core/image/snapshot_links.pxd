@@ -19,7 +19,7 @@ from oms._core.state.day_usage cimport DAY_LIMITS, DayLimits, has_day_limit, has
 from oms._core.state.ledger cimport Account
 from oms._core.state.state cimport State
 from oms._core.state.trades cimport first_trade, link_of_fill, side_place, trade_find
-from oms._core.trading.day_limits cimport count_from_now
+from oms._core.trading.day_limits cimport count_from_now, known_day_fields
 
 cdef enum:
     DAY_AMOUNTS_BYTES = 32  # Those of `day_loss` and `day_value`, which are neighbors.
@@ -182,7 +182,8 @@ cdef inline void read_day_limits(State* state, Reader* reader) noexcept nogil:
         get_block(reader, limits, sizeof(DayLimits))
         for i in range(<uint32_t>DAY_LIMITS):
             expect(reader, limits.most[i] >= 0)
-        expect(reader, has_day_state(limits) and limits.own <= DAY_LIMIT_ALL and limits.fills >= 0)
+        expect(reader, has_day_state(limits) and limits.fills >= 0)
+        expect(reader, limits.own <= known_day_fields(state))
         expect(reader, limits.tripped_by <= DAY_LIMIT_VALUE or limits.tripped_by == DAY_LIMIT_FILLS)
         for currency in range(1, state.currency_count + 1):
             balance = &state.balances[currency][word - 1]

@@ -21,6 +21,7 @@ from oms._core.books.triggers cimport Triggers, triggers_close, triggers_open
 from oms._core.layout.event_buffer cimport EventBuffer, buffer_add, buffer_close, buffer_take
 from oms._core.layout.types cimport *
 from oms._core.state.close_only_state cimport CloseOnly, close_only_close, close_only_open
+from oms._core.state.day_basis_table cimport DayBasisTable, day_basis_close, day_basis_open
 from oms._core.state.day_usage cimport DayUsage, day_usage_close, day_usage_open
 from oms._core.state.directory cimport Instrument, Participant, User
 from oms._core.state.identities cimport Identities, identities_close, identities_open
@@ -140,6 +141,8 @@ cdef struct State:
     CloseOnly close_only
     DayUsage day_usage
     OfficerValues* officers  # By account id.
+    DayBasisTable day_basis
+    PositionBefore* days_before  # As `positions_before`, with the costs of `day_basis`.
     ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
     uint64_t acts_taken
     uint64_t directory_changes  # from rule version 9 on
@@ -184,6 +187,10 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     close_only_open(&state.close_only, capacities.accounts_max)
     state.dormant = <Dormant*>take_pages((<size_t>capacities.instruments_max + 1) * sizeof(Dormant))
     day_usage_open(&state.day_usage, capacities.accounts_max, &state.positions)
+    day_basis_open(
+        &state.day_basis, capacities.accounts_max, capacities.instruments_max,
+        state.day_usage.positions,
+    )
     state.officers = <OfficerValues*>take_pages(state.day_usage.accounts * sizeof(OfficerValues))
     order_names_open(
         &state.order_names, capacities.client_order_ids_max, capacities.orders_max,
@@ -249,6 +256,9 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
         state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
         state.entry_fills = <EntryFill*>take_pages(2 * <size_t>trades_max * sizeof(EntryFill))
+        state.days_before = <PositionBefore*>take_pages(
+            2 * <size_t>trades_max * sizeof(PositionBefore)
+        )
         state.positions_before = <PositionBefore*>take_pages(
             2 * <size_t>trades_max * sizeof(PositionBefore)
         )
@@ -278,6 +288,7 @@ cdef inline void state_close(State* state) noexcept nogil:
             state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
         )
         release_pages(state.officers, state.day_usage.accounts * sizeof(OfficerValues))
+        day_basis_close(&state.day_basis)
         day_usage_close(&state.day_usage)
         order_names_close(&state.order_names)
         release_pages(
@@ -323,6 +334,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
         release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
+        release_pages(state.days_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
         release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
     state_clear(state)
 

@@ -13,12 +13,13 @@ from oms._core.events.order_events cimport number_in_account, number_in_session
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
-from oms._core.state.ledger cimport Account, ledger_pay, position_find, position_move
+from oms._core.state.ledger cimport Account, ledger_pay, position_find
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
 from oms._core.state.state cimport State, add_event
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
 from oms._core.state.trades cimport link_of_fill, side_place, trade_find
-from oms._core.trading.cost_replay cimport is_replayable, take_out
+from oms._core.trading.cost_replay cimport take_side_out
+from oms._core.trading.day_basis cimport book_day_bust
 from oms._core.trading.last_price cimport take_price_back
 
 
@@ -82,13 +83,8 @@ cdef inline void return_side(State* state, const TradeRecord* trade, uint32_t wh
     if link != NULL and link.closes:
         change_of(&state.links, link).busted += trade.qty
     ledger_pay(&balances[side.account_id], which == 1, trade.price * trade.qty)
-    if not is_replayable(state, trade):
-        position_move(
-            &state.positions.positions[slot], <int64_t>trade.qty if which else -<int64_t>trade.qty,
-            trade.price,
-        )
-    elif which == 0 or side.account_id != trade.sides[0].account_id:
-        take_out(state, trade, &state.positions.positions[slot])
+    take_side_out(state, trade, which, &state.positions.positions[slot], state.positions_before)
+    book_day_bust(state, &state.positions.positions[slot], trade, which)
     state.accounts[side.account_id].may_owe = 1
     if side.fee_account_id:
         balances[side.account_id].cash += side.fee

@@ -25,8 +25,19 @@ cdef inline bint is_replayable(const State* state, const TradeRecord* trade) noe
     return trade.has_price_before and state.numbers.match_id - trade.match_id <= BUST_REPLAY_MAX
 
 
+cdef inline void take_side_out(
+    State* state, const TradeRecord* trade, uint32_t which, Position* position,
+    PositionBefore* recorded,
+) noexcept nogil:
+    """Reverse the purchase (0) or the sale (1). `recorded` has the positions before each trade."""
+    if not is_replayable(state, trade):
+        position_move(position, <int64_t>trade.qty if which else -<int64_t>trade.qty, trade.price)
+    elif which == 0 or position.account_id != trade.sides[0].account_id:
+        take_out(state, trade, position, recorded)
+
+
 cdef inline void take_out(
-    State* state, const TradeRecord* busted, Position* position
+    State* state, const TradeRecord* busted, Position* position, PositionBefore* recorded
 ) noexcept nogil:
     cdef size_t place = busted.match_id % state.trades_max
     cdef const TradeRecord* trade
@@ -39,7 +50,7 @@ cdef inline void take_out(
         if state.traded_instruments[place] == busted.instrument_id and (
             trade.match_id == match_id and (trade == busted or not trade.is_busted)
         ):
-            book_again(trade, &state.positions_before[2 * place], position.account_id, &was, &now)
+            book_again(trade, &recorded[2 * place], position.account_id, &was, &now)
         place = place + 1 if place + 1 < state.trades_max else 0
     catch_up(&was, &now, position.qty, position.cost)
     position.qty = now.qty

@@ -18,6 +18,7 @@ from oms._core.state.ledger cimport Account, position_find
 from oms._core.state.officer_values cimport AT_DAY_LIMITS, DAY_SHIFT
 from oms._core.state.state cimport State, add_event, bad
 from oms._core.trading.auction cimport compare_ids
+from oms._core.trading.day_basis cimport begin_position, book_day_fill, mark_all, update_basis
 from oms._core.trading.mass_cancel cimport search_all
 
 # ---- setting them
@@ -28,17 +29,23 @@ cdef inline uint8_t apply_set_day_limits(
 ) noexcept nogil:
     cdef const int64_t* values = &record.max_day_loss  # The three limits are neighbors.
     cdef uint32_t id = record.account_id
+    cdef uint32_t known = known_day_fields(state)
     cdef DayLimits* limits
     cdef uint32_t i
     if id > state.numbers.account_count:
         return REJECT_UNKNOWN_ID
-    if record.fields & ~DAY_LIMIT_ALL:
+    if record.fields & ~known:
         return bad(state, &record.fields)
-    if record.defaults & (~DAY_LIMIT_ALL | record.fields) or (record.defaults and id == 0):
+    if record.defaults & (~known | record.fields) or (record.defaults and id == 0):
         return bad(state, &record.defaults)
     for i in range(<uint32_t>DAY_LIMITS):
         if values[i] < 0:
             return bad(state, &values[i])
+    if record.fields & DAY_SETTING_LOSS_FROM_CLOSE:
+        if record.day_loss_from_close > 1:
+            return bad(state, &record.day_loss_from_close)
+        state.day_basis.accounts[id].is_from_close = record.day_loss_from_close
+    state.day_basis.changes += 1
     limits = &state.day_usage.limits[id]
     if id:
         state.day_usage.limited -= has_day_limit(limits)
@@ -54,6 +61,12 @@ cdef inline uint8_t apply_set_day_limits(
             follow_day_defaults(state, i, record.fields & ~state.day_usage.limits[i].own)
         count_from_now(state)
     return REJECT_NONE
+
+
+cdef inline uint32_t known_day_fields(const State* state) noexcept nogil:
+    if state.numbers.rule_version < RULES_GUARANTEES:
+        return DAY_LIMIT_ALL
+    return DAY_LIMIT_ALL | DAY_SETTING_LOSS_FROM_CLOSE
 
 
 cdef inline void copy_day_limits(
@@ -79,6 +92,11 @@ cdef inline void follow_day_defaults(
                 &state.officers[account_id], AT_DAY_LIMITS + i, usage.limits[0].most[i]
             )
     usage.limited += has_day_limit(limits)
+    if fields & DAY_SETTING_LOSS_FROM_CLOSE:
+        state.day_basis.accounts[account_id].is_from_close = (
+            state.day_basis.accounts[0].is_from_close
+        )
+    update_basis(state, account_id)
     usage.events_seen = state.buffer.count  # Earlier fills have been counted, if they had to be.
     if has_day_limit(limits):
         set_day_due(usage, account_id)
@@ -92,6 +110,7 @@ cdef inline void count_account_from_now(State* state, uint32_t account_id) noexc
         slot = position_find(&state.positions, account_id, i)
         if slot:
             skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
+            begin_position(state, &state.positions.positions[slot])
 
 
 cdef inline void count_from_now(State* state) noexcept nogil:
@@ -99,6 +118,7 @@ cdef inline void count_from_now(State* state) noexcept nogil:
     for i in range(state.positions.count):
         slot = state.positions.made[i]
         skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
+        begin_position(state, &state.positions.positions[slot])
 
 
 cdef inline void clear_counts(State* state, uint32_t account_id) noexcept nogil:
@@ -112,6 +132,8 @@ cdef inline void clear_counts(State* state, uint32_t account_id) noexcept nogil:
 cdef inline void clear_day_usage(State* state) noexcept nogil:
     """Clear the counts and the trips of all accounts."""
     cdef uint32_t i
+    if state.day_usage.limited:
+        mark_all(state)
     for i in range(1, state.numbers.account_count + 1):
         if has_day_state(&state.day_usage.limits[i]):
             clear_counts(state, i)
@@ -142,7 +164,12 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
     cdef uint32_t slot = position_find(&state.positions, event.account_id, event.instrument_id)
     cdef int64_t realised = state.positions.positions[slot].realised
     cdef int64_t fee = <int64_t>event.cl_ord_id[1]  # A bust has the refund as a negative fee.
-    balance.day_loss += <wide>usage.counted[slot] - realised + fee
+    if LIKELY(not state.day_basis.accounts[event.account_id].is_active):
+        balance.day_loss += <wide>usage.counted[slot] - realised + fee
+    else:
+        balance.day_loss += fee
+        if sign > 0:  # A bust has already corrected the loss.
+            balance.day_loss += book_day_fill(state, &state.positions.positions[slot], event)
     usage.counted[slot] = realised
     # Counting may have begun after a trade that is busted now.
     balance.day_value = max(balance.day_value + sign * event.price * event.qty, <wide>0)

@@ -26,7 +26,7 @@ from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money
-from oms.messages.enums import DayLimit, LimitOption, RiskField, RiskScope, ShortSale
+from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
 from oms.messages.trips import trip_of
 
@@ -44,10 +44,11 @@ FIELDS: Final = {
     "max-exposure": RiskField.EXPOSURE,
     "short-sale": RiskField.SHORT_SALE,
 }
-DAY_FIELDS: Final = {
+DAY_FIELDS: Final[dict[str, int]] = {
     "max-day-loss": DayLimit.LOSS,
     "max-day-value": DayLimit.VALUE,
     "max-day-fills": DayLimit.FILLS,
+    "day-loss-from-close": DaySetting.LOSS_FROM_CLOSE,
 }
 # `--follow` also accepts the names of the fields, with hyphens or underscores.
 _OTHER_SPELLINGS: Final = {"duplicate-window-ms": "duplicate-window"}
@@ -116,6 +117,14 @@ DayValue = Annotated[
 ]
 DayFills = Annotated[
     int, described("The daily limit on the number of fills (0: no limit).", ge=0, le=I64_MAX)
+]
+DayLossFromClose = Annotated[
+    bool,
+    described(
+        "Whether the daily loss is measured from the previous close, and not from the cost of the"
+        " shares.",
+        flags=("--day-loss-from-close/--day-loss-from-cost",),
+    ),
 ]
 Follow = Annotated[
     str,
@@ -200,6 +209,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     max_day_loss: DayLoss | None = None
     max_day_value: DayValue | None = None
     max_day_fills: DayFills | None = None
+    day_loss_from_close: DayLossFromClose | None = None
     follow: Follow = ""
     cancel: Cancel = False
 
@@ -228,7 +238,8 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         if daily.fields or daily.defaults:
             if kind == "user":
                 raise wrong("daily limits require --account", "a user has no daily limits", "user")
-            facts.names.require_rules(RULES_OF_LINKS)
+            has_setting = (daily.fields | daily.defaults) & DaySetting.LOSS_FROM_CLOSE
+            facts.names.require_rules(RULES_OF_GUARANTEES if has_setting else RULES_OF_LINKS)
         both: list[ac.SetRisk | ac.SetDayLimits] = [*others, daily]
         commands = [one for one in both if one.fields or one.defaults]
         if not commands:
@@ -309,15 +320,22 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
 
         It is checked here, because the operation must not apply its other limits and then fail.
         """
-        given = (self.max_day_loss, self.max_day_value, self.max_day_fills)
+        given = (
+            self.max_day_loss,
+            self.max_day_value,
+            self.max_day_fills,
+            self.day_loss_from_close,
+        )
+        bits = DAY_FIELDS.values()
         command = ac.SetDayLimits(
             *UNSIGNED,
             account_id,
-            fields=sum(bit for bit, one in zip(DayLimit, given, strict=True) if one is not None),
+            fields=sum(bit for bit, one in zip(bits, given, strict=True) if one is not None),
             defaults=sum(DAY_FIELDS.get(name, 0) for name in self._names_to_follow()),
             max_day_loss=_daily_money(self.max_day_loss, "max_day_loss"),
             max_day_value=_daily_money(self.max_day_value, "max_day_value"),
             max_day_fills=self.max_day_fills or 0,
+            day_loss_from_close=int(self.day_loss_from_close or 0),
         )
         if command.defaults & (command.fields if account_id else ~0):
             raise wrong(

@@ -9,7 +9,7 @@ from oms.admin.defined.limits import trip_line
 from oms.cli.tables import table
 from oms.messages import views
 from oms.messages.decimals import to_text
-from oms.messages.enums import DayLimit, RiskField, ShortSale
+from oms.messages.enums import DayLimit, DaySetting, RiskField, ShortSale
 
 _BLANKS = "\0 "
 _MS_NS = 1_000_000
@@ -130,6 +130,9 @@ def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[s
         if limit and has_usage:
             text += f" ({_figure(bit, used)} used)"
         rows.append((name, text, _origin(day, bit)))
+    if day.day_loss_from_close or day.own & DaySetting.LOSS_FROM_CLOSE:
+        text = "previous close" if day.day_loss_from_close else "cost"
+        rows.insert(1, ("daily loss from", text, _origin(day, DaySetting.LOSS_FROM_CLOSE)))
     return rows
 
 

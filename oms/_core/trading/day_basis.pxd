@@ -1,0 +1,136 @@
+"""Measures an account's daily loss from the previous close, from rule version 10 on.
+
+Fills are booked from their events (day_limits.pxd), so that matching does not pay for it.
+oms/reference/day_basis.py has the rule.
+"""
+
+from libc.string cimport memset
+
+from oms._core.layout.types cimport *
+from oms._core.state.day_basis_table cimport DayBasis, DayPosition, Mark
+from oms._core.state.day_usage cimport has_day_limit, skip_realised
+from oms._core.state.directory cimport reference_of
+from oms._core.state.ledger cimport Position, position_move
+from oms._core.state.state cimport State
+from oms._core.state.state_parts cimport PositionBefore, TradeRecord
+from oms._core.state.trades cimport side_place
+from oms._core.trading.cost_replay cimport cut_to_money, take_side_out
+
+
+cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
+    """Begin or end the measurement. The caller then passes each position to `begin_position`."""
+    cdef DayBasis* basis = &state.day_basis.accounts[account_id]
+    cdef bint has_limit = has_day_limit(&state.day_usage.limits[account_id])
+    if basis.is_active != (basis.is_from_close & has_limit):
+        basis.is_active = not basis.is_active
+        basis.switched_at = state.numbers.match_id
+        basis.change = state.day_basis.changes
+
+
+cdef inline void begin_position(State* state, const Position* position) noexcept nogil:
+    """Value a position at the market price, if this command has begun its measurement."""
+    cdef const DayBasis* basis = &state.day_basis.accounts[position.account_id]
+    if basis.is_active and basis.change == state.day_basis.changes:
+        store_day(state, position, 0, 0)
+        follow_quantity(state, position)
+
+
+cdef inline void mark_all(State* state) noexcept nogil:
+    """Value the measured positions at the market price, if there is one."""
+    cdef uint32_t i
+    for i in range(1, state.numbers.instrument_count + 1):
+        if reference_of(&state.instruments[i]):
+            state.day_basis.marks[i].number += 1
+            state.day_basis.marks[i].price = reference_of(&state.instruments[i])
+
+
+cdef inline int64_t book_day_fill(
+    State* state, const Position* position, const EventRecord* fill
+) noexcept nogil:
+    """Book a fill of a measured position, and return its loss."""
+    cdef Position day = day_position(state, position)
+    cdef bint is_sale = fill.side != SIDE_BUY
+    if state.trades_max:
+        state.days_before[side_place(state, fill.cl_ord_id[0], is_sale)] = PositionBefore(
+            day.qty, day.cost
+        )
+    position_move(&day, -<int64_t>fill.qty if is_sale else <int64_t>fill.qty, fill.price)
+    store_day(state, position, day.qty, day.cost)
+    return -day.realised
+
+
+cdef inline void book_day_bust(
+    State* state, const Position* position, const TradeRecord* trade, uint32_t which
+) noexcept nogil:
+    """Follow a position out of which one side of a trade has been taken."""
+    cdef uint32_t account_id = position.account_id
+    cdef Position day
+    if trade.match_id <= state.day_basis.accounts[account_id].switched_at:
+        # The trade was not measured in the present way.
+        skip_realised(&state.day_usage, &state.positions, position)
+        follow_quantity(state, position)
+    elif is_measured(state, position):
+        day = day_position(state, position)
+        take_side_out(state, trade, which, &day, state.days_before)
+        store_day(state, position, day.qty, day.cost)
+        state.instruments[trade.instrument_id].balances[account_id].day_loss -= day.realised
+
+
+cdef inline void follow_quantity(State* state, const Position* position) noexcept nogil:
+    """Follow a change of a position that was not a trade. It realizes nothing."""
+    cdef int64_t price = reference_of(&state.instruments[position.instrument_id])
+    cdef int64_t held, cost, whole, closed
+    cdef wide shares
+    if not is_measured(state, position):
+        return
+    held = stored_day(state, position).qty
+    cost = day_cost_of(state, position)
+    shares = <wide>position.qty - held
+    if held != 0 and (held < 0) != (shares < 0):
+        whole = max(held, -held)
+        closed = <int64_t>min(max(shares, -shares), <wide>whole)
+        cost -= share_of(cost, closed, whole)
+        shares += closed if held > 0 else -closed
+    cost = cut_to_money(cost + shares * price) if price else position.cost
+    store_day(state, position, position.qty, cost)
+
+
+cdef inline void follow_units(
+    State* state, const Position* position, int64_t part, int64_t whole
+) noexcept nogil:
+    """Follow a position into new units. The fraction `part / whole` of it has been paid out."""
+    cdef int64_t cost = day_cost_of(state, position)
+    if is_measured(state, position):
+        store_day(state, position, position.qty, cost - share_of(cost, part, whole))
+
+
+cdef inline bint is_measured(const State* state, const Position* position) noexcept nogil:
+    return state.day_basis.accounts[position.account_id].is_active
+
+
+cdef inline int64_t day_cost_of(const State* state, const Position* position) noexcept nogil:
+    cdef const DayPosition* day = stored_day(state, position)
+    cdef const Mark* mark = &state.day_basis.marks[position.instrument_id]
+    if not is_measured(state, position):
+        return 0
+    return day.cost if day.mark == mark.number else cut_to_money(<wide>day.qty * mark.price)
+
+
+cdef inline Position day_position(const State* state, const Position* position) noexcept nogil:
+    cdef Position day
+    memset(&day, 0, sizeof(Position))
+    day.account_id = position.account_id
+    day.qty = stored_day(state, position).qty
+    day.cost = day_cost_of(state, position)
+    return day
+
+
+cdef inline void store_day(
+    State* state, const Position* position, int64_t qty, int64_t cost
+) noexcept nogil:
+    cdef DayPosition* day = stored_day(state, position)
+    day[0] = DayPosition(qty, cost, state.day_basis.marks[position.instrument_id].number)
+
+
+cdef inline DayPosition* stored_day(const State* state, const Position* position) noexcept nogil:
+    return &state.day_basis.positions[position - <const Position*>state.positions.positions]

@@ -1,0 +1,46 @@
+"""Measures an account's daily loss from the previous close, from rule version 10 on.
+
+While an account has this setting and any daily limit, each of its positions has a second cost,
+`day_cost`. Trades change it as they change the real cost, and what they realize against it counts
+as the day's loss. Shares that come under the measurement without a trade get the market price of
+that moment: at the start of a day, at a deposit or transfer, and when the measurement begins.
+
+ledger.py and bust.py book the trades.
+"""
+
+from oms.reference import ledger
+from oms.reference.money import Position
+from oms.reference.state import Venue
+
+
+def update(venue: Venue, account_id: int) -> None:
+    """Begin or end the measurement after a change of the account's daily limits."""
+    limits = venue.account_limits[account_id]
+    is_active = limits.basis.is_from_close and limits.day.has_any()
+    if is_active == limits.basis.is_active:
+        return
+    limits.basis.is_active = is_active
+    limits.basis.switched_at = venue.numbers.next_match_id - 1
+    for key in venue.positions.irange((account_id, 0), (account_id + 1, 0)):
+        venue.positions[key].day_cost = 0
+        follow_quantity(venue, *key, qty_before=0)
+
+
+def mark_all(venue: Venue) -> None:
+    """Value the measured positions at the market price, if there is one."""
+    for (account_id, instrument_id), position in venue.positions.items():
+        price = venue.instruments[instrument_id - 1].reference()
+        if price and venue.account_limits[account_id].basis.is_active:
+            position.day_cost = ledger.within_money(position.qty * price)
+
+
+def follow_quantity(venue: Venue, account_id: int, instrument_id: int, *, qty_before: int) -> None:
+    """Follow a change of a position that was not a trade. It realizes nothing."""
+    if not venue.account_limits[account_id].basis.is_active:
+        return
+    position = venue.positions[account_id, instrument_id]
+    price = venue.instruments[instrument_id - 1].reference()
+    day = Position(qty=qty_before, cost=position.day_cost)
+    shares = position.qty - qty_before
+    ledger.move(day, shares, shares * price)
+    position.day_cost = day.cost if price else position.cost
