@@ -83,7 +83,7 @@ class ExecutionWriter:
         self._is_42 = version is FixVersion.FIX42
         self._security_ids = security_ids
         self._time_digits = time_digits
-        self._terms = TermsWriter(is_42=self._is_42, time=self.time)
+        self._terms = TermsWriter(version=version, time=self.time)
 
     def time(self, time_ns: int) -> bytes:
         """A time with the session's number of digits."""
@@ -126,6 +126,7 @@ class ExecutionWriter:
         fields += self._terms.fields(
             own, side, terms_at(data, offset), price_scale=price_scale,
             quantity_scale=quantity_scale, has_ratios=wording is CURRENT,
+            has_triggers=0 < self.names.views.rules_10_since_ns < timestamp_ns,
         )  # fmt: skip
         if is_trade:
             fields.append((b"32", write_decimal(qty, quantity_scale)))

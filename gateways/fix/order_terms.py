@@ -10,7 +10,8 @@ from collections.abc import Callable
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.messages.enums import EventFlag, EventKind, OrdType, Side, TimeInForce
+from oms.gateways.fix.triggers import trigger_fields
+from oms.messages.enums import EventFlag, EventKind, FixVersion, OrdType, Side, TimeInForce
 from oms.messages.event_records import ASKED, OrderName, pick, place_of, unpack_terms
 from oms.messages.kept_terms import KeptTerms
 from oms.messages.terms import NO_TERMS, TERMS, Unit
@@ -89,17 +90,21 @@ def copy_terms(data: bytes, offset: int) -> bytes:
 class TermsWriter:
     """Writes terms in one version of FIX; `time` writes a time."""
 
-    def __init__(self, *, is_42: bool, time: Callable[[int], bytes]) -> None:
-        self._is_42 = is_42
+    def __init__(self, *, version: FixVersion, time: Callable[[int], bytes]) -> None:
+        self._version = version
+        self._is_42 = is_42 = version is FixVersion.FIX42
         self._time = time
         self._ord_types = ORD_TYPES_42 if is_42 else ORD_TYPES_44
         self._times = TIMES_42 if is_42 else TIMES_44
 
     def fields(
         self, order: OrderName, side: int, kept: KeptTerms, *, price_scale: int,
-        quantity_scale: int, has_ratios: bool,
+        quantity_scale: int, has_ratios: bool, has_triggers: bool,
     ) -> list[Field]:  # fmt: skip
-        """`has_ratios` is false before rule version 9, where every trail was a distance."""
+        """`has_ratios` is false before rule version 9, where every trail was a distance.
+
+        `has_triggers` is false before version 10, where every stop was reported as an ordinary one.
+        """
         terms, ord_type = kept.terms, order.ord_type
         letter = self._ord_types.get(ord_type, b"")
         if self._is_42 and order.time_in_force == TimeInForce.AT_THE_CLOSE:
@@ -127,6 +132,14 @@ class TermsWriter:
                 found[tag] = self._time(amount) if is_time else write_decimal(amount, scale)
         if kept.is_hidden:
             found[_SHOWN] = b"0"
+        if terms.trigger and has_triggers:
+            found |= trigger_fields(
+                self._version,
+                ord_type=ord_type,
+                side=side,
+                trigger=terms.trigger,
+                stop_price=found.get(b"99", b""),
+            )
         return [(tag, value) for tag, value in found.items() if value]
 
     def _exec_inst(self, ord_type: int, post_only: int) -> bytes:

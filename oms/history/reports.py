@@ -18,6 +18,7 @@ from oms.history.cells import Holds, Value
 from oms.history.gaps import MissingDays, missing_days
 from oms.history.order_rows import e4
 from oms.history.standings import factors_of
+from oms.messages import words
 from oms.messages.order import read_standing
 from oms.messages.terms import TERMS_BY_NAME, Unit
 
@@ -101,6 +102,7 @@ ORDERS: Final = Report(
         "ordered": _A, "filled": _A, "canceled": _A, "open": _A, "busted": _A, "average_price": _A,
         "value": _A, "fee": _A, "status": _W, "reason": _W, "order_id": _N, "client_order_id": _T,
         "stop_price": _A, "shown": _A, "entry_stop_price": _A, "link_id": _N, "link_role": _W,
+        "stop_trigger": _W,
     },
     f"""
     SELECT iif(g.lacks_entry, NULL, o.trading_date), iif(g.lacks_entry, NULL, o.entered_ns),
@@ -116,7 +118,7 @@ ORDERS: Final = Report(
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
       iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
-      link_id(o.standing, o.order_id), link_role(o.standing), o.first_seq
+      link_id(o.standing, o.order_id), link_role(o.standing), stop_trigger(o.standing), o.first_seq
     FROM orders AS o LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
@@ -395,6 +397,7 @@ def prepare(
     """Define the functions that a report calls, and return its query and parameters."""
     db.create_function("term_e4", 2, _term_e4, deterministic=True)
     db.create_function("entry_stop_price_e4", 1, _entry_stop_price_e4, deterministic=True)
+    db.create_function("stop_trigger", 1, _stop_trigger, deterministic=True)
     db.create_function("kept_value_e4", 2, _kept_value_e4, deterministic=True)
     links.add_functions(db)
     if report is ADMIN:
@@ -459,6 +462,13 @@ def _entry_stop_price_e4(standing: bytes | None) -> int | None:
     price_scale, quantity_scale, order = read_standing(standing)
     factor, _ = factors_of((price_scale, quantity_scale))
     return e4(order.entry_stop_price or order.terms.stop_price, factor) or None
+
+
+def _stop_trigger(standing: bytes | None) -> str:
+    if standing is None:
+        return ""
+    terms = read_standing(standing).order.terms
+    return words.TRIGGERS[terms.trigger] if terms.stop_price else ""
 
 
 def _term_e4(standing: bytes | None, name: str) -> int | None:

@@ -120,8 +120,8 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
         "filled_qty": order.cum_qty,
         "filled_avg_price": order.avg_price,
         "order_class": classes.class_of(link),
-        "order_type": WORDS.types_shown[ord_type],
-        "type": WORDS.types_shown[ord_type],
+        "order_type": _type_shown(order, ord_type),
+        "type": _type_shown(order, ord_type),
         "side": "buy" if order.side == "BUY" else "sell",
         "position_intent": note.position_intent,
         "time_in_force": "gtc" if note.is_gtc else WORDS.times_shown[order.time_in_force],
@@ -132,6 +132,13 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
         "legs": None,
         **_trailing_fields(order, note, names),
     }
+
+
+def _type_shown(order: c.Order, ord_type: str) -> str:
+    """Alpaca has no if-touched order, and a program would take a `stop` for a stop-loss."""
+    if order.trigger == "IF_TOUCHED":
+        return "market" if ord_type in _WITHOUT_LIMIT else "limit"
+    return WORDS.types_shown[ord_type]
 
 
 def _has_ended_while_trailing(revision: Revision) -> bool:

@@ -71,10 +71,12 @@ cdef inline bint has_rules(uint32_t rule_version) noexcept nogil:
 
 
 cdef inline void begin_rules(State* state, uint32_t rule_version) noexcept nogil:
-    """Gateways need the start of version 9, to word a resent FIX message as they first did."""
+    """Gateways need the start of a version, to word a resent FIX message as they first did."""
     state.numbers.rule_version = rule_version
     if rule_version >= RULES_RESTORE and state.history.rules_9_since_ns == 0:
         state.history.rules_9_since_ns = state.numbers.last_timestamp
+    if rule_version >= RULES_GUARANTEES and state.rules_10_since_ns == 0:
+        state.rules_10_since_ns = state.numbers.last_timestamp
 
 
 cdef inline void apply_genesis(State* state, const CommandRecord* command) noexcept nogil:

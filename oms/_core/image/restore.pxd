@@ -139,6 +139,7 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
     if reader.is_sound and state.numbers.rule_version >= RULES_GUARANTEES:
         read_officers(state, &reader)
         read_day_basis(state, &reader)
+        state.rules_10_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)

@@ -113,6 +113,7 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
         if state.numbers.rule_version >= RULES_GUARANTEES:
             write_officers(writer, state)
             write_day_basis(writer, state)
+            put(writer, <uint64_t>state.rules_10_since_ns)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

@@ -36,6 +36,7 @@ _TIMES_IN_FORCE: Final = Lookup([words.TIMES_IN_FORCE[code] for code in CODES])
 _STATUSES: Final = Lookup([words.STATUSES[code] for code in CODES])
 _LIQUIDITIES: Final = Lookup([words.LIQUIDITIES[code] for code in CODES])
 _LINK_ROLES: Final = Lookup([Membership(0, bits).role for bits in CODES])
+_TRIGGERS: Final = Lookup(["", *(words.TRIGGERS[code] for code in CODES)])
 _REASONS: Final = Lookup(REASONS)
 _BUSTED: Final = Lookup(["", "BUSTED"])
 _TRAILING: Final = (OrdType.TRAILING_STOP, OrdType.TRAILING_STOP_LIMIT)
@@ -203,6 +204,7 @@ class Columns:
             "entry_stop_price": optional_amounts(np.where(is_trailing, entry_stop_price, 0)),
             "link_id": numbers(orders["link_id"], orders["link_id"] != 0),
             "link_role": _LINK_ROLES(orders["link_bits"]),
+            "stop_trigger": _TRIGGERS(np.where(stop_price, orders["trigger"].astype(int) + 1, 0)),
         }
 
 

@@ -42,7 +42,7 @@ ORDER: Final = np.dtype(
         ("reason", "u2"),
         *_fields(
             "u1", "side", "ord_type", "time_in_force", "status", "link_bits", "price_scale",
-            "quantity_scale", "is_named", "is_general",
+            "quantity_scale", "trigger", "is_named", "is_general",
         ),
         ("client_order_id", "S64"),
     ],
@@ -75,7 +75,7 @@ def record_of(row: OrderRow) -> tuple[int | bytes, ...]:
         order.link_id if order.link_bits else 0, order.session_id, order.user_ref_num,
         order.account_id, order.instrument_id, row.day, _REASON_NUMBERS[order.reason], order.side,
         order.ord_type, order.time_in_force, order.status, order.link_bits, *row.scales,
-        order.is_named, True, order.client_order_id.encode("latin-1"),
+        order.terms.trigger, order.is_named, True, order.client_order_id.encode("latin-1"),
     )  # fmt: skip
 
 
@@ -85,7 +85,7 @@ def row_of(record: np.void) -> OrderRow:
         first_seq, order_id, entered_ns, changed_ns, limit, filled, canceled, leaves, busted, value,
         kept_value, fee, stop_price, shown, entry_stop_price, link_id, session_id, user_ref_num,
         account_id, instrument_id, day, reason, side, ord_type, time_in_force, status, link_bits,
-        price_scale, quantity_scale, is_named, _, _,
+        price_scale, quantity_scale, trigger, is_named, _, _,
     ) = record.item()  # fmt: skip
     scales, name = (price_scale, quantity_scale), words.text(record["client_order_id"])
     price, quantity = factors_of(scales)
@@ -96,7 +96,9 @@ def row_of(record: np.void) -> OrderRow:
         value=kept_value if busted else value, leaves=leaves // quantity, status=status,
         reason=REASONS[reason], client_order_id=name, is_named=bool(is_named),
         created_ns=entered_ns, updated_ns=changed_ns, first_seq=first_seq, has_terms=True,
-        terms=NO_TERMS._replace(stop_price=stop_price // price, display_qty=shown // quantity),
+        terms=NO_TERMS._replace(
+            stop_price=stop_price // price, display_qty=shown // quantity, trigger=trigger
+        ),
         entry_stop_price=entry_stop_price // price, link_id=link_id, link_bits=link_bits,
     )  # fmt: skip
     return OrderRow(order, scales, (price, quantity), day, filled, canceled, busted, value, fee)

@@ -23,7 +23,7 @@ from oms.lab.why import links as why_links
 from oms.lab.why.log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
 from oms.messages import trails, words
 from oms.messages.decimals import SCALE, price_text, quantity_text
-from oms.messages.enums import CommandKind, EventKind, OrdType, Side
+from oms.messages.enums import CommandKind, EventKind, OrdType, Side, Trigger
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import (
@@ -188,8 +188,12 @@ class Why:
             stop = f", trail {trail}, initial stop price {stop_price}"
         elif order.terms.trail:
             stop = f", trail {trail}"
+        elif order.terms.stop_price and order.terms.trigger == Trigger.IF_TOUCHED:
+            stop = f", if touched at {stop_price}"
         elif order.terms.stop_price:
             stop = f", stop price {stop_price}"
+        if stop and order.terms.trigger == Trigger.BEST_PRICE:
+            stop += ", triggered by the best price"
         quantity = self._sent_quantity or self._quantity(self._qty)
         what = f"{quantity} {symbols.get(order.instrument_id, '(unknown symbol)')}"
         link = f" ({why_links.membership_text(order.link)})" if order.link_bits else ""

@@ -30,6 +30,7 @@ from oms.messages.enums import (
     Side,
     StatusFlag,
     TimeInForce,
+    Trigger,
 )
 from oms.messages.event_records import PLACES, place_of
 from oms.messages.reasons import CancelReason, NameReject, RejectReason, RestatedReason
@@ -83,6 +84,7 @@ def orders() -> Iterator[bytes]:
         yield named(K.ORDER_ACCEPTED, **terms)
     asked = [{term.name: 1} for term in TERMS]
     asked.append({term.name: 1 for term in TERMS})
+    asked += [{"stop_price": 1, "trigger": trigger} for trigger in Trigger]
     for terms, ord_type in itertools.product(asked, OrdType):
         yield named(
             K.ORDER_EXECUTED, record(K.ORDER_TERMS, **terms), limit_type=ord_type,
@@ -148,7 +150,9 @@ def test_every_message_is_one_of_its_version(version: str, events: object) -> No
         )
     spoken = VERSIONS[version.encode()]
     own = load(spoken.name.lower(), {})
-    names = DirectoryIndex(msgspec.structs.replace(NAMES.views, rules_9_since_ns=1))
+    names = DirectoryIndex(
+        msgspec.structs.replace(NAMES.views, rules_9_since_ns=1, rules_10_since_ns=1)
+    )
     security_ids = {b"OAK": (b"US0000000001", b"4")}
     reporter = Reporter(
         names, session_id=SESSION, version=spoken, time_digits=3, security_ids=security_ids
