@@ -6,8 +6,8 @@ The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
 from libc.string cimport memset
 
 from oms._core.admin.commands cimport answer_admin, apply_admin, is_admin_kind
-from oms._core.admin.officer_limits cimport own_mask, remember_officer
 from oms._core.admin.roles cimport account_concerned, check_role
+from oms._core.checks.officer_limits cimport own_mask, remember_officer
 from oms._core.events.order_events cimport command_outcome
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport Session

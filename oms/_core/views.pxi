@@ -7,7 +7,6 @@ priority in the market.
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdlib cimport free
 
-from oms._core.admin.officer_limits cimport officer_mask
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.link_table cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
@@ -20,6 +19,7 @@ from oms._core.books.peg_list cimport Peg
 from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.hidden cimport hides
+from oms._core.checks.officer_limits cimport officer_mask
 from oms._core.events.known_names cimport type_of
 from oms._core.events.name_events cimport root_of, said_public_id
 from oms._core.image.digest_parties cimport PositionKey, sorted_positions

@@ -709,6 +709,7 @@ class Administrator(Performer):
         max_day_loss: str | int | Decimal | None = None,
         max_day_value: str | int | Decimal | None = None,
         max_day_fills: int | None = None,
+        day_loss_from_close: bool | None = None,
         follow: str = "",
         cancel: bool = False,
     ) -> Result:
@@ -746,6 +747,8 @@ class Administrator(Performer):
             max_day_value: The daily limit on the value of all fills, in the venue's first currency
                 (0: no limit).
             max_day_fills: The daily limit on the number of fills (0: no limit).
+            day_loss_from_close: Whether the daily loss is measured from the previous close, and not
+                from the cost of the shares.
             follow: Reset these limits to the venue's defaults, for example order-rate,max-exposure.
             cancel: Also cancel the open orders that violate the new setting.
 
@@ -769,6 +772,7 @@ class Administrator(Performer):
             "max_day_loss": max_day_loss,
             "max_day_value": max_day_value,
             "max_day_fills": max_day_fills,
+            "day_loss_from_close": day_loss_from_close,
             "follow": follow,
             "cancel": cancel,
         }

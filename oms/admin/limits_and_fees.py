@@ -154,7 +154,7 @@ def _day_limits(
     limits: AccountConfig | AccountLimitsConfig, account_id: int, what: str
 ) -> ac.SetDayLimits:
     loss, value, fills = given = limits.max_day_loss, limits.max_day_value, limits.max_day_fills
-    fields = sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None)
+    fields: int = sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None)
     # The default is left out while it is off, so that older rule versions accept the command.
     if limits.day_loss_from_close or (account_id and limits.day_loss_from_close is not None):
         fields += DaySetting.LOSS_FROM_CLOSE

@@ -41,7 +41,7 @@ def set_risk(rng: Random, sign: _Sign, venue: Venue) -> ac.SetRisk:
     fields = rng.choice((0, 1 << rng.randint(0, 8), rng.getrandbits(9))) & allowed
     defaults = rng.choice((0, 0, rng.getrandbits(9))) & allowed & ~fields
     scope_id = rng.choice((0, rng.randint(0, len(venue.accounts) + 1)))
-    limits = _limits(rng) if rng.random() < 0.5 else _WIDE
+    limits = random_limits(rng) if rng.random() < 0.5 else _WIDE
     command = ac.SetRisk(
         *sign, scope, scope_id, fields, defaults if scope_id else 0, rng.choice((0, 0, 1)),
         **limits,
@@ -60,7 +60,7 @@ def set_restriction(rng: Random, sign: _Sign, venue: Venue) -> ac.SetRestriction
     return ac.SetRestriction(*sign, instrument, account, bits, rng.choice((0, 0, 1, 1, 1, 2)))
 
 
-def _limits(rng: Random) -> dict[str, int]:
+def random_limits(rng: Random) -> dict[str, int]:
     """Limits of SET_RISK that random orders reach; 0 is none."""
     rate = rng.choice((0, 2, 10, 100))
     return {

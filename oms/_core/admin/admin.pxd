@@ -6,12 +6,12 @@ Promises: only the files of this folder write the directory.
 """
 
 from oms._core.admin.link_basis cimport derive_link_bases
-from oms._core.admin.officer_limits cimport adopt_officer_limits, forget_officer
 from oms._core.admin.scale_admin cimport are_scales_good
 from oms._core.admin.tick_admin cimport has_orders, settle_grid
 from oms._core.books.triggers cimport set_waiting
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport instrument_gate, venue_gate
+from oms._core.checks.officer_limits cimport adopt_officer_limits, forget_officer
 from oms._core.checks.phases cimport collects, is_phase, stray_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument

@@ -5,10 +5,10 @@ and has no effect unless it is NONE. Promises: live orders are canceled only whe
 for it, and then in bounded steps.
 """
 
-from oms._core.admin.officer_limits cimport defaults_for, forget_officer
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_RESTRICTION
 from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate
+from oms._core.checks.officer_limits cimport defaults_for, forget_officer
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, Position, position_find, position_make

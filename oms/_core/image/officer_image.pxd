@@ -1,6 +1,6 @@
 """Hashes, writes and reads the values that risk officers have set (state/officer_values.pxd)."""
 
-from oms._core.admin.officer_limits cimport own_mask
+from oms._core.checks.officer_limits cimport own_mask
 from oms._core.image.reader cimport Reader, expect, get_up_to
 from oms._core.image.writer cimport Writer, put
 from oms._core.layout.types cimport *

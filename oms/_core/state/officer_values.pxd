@@ -1,6 +1,6 @@
 """The values that a risk officer has set for an account, where it follows the defaults.
 
-admin/officer_limits.pxd maintains them. A mask has the RiskField bits, and then the DayLimit bits.
+checks/officer_limits.pxd maintains them. A mask has the RiskField bits, and then the DayLimit bits.
 """
 
 from oms._core.layout.types cimport *

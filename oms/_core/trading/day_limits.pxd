@@ -6,9 +6,9 @@ that has reached a limit is tripped. oms/reference/day_limits.py has the rule.
 
 from libc.stdlib cimport qsort
 
-from oms._core.admin.officer_limits cimport default_for, forget_officer
 from oms._core.checks.breach cimport BREACH_OF_TRIP
 from oms._core.checks.gate cimport account_gate
+from oms._core.checks.officer_limits cimport default_for, forget_officer
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport (
     DAY_LIMITS, DayLimits, DayUsage, clear_trip, has_day_limit, has_day_state, set_day_due,

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
-from oms.admin.default_limits import ALL_SIZES, SIZES, reach_notes
+from oms.admin.default_limits import SIZES, reach_notes
 from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
@@ -177,8 +177,9 @@ class SetLimits(_Sizes, Operation[Result], frozen=True, kw_only=True):
             now.long_limit if self.long_limit is None else self.long_limit,
             now.short_limit if self.short_limit is None else self.short_limit,
         )
-        if now.limits and now.limits.own & ALL_SIZES != ALL_SIZES:
-            # The command above would stop the omitted limits from following the defaults.
+        if any(getattr(self, name) is None for name in SIZES):
+            # The command above would stop the omitted limits from following the defaults, and
+            # would undo a change that somebody has made since they were read.
             given = SetRisk(**{name: getattr(self, name) for name in SIZES})
             command = given.command(RiskScope.ACCOUNT, now.account_id)
         sentence = f"changed the limits of account {self.account}"

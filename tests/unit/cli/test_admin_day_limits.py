@@ -127,3 +127,24 @@ def test_an_older_rule_version_is_reported_before_anything_is_sent(monkeypatch):
     assert market.digest() == before
     market.admin("set-risk", "--account", "GST", "--order-rate", 5)
     assert market.account().limits.order_rate == 5
+
+
+def test_on_the_first_day_a_loss_from_the_close_is_measured_from_the_reference_price():
+    defaults = {"max_day_loss": "50", "day_loss_from_close": True}
+    market = Market(CONFIG | {"risk": {"accounts": defaults}})
+    market.client().enter("OAK", "BUY", 500, "9.90").outcome(timeout=1)
+    market.client("BOB").enter("OAK", "SELL", 500, "9.90").wait(timeout=1)
+    lines = shown(market, "account", "B")
+    assert "daily loss 50.00 (50.00 used) default" in lines
+    assert "daily loss from previous close default" in lines
+    assert market.account("B").day_limits.tripped_by == DayLimit.LOSS
+    market.admin("set-risk", "--account", "B", "--day-loss-from-cost")
+    assert "daily loss from cost own" in shown(market, "account", "B")
+    market.admin("set-risk", "--account", "B", "--follow", "day-loss-from-close")
+    assert market.account("B").day_limits.day_loss_from_close
+
+
+def test_a_loss_from_the_close_requires_rule_version_10(monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", 9)
+    with pytest.raises(QuorateError, match="requires rule version 10"):
+        Market(CONFIG).admin("set-risk", "--account", "B", "--day-loss-from-close")

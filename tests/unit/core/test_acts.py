@@ -42,7 +42,7 @@ SECOND = 10**9
 R = RejectReason
 
 
-def _genesis(rule_version):
+def _genesis(rule_version, trades_max):
     made = [ac.AddInstrument(*FREE, 1, b"S", 1, 100, 0, 0, 500, Phase.CONTINUOUS)]
     for number in (OWN, FOREIGN):
         made.append(ac.AddParticipant(*FREE, number, b"P%d" % number))
@@ -57,17 +57,20 @@ def _genesis(rule_version):
     made += [ac.Grant(*FREE, user, 0, role) for user, role in ROLES.items()]
     made += [ac.Grant(*FREE, TRADER, account, Entitlement.ENTER) for account in (OWN, FOREIGN)]
     made.append(ac.StartDay(*FREE, 20260105, START_NS))
-    return [c.Genesis(7, rule_version, len(made), 100, 2, 4, 4, 12, 12, 10), *made]
+    return [
+        c.Genesis(7, rule_version, len(made), 100, 2, 4, 4, 12, 12, 10, trades_max=trades_max),
+        *made,
+    ]
 
 
 class Both:
     """The two engines, which must agree after every entry."""
 
-    def __init__(self, rule_version=9):
+    def __init__(self, rule_version=9, trades_max=0):
         self.engines = [Engine(), Reference()]
         self.index = 0
         self.sent = dict.fromkeys((OWNER, GATEWAY, SECOND_GATEWAY, TRADER), 0)
-        self.apply(*_genesis(rule_version))
+        self.apply(*_genesis(rule_version, trades_max))
         self.apply(*(c.Login(session, 1, 9) for session in self.sent))
 
     def apply(self, *commands):

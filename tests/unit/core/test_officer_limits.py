@@ -4,6 +4,7 @@ import pytest
 
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, RiskField, RiskScope
+from oms.testvenue import reset
 from tests.unit.core.test_acts import ADMIN, FOREIGN, OFFICER, OWN, SECOND, Both, rate
 from tests.unit.core.venue import FREE
 
@@ -73,3 +74,16 @@ def test_two_rates_combine_to_one_that_neither_exceeds():
     default = {"order_rate": 20, "cancel_reserve": 15, "rate_window_ns": 2 * SECOND}
     both.as_owner(ac.SetRisk, RiskScope.ACCOUNT, 0, RiskField.ORDER_RATE, **default)
     assert [limit(both, OWN, name) for name in default] == [10, 5, 2 * SECOND]
+
+
+@pytest.mark.parametrize("rule_version", [9, 10])
+@pytest.mark.parametrize("name", ["max_open_orders", "max_day_loss"])
+def test_a_reset_removes_an_officers_limit(name, rule_version):
+    both = Both(rule_version)
+    change(both, OFFICER, OWN, name, 5)
+    engine = both.engines[0]
+    for command in reset.differences(
+        reset.Beginning([]), engine.directory(), [engine.account(OWN)]
+    ):
+        assert both.act(ADMIN, command).reason == 0
+    assert limit(both, OWN, name) == 0

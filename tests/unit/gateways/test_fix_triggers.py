@@ -1,4 +1,4 @@
-"""Reports describe what triggers a stop order (docs/protocols/fix.md, Order types and attributes)."""
+"""Reports describe the trigger of a stop (docs/protocols/fix.md, Order types and attributes)."""
 
 import msgspec
 import pytest

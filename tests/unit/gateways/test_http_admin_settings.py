@@ -85,6 +85,7 @@ FOR_THE_OFFICER = [
     ("set-limits", A1 | {"long_limit": 51}, "long_limit", "its present 50"),
     ("set-risk", A1 | {"max_exposure": "0"}, "max_exposure", "its present 900.5"),
     ("set-risk", A1 | {"long_limit": 1, "max_day_loss": "8"}, "max_day_loss", "its present 7"),
+    ("set-risk", A1 | {"day_loss_from_close": True}, "day_loss_from_close", "an administrator"),
     ("set-risk", A1 | {"order_rate": 101}, "order_rate", "its present 100"),
     ("set-risk", A1 | {"order_rate": 100}, "order_rate", "already 100"),
     ("set-risk", A1 | {"rate_window_ms": 1}, "rate_window_ms", "its present 60000"),

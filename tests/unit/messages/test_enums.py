@@ -18,7 +18,7 @@ LISTS: list[type[IntEnum] | type[IntFlag]] = [
     enums.Restriction, enums.LimitOption, enums.RiskScope, enums.RiskField, enums.ShortSale,
     enums.Trigger, enums.SessionSetting, enums.LoginOption, enums.LoginFlag, enums.NameRole,
     enums.NameOption, enums.OrdStatus, enums.StatusFlag, enums.CredentialKind, reasons.NameReject,
-    enums.LaterKind, enums.FixVersion, enums.DayLimit, reasons.LinkFault,
+    enums.LaterKind, enums.FixVersion, enums.DayLimit, reasons.LinkFault, enums.DaySetting,
 ]  # fmt: skip
 
 

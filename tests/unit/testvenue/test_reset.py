@@ -27,6 +27,7 @@ from oms.messages import commands as c
 from oms.messages import link
 from oms.messages.enums import (
     DayLimit,
+    DaySetting,
     EventKind,
     KillScope,
     OrdType,
@@ -222,6 +223,12 @@ def test_daily_limits_usage_trips_and_dormant_orders_are_reset(is_changed):
         administrator.execute(ac.SetDayLimits(*UNSIGNED, 0, DayLimit.LOSS, max_day_loss=9**9))
         administrator.execute(ac.SetDayLimits(*UNSIGNED, 1, DayLimit.VALUE, DayLimit.FILLS, 0, 1))
         administrator.execute(ac.SetDayLimits(*UNSIGNED, 2, DayLimit.FILLS, max_day_fills=50))
+        for account_id in (0, 2):
+            administrator.execute(
+                ac.SetDayLimits(
+                    *UNSIGNED, account_id, DaySetting.LOSS_FROM_CLOSE, day_loss_from_close=1
+                )
+            )
     epoch = venue.trader()
     for_the_close = msgspec.structs.replace(
         order(epoch, 3, 2, Side.BUY, 5, 90_000), time_in_force=TimeInForce.AT_THE_CLOSE
