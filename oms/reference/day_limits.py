@@ -39,6 +39,9 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
         day_loss_from_close=fields & _FROM_CLOSE and from_close > 1,
     ):  # fmt: skip
         return RejectReason.BAD_VALUE, account_id
+    for limits in [venue.account_limits[account_id]] if account_id else venue.account_limits[1:]:
+        if venue.has_rules_10 and not limits.day.has_any():
+            limits.basis.counted_from = venue.numbers.next_match_id - 1
     day = venue.account_limits[account_id].day
     _copy(day, fields, DayLimits(loss, value, fills))
     if fields & _FROM_CLOSE:

@@ -196,7 +196,7 @@ def limits_words(x: Limits) -> Iterator[int]:
     if any(day):
         yield from day
     yield from officer_limits.digest_words(x.officer)
-    if x.basis.is_from_close or x.basis.switched_at:
+    if any(msgspec.structs.astuple(x.basis)):
         yield from msgspec.structs.astuple(x.basis)
 
 
@@ -262,6 +262,8 @@ def instrument_words(i: Instrument) -> Iterator[int]:
         i.call.said_volume, i.call.said_imbalance, i.call.static_bps, i.call.dynamic_bps,
         i.call.pause_ns, i.call.band_reference, i.call.is_extended, i.call.clamp,
     )  # fmt: skip
+    if i.call.first_match_id:
+        yield from (i.call.first_match_id, i.call.standing)
     if i.quantity_scale or i.scaled_match_id:
         yield from (i.quantity_scale, i.scaled_match_id)
     if i.new_shares != i.old_shares:

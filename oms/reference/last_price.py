@@ -37,14 +37,18 @@ def set_last_price(venue: Venue, events: Events, record: bytes) -> Answer:
 
 def take_back(venue: Venue, events: Events, trade: Trade) -> bool:
     """Undo what a busted trade did to the prices. Returns whether the last price has changed."""
-    before = trade.price_before
+    instrument, before = venue.instruments[trade.instrument_id - 1], trade.price_before
+    call = instrument.call
+    if trade.is_from_call and 0 < call.first_match_id <= trade.match_id:
+        call.standing -= 1
+        call.band_reference = call.band_reference if call.standing else 0
     if before is None or before == trade.price:
         return False
-    instrument = venue.instruments[trade.instrument_id - 1]
     following = _next_trade(venue, trade)
     call_stands = following and following.is_from_call and following.price == trade.price
-    if trade.is_from_call and not call_stands and instrument.call.band_reference == trade.price:
-        instrument.call.band_reference = 0
+    is_uncounted = trade.is_from_call and not call.first_match_id  # Earlier rules go by the price.
+    if is_uncounted and not call_stands and call.band_reference == trade.price:
+        call.band_reference = 0
     if following is not None:
         if following.price_before == trade.price:
             following.price_before = before

@@ -29,21 +29,15 @@ APPOINTMENT = (
 DISAGREEMENT = "the engines disagree"
 
 
-class BothEngines(Comparison):
-    """The comparison of the engines, in which the checker replaces the invariants of links."""
-
-    def __init__(self, state_every):
-        super().__init__(Engine, state_every=state_every, restore_every=state_every)
-        self._links.check = lambda _events, _venue: None
-
-
 class Venue:
     def __init__(self, setup, *, state_every=0, observe=None, upgrades=False):
         """With `state_every`, both engines run, and their states are compared that often."""
         self.violations = []
         self.is_broken = False
         self._setup = setup
-        self._both = BothEngines(state_every) if state_every else None
+        self._both = None
+        if state_every:
+            self._both = Comparison(Engine, state_every=state_every, restore_every=state_every)
         self._engine = self._both.oracle if self._both else Engine()
         self._checker = Checker(world._admin_commands(setup), observe, upgrades=upgrades)
         self.record = self._checker.record

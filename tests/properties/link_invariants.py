@@ -18,7 +18,16 @@ _K = EventKind
 _OF_ORDERS = frozenset(
     (_K.ORDER_ACCEPTED, _K.ORDER_REPLACED, _K.ORDER_CANCELED, _K.ORDER_EXECUTED, _K.ORDER_RESTATED)
 )
-_LATE_REASONS = (0, RejectReason.ENTRY_OFF, RejectReason.RESTRICTED, RejectReason.DAY_LIMIT)
+_LATE_REASONS = (
+    0,
+    RejectReason.ENTRY_OFF,
+    RejectReason.RESTRICTED,
+    RejectReason.DAY_LIMIT,
+    RejectReason.CLOSE_ONLY,
+    RejectReason.PRICE_COLLAR,
+    RejectReason.VALUE_ABOVE_MAX,
+    RejectReason.EXPOSURE_LIMIT,
+)
 
 
 @dataclass

@@ -24,6 +24,8 @@ cdef struct Call:
     int64_t said_imbalance  # below zero: a surplus of sales
     int64_t pause_ns  # how long a volatility call lasts; 0: until a SET_PHASE
     int64_t band_reference  # price of the last call; 0: none since the reference was set
+    uint64_t first_match_id  # The first trade of the last auction. It is 0 before rule version 10.
+    uint64_t standing  # The number of that auction's trades that have not been busted.
     uint32_t static_bps  # the bands; 0: none
     uint32_t dynamic_bps
     uint64_t touched_in  # applied_index + 1 of the last entry with it in `touched`; no state

@@ -24,6 +24,7 @@ cdef inline void write_day_basis(Writer* writer, const State* state) noexcept no
     cdef uint32_t i
     for i in range(state.numbers.account_count + 1):
         each(put, writer, accounts[i].is_from_close, accounts[i].switched_at)
+        put(writer, accounts[i].counted_from)
     if state.day_usage.limited == 0:
         return
     keys = sorted_positions(state)
@@ -49,6 +50,7 @@ cdef inline void read_day_basis(State* state, Reader* reader) noexcept nogil:
     for i in range(state.numbers.account_count + 1):
         accounts[i].is_from_close = <uint8_t>get_up_to(reader, 1)
         accounts[i].switched_at = get_up_to(reader, state.numbers.match_id)
+        accounts[i].counted_from = get_up_to(reader, state.numbers.match_id)
         if i and has_day_limit(&state.day_usage.limits[i]):
             accounts[i].is_active = accounts[i].is_from_close
     if state.day_usage.limited == 0:

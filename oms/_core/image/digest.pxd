@@ -161,6 +161,8 @@ cdef inline void hash_call(Hash* hash_, const State* state, uint32_t i) noexcept
         call.said_imbalance, call.static_bps, call.dynamic_bps, call.pause_ns, call.band_reference,
         call.is_extended, call.clamp,
     )
+    if call.first_match_id:
+        each(take, hash_, call.first_match_id, call.standing)
 
 
 cdef inline void hash_orders(Hash* hash_, const State* state) noexcept nogil:

@@ -236,5 +236,6 @@ cdef inline void hash_limits(
             take(hash_, (<const uint64_t*>day)[place])
     if limits == &state.account_limits[account_id]:
         hash_officer(hash_, &state.officers[account_id])
-        if basis.is_from_close or basis.switched_at:
+        if basis.is_from_close or basis.switched_at or basis.counted_from:
             each(take, hash_, basis.is_from_close, basis.is_active, basis.switched_at)
+            take(hash_, basis.counted_from)

@@ -73,6 +73,9 @@ cdef inline void read_call(State* state, Reader* reader, uint32_t i) noexcept no
     state.instruments[i].has_bands = word != 0
     call.pause_ns = <int64_t>get_up_to(reader, <uint64_t>TIMESTAMP_MAX // 2)
     call.band_reference = <int64_t>get_up_to(reader, PRICE_MAX)
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        call.first_match_id = get_up_to(reader, state.numbers.match_id)
+        call.standing = get_up_to(reader, state.numbers.match_id)
     slot = <uint32_t>get_up_to(reader, state.pool.highest)
     while slot:
         # A released order can follow orders with higher ids, but no order is listed twice.

@@ -294,6 +294,8 @@ cdef inline void write_calls(Writer* writer, const State* state) noexcept nogil:
             call.said_volume, call.said_imbalance,
             <uint64_t>call.dynamic_bps << 32 | call.static_bps, call.pause_ns, call.band_reference,
         )
+        if state.numbers.rule_version >= RULES_GUARANTEES:
+            each(put, writer, call.first_match_id, call.standing)
         slot = call.first
         while slot:
             put(writer, slot)

@@ -8,6 +8,7 @@ from oms._core.layout.types cimport *
 
 cdef struct DayBasis:
     uint64_t switched_at  # The last match ID before `is_active` changed.
+    uint64_t counted_from  # Trades up to this match ID were made without any daily limit.
     uint64_t change  # The table's `changes` at that moment. It is not part of the state.
     uint8_t is_from_close
     uint8_t is_active  # The account has that setting and any daily limit.

@@ -147,6 +147,10 @@ cdef inline void fill(
     next_match(state)
     if instrument.followers:
         note_print(state, state.pool.orders[buy].instrument_id, call.price)
+    if state.numbers.rule_version >= RULES_GUARANTEES and call.volume == 0:
+        call.first_match_id = state.numbers.match_id
+        call.standing = 0
+    call.standing += call.first_match_id != 0
     call.volume += qty
     fill_one(state, instrument, buy, call.price, qty, flags)
     fill_one(state, instrument, sell, call.price, qty, flags)

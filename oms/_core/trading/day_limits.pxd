@@ -46,6 +46,10 @@ cdef inline uint8_t apply_set_day_limits(
             return bad(state, &record.day_loss_from_close)
         state.day_basis.accounts[id].is_from_close = record.day_loss_from_close
     state.day_basis.changes += 1
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        for i in range(id or 1, (id or state.numbers.account_count) + 1):
+            if not has_day_limit(&state.day_usage.limits[i]):
+                state.day_basis.accounts[i].counted_from = state.numbers.match_id
     limits = &state.day_usage.limits[id]
     if id:
         state.day_usage.limited -= has_day_limit(limits)
@@ -164,6 +168,9 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
     cdef uint32_t slot = position_find(&state.positions, event.account_id, event.instrument_id)
     cdef int64_t realised = state.positions.positions[slot].realised
     cdef int64_t fee = <int64_t>event.cl_ord_id[1]  # A bust has the refund as a negative fee.
+    if sign < 0 and event.cl_ord_id[0] <= state.day_basis.accounts[event.account_id].counted_from:
+        usage.counted[slot] = realised
+        return
     if LIKELY(not state.day_basis.accounts[event.account_id].is_active):
         balance.day_loss += <wide>usage.counted[slot] - realised + fee
     else:
@@ -171,7 +178,7 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
         if sign > 0:  # A bust has already corrected the loss.
             balance.day_loss += book_day_fill(state, &state.positions.positions[slot], event)
     usage.counted[slot] = realised
-    # Counting may have begun after a trade that is busted now.
+    # Before rule version 10, counting may have begun after a trade that is busted now.
     balance.day_value = max(balance.day_value + sign * event.price * event.qty, <wide>0)
     limits.fills = max(limits.fills + sign, 0)
     set_day_due(usage, event.account_id)

@@ -32,11 +32,15 @@ cdef inline bint take_price_back(State* state, const TradeRecord* trade) noexcep
     cdef const Watch* watch = &state.triggers.watches[trade.instrument_id]
     cdef uint32_t before = trade.price_before
     cdef TradeRecord* following
+    if trade.is_from_call and 0 < call.first_match_id <= trade.match_id:
+        call.standing -= 1
+        if call.standing == 0:
+            call.band_reference = 0
     if not trade.has_price_before or before == trade.price:
         return False
     following = next_trade(state, trade)
-    if trade.is_from_call and call.band_reference == trade.price and not (
-        following != NULL and following.is_from_call and following.price == trade.price
+    if trade.is_from_call and call.first_match_id == 0 and call.band_reference == trade.price and (
+        following == NULL or not following.is_from_call or following.price != trade.price
     ):
         call.band_reference = 0
     if following != NULL:

@@ -39,7 +39,7 @@ class Account:
         self.restriction = 0
         self.is_tripped = False
         self.day_fills = {}  # The values of the fills that count, by match ID and side.
-        self.is_usage_known = True  # No fill from before the daily limits has been busted.
+        self.is_usage_known = True  # Version 9 subtracts the bust of an uncounted fill.
         self.self_trade = self.group = 0
         self.has_fees = False
         self.duplicate_window_ns = self.window_set_ns = 0

@@ -165,7 +165,8 @@ def _fill_busted(record, _order, event):
     order = record.busted_order = record.fills.pop(key)
     administration.adjust_position(record, order.account_id, -order.sign * event.qty)
     account = record.accounts[order.account_id]
-    if account.day_fills.pop(key, None) is None:
+    is_upgraded = record.awaits_upgrade or record.rules_set_ns
+    if account.day_fills.pop(key, None) is None and is_upgraded:
         account.is_usage_known = False
     account.is_busted = True
     if order.is_leg:
