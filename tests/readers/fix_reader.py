@@ -90,6 +90,9 @@ def _fields(report, *, is_named):
     if peg:
         offset = _amount(report, b"211")
         fields |= {"ord_type": peg, "peg_offset": offset if side == Side.BUY else -offset}
+    elif report[b"40"] == b"J" or (report[b"40"] == b"2" and b"1100" in report):
+        fields |= {"stop_trigger": "IF_TOUCHED", "stop_price": _amount(report, b"99")}
+        fields["ord_type"] = "STOP_LIMIT" if b"44" in report else "STOP"
     elif report[b"40"] == b"P":  # A trailing stop's price moves without a report.
         if report.get(b"836") == b"1":
             fields |= {"trail": 0, "trail_percent": _amount(report, b"211") / 100}

@@ -66,6 +66,7 @@ def _check_orders(db, truth):
         fields["link_id"] = row["link_id"] or 0
         fields |= {"cum_qty": _amount(filled), "ord_status": row["status"]}
         fields["time_in_force"] = TimeInForce[row["time_in_force"]]
+        fields["stop_trigger"] = row["stop_trigger"]
         if "TRAILING" in row["ord_type"]:  # Its stop price moves without an event.
             agree(NAME, "the stop price of an open trailing stop", row["stop_price"], None)
             agree(NAME, "whether it has an entry stop price", bool(row["entry_stop_price"]), True)

@@ -20,6 +20,7 @@ from oms.messages.enums import (
     Phase,
     Side,
     TimeInForce,
+    Trigger,
 )
 from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import CancelReason
@@ -229,6 +230,7 @@ class Truth:
             fields["display_qty"] = self.shares(view.display_qty, of)
         if view.stop_price:
             fields["stop_price"] = self.price(view.stop_price, of)
+            fields["stop_trigger"] = Trigger(view.trigger).name
             percent = Fraction(percent_of(view.trail) or 0)
             fields["trail"] = 0 if percent else self.price(view.trail, of)
             fields["trail_percent"] = percent

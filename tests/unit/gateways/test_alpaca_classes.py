@@ -13,6 +13,7 @@ from tests.unit.gateways.served_api import RATES, play
 from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_alpaca_stream import KEY, connect
 from tests.unit.gateways.test_binance import give_key
+from tests.unit.gateways.test_binance_lists import call as call_binance
 from tests.unit.gateways.test_binance_lists import column, other_enters, use_rule_version
 from tests.unit.gateways.test_order_changes import OAK, administer
 
@@ -266,6 +267,24 @@ def test_an_account_that_has_reached_a_daily_limit_cannot_buy():
         status, message = await refusal(served, "POST", "/orders", **SIMPLE)
         assert (status, "daily limit" in message) == (422, True)
         assert await family(served, parent) == ["filled", "new", "held"]
+
+    play(scenario)
+
+
+def test_an_if_touched_order_is_not_shown_as_a_stop():
+    async def scenario(served):
+        await call_binance(
+            served,
+            "POST",
+            "order",
+            symbol="OAK",
+            side="BUY",
+            type="TAKE_PROFIT",
+            quantity="1",
+            stopPrice="95",
+        )
+        (shown,) = (await ask(served, "GET", "/orders")).body
+        assert (shown["type"], shown["stop_price"]) == ("market", "95")
 
     play(scenario)
 

@@ -158,3 +158,10 @@ def test_who_is_away_makes_way_and_goes_on_later():
     assert lines(told)[0][1:] == ["60 ahead in the queue", "first in the queue"]
     gone = "would fill 90 of 100, starting immediately (displaces 60 of other orders)"
     assert lines(told)[1]["at 108.01"] == gone
+
+
+def test_an_if_touched_order_is_not_described_as_a_stop(market):
+    terms = Terms(stop_price="107.00", is_if_touched=True)
+    order = market.client("GUEST").enter("ALDER", "BUY", 5, None, terms=terms)
+    order.outcome()
+    assert market.why(order).order == "BUY 5 ALDER at market, if touched at 107.00"
