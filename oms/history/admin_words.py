@@ -1,25 +1,18 @@
 """Describes the rows of the table `admin` in words, and finds the accounts that they concern.
 
-Called by the report `admin`. Names and decimal places come from the earlier rows of the same table,
-so a description has the units of its own time. The table contains no secret (record_fields.py).
+Called by the report `admin` and by `summaries.py`. A description has the names and units of its own
+time (admin_names.py). The table contains no secret (record_fields.py).
 """
 
 import sqlite3
-from bisect import bisect_left
-from collections import defaultdict
 from collections.abc import Callable
 from enum import IntEnum, IntFlag
-from functools import lru_cache
 from typing import Final
 
-import msgspec
-
+from oms.history.admin_names import CREATES, SCALE, AdminNames, Fields, Place, decode_fields
 from oms.history.cells import decimal_text
 from oms.history.safe_text import date_text, utc_text
 from oms.messages import enums as e
-
-Fields = dict[str, int | str]
-Place = tuple[int, int]  # A log index, and the place in that entry.
 
 _VERBS: Final = {
     "GENESIS": "create the venue", "ADD_INSTRUMENT": "add an instrument",
@@ -36,20 +29,17 @@ _VERBS: Final = {
     "SET_CREDENTIAL": "set a credential", "SET_SESSION": "change a session",
     "FORGET_NAMES": "forget client order IDs", "RESTORE": "restore the venue from a backup",
 }  # fmt: skip
-# The commands that create an object, with the field that has its ID.
-_CREATES: Final = {
-    "ADD_INSTRUMENT": "instrument_id", "ADD_PARTICIPANT": "participant_id",
-    "ADD_ACCOUNT": "account_id", "ADD_USER": "user_id", "ADD_CURRENCY": "currency_id",
-}  # fmt: skip
-_DIRECTORY: Final = """
-SELECT log_index, place, command, fields FROM admin WHERE result = 'APPLIED' AND command IN (
-  'ADD_INSTRUMENT', 'ADD_PARTICIPANT', 'ADD_ACCOUNT', 'ADD_USER', 'ADD_CURRENCY', 'SET_SCALES'
-) ORDER BY log_index, place
-"""
 _ORDER: Final = """
-SELECT account_id FROM order_rows WHERE order_id = :order_id
-UNION ALL SELECT account_id FROM event_rows AS v JOIN order_rows USING (first_seq)
-  WHERE v.order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
+SELECT account_id FROM (
+  SELECT first_seq, event_seq, place FROM event_rows
+    WHERE order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
+  UNION ALL SELECT first_seq, event_seq, place FROM event_rows
+    WHERE order_id = :order_id AND what = 'GAP'
+  UNION ALL SELECT first_seq, first_seq, place FROM order_rows JOIN kinds USING (kind)
+    WHERE order_id = :order_id AND has_entry
+) AS v CROSS JOIN entries AS e ON e.event_seq = v.event_seq - v.place
+  CROSS JOIN order_rows USING (first_seq)
+WHERE e.log_index <= :log_index
 """
 _SCOPES: Final[dict[str, type[IntEnum]]] = {"SET_KILL": e.KillScope, "SET_RISK": e.RiskScope}
 # The fields that each bit of `fields` selects. For these, 0 is a value too.
@@ -101,67 +91,35 @@ _DIGITS: Final = {
 }  # fmt: skip
 _PRICES: Final = frozenset(("tick_size", "reference_price", "last_price"))
 _MONEY_DIGITS: Final = 4
-_decode = msgspec.json.Decoder(Fields).decode
-
-
-def add_functions(db: sqlite3.Connection) -> None:
-    """Define admin_words, admin_account, admin_concerns and admin_is_within for queries."""
-    words = AdminWords(db)
-    db.create_function("admin_words", 4, words.describe)
-    db.create_function("admin_account", 2, words.first_account)
-    db.create_function("admin_concerns", 3, words.concerns)
-    db.create_function("admin_is_within", 3, words.is_within)
 
 
 class AdminWords:
-    """The names and decimal places that the administrative commands have set."""
+    """Describes the commands of one database."""
 
     def __init__(self, db: sqlite3.Connection) -> None:
         self._db = db
-        self._names: dict[tuple[str, int], str] = {}  # By the ID's field and value.
-        # By instrument: each change of the decimal places of its quantities.
-        self._scales = defaultdict[int, list[tuple[Place, int]]](list)
-        for log_index, place, command, text in db.execute(_DIRECTORY).fetchall():
-            fields = _decode(text)
-            if command in _CREATES:
-                name = next(filter(None, map(fields.get, ("name", "firm", "symbol", "code"))), "")
-                if name:
-                    self._names[_CREATES[command], _number(fields, _CREATES[command])] = str(name)
-            if command in ("ADD_INSTRUMENT", "SET_SCALES"):
-                change = (log_index, place), _number(fields, "quantity_scale")
-                self._scales[_number(fields, "instrument_id")].append(change)
+        self._names = AdminNames(db)
 
-    def first_account(self, command: str, text: str) -> int | None:
-        """The account that a command concerns. That of a transfer is the one that pays."""
-        return next(iter(self._accounts(command, _decode(text))), None)
-
-    def concerns(self, command: str, text: str, account_id: int) -> bool:
-        return account_id in self._accounts(command, _decode(text))
-
-    def is_within(self, command: str, text: str, readable: str) -> bool:
-        """Whether a command concerns accounts, and only those in the JSON array `readable`."""
-        accounts = self._accounts(command, _decode(text))
-        return bool(accounts) and _account_set(readable).issuperset(accounts)
-
-    def _accounts(self, command: str, fields: Fields) -> list[int]:
+    def accounts(self, at: Place, command: str, fields: Fields) -> list[int]:
+        """The accounts that a command concerns. The first of a transfer is the one that pays."""
         if command == "ADMIN_CANCEL_ORDER":
-            order_id = _number(fields, "order_id")
-            if not 0 < order_id < 1 << 63:
+            order = {"order_id": _number(fields, "order_id"), "log_index": at[0]}
+            if not 0 < order["order_id"] < 1 << 63:
                 return []
-            return list(self._db.execute(_ORDER, {"order_id": order_id}).fetchone() or ())
+            return list(self._db.execute(_ORDER, order).fetchone() or ())
         named = _with_scope_named(command, fields)
         ids = (_number(named, name) for name in named if name.endswith("account_id"))
-        return [account_id for account_id in ids if 0 < account_id < 1 << 63]
+        return [number for number in ids if self._names.exists("account_id", number, at)]
 
-    def describe(self, log_index: int, place: int, command: str, text: str) -> str:
+    def describe(self, at: Place, command: str, text: str) -> str:
         """A command in words, such as "deposit cash: account GST, amount 100"."""
-        stored = _decode(text)
+        stored = decode_fields(text)
         fields, verb = _shown_fields(command, stored), _verb(command, stored)
-        if fields.get("currency_id") == 1 and ("currency_id", 1) not in self._names:
+        if fields.get("currency_id") == 1 and not self._names.name("currency_id", 1, at):
             del fields["currency_id"]  # The venue's first currency has no code.
-        scale = self._scale(command, stored, (log_index, place))
+        scale = self._scale(command, stored, at)
         parts = [
-            f"{_label(name)} {self._value(command, name, value, scale)}"
+            f"{_label(name)} {self._value(command, name, value, scale, at)}"
             for name, value in fields.items()
         ]
         words = f"{verb}: {', '.join(parts)}" if parts else verb
@@ -174,25 +132,28 @@ class AdminWords:
             return min(_number(fields, "quantity_scale"), _MONEY_DIGITS)
         if "instrument_id" not in fields:
             return None
-        changes = self._scales.get(_number(fields, "instrument_id"), [])
-        before = bisect_left(changes, (at, 0))
-        return changes[before - 1][1] if before else 0
+        log_index, place = at
+        before = (log_index, place - 1) if command == "SET_SCALES" else at
+        scale = self._names.name(SCALE, _number(fields, "instrument_id"), before)
+        return min(int(scale or 0), _MONEY_DIGITS)
 
-    def _value(self, command: str, name: str, value: int | str, scale: int | None) -> str:
+    def _value(
+        self, command: str, name: str, value: int | str, scale: int | None, at: Place
+    ) -> str:
         if isinstance(value, str):
             return value
         if name.endswith("_id"):
-            return self._name(command, name, value)
+            return self._name(command, name, value, at)
         convert = _converter(command, name, scale)
         return convert(value)
 
-    def _name(self, command: str, field: str, number: int) -> str:
+    def _name(self, command: str, field: str, number: int, at: Place) -> str:
         if not number:
             return _MEANING_OF_0.get(command, "all")
         kind = "_".join(field.split("_")[-2:])
-        if _CREATES.get(command) == field:  # Another field of the command has the name.
+        if CREATES.get(command) == field:  # Another field of the command has the name.
             return str(number)
-        return self._names.get((kind, number), str(number))
+        return self._names.name(kind, number, at) or str(number)
 
 
 def _converter(command: str, name: str, scale: int | None) -> Callable[[int], str]:
@@ -269,8 +230,3 @@ def _label(field: str) -> str:
 def _number(fields: Fields, name: str) -> int:
     value = fields.get(name, 0)
     return value if isinstance(value, int) else 0
-
-
-@lru_cache(maxsize=4)
-def _account_set(text: str) -> frozenset[int]:
-    return msgspec.json.decode(text, type=frozenset[int])

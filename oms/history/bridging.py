@@ -9,15 +9,13 @@ from collections import defaultdict
 from datetime import date, timedelta
 from typing import Final
 
-import msgspec
-
 from oms._core.engine import Engine
+from oms.history.admin_names import NAME, rows_of_snapshot
 from oms.history.gap_orders import carry_orders
 from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
 from oms.history.names import Names
 from oms.history.store import Progress, Rows, Store, into, once_into
-from oms.messages.views import Directory
 
 _DAY: Final = into("days", 4)
 _FOR_EVER: Final = (1 << 63) - 1
@@ -38,10 +36,9 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
     names = Names(directory)
     if now.event_seq > stored_seq:  # Entries without events leave nothing out of a report.
         first_date = min(_first_missing_date(store, before), directory.trading_date)
-        rows[once_into("gaps", 5)].append((
-            now.log_index, first_date, directory.trading_date, directory.history,
-            _names_text(directory),
-        ))  # fmt: skip
+        gap = now.log_index, first_date, directory.trading_date, directory.history
+        rows[once_into("gaps", len(gap))].append(gap)
+        rows[NAME] = rows_of_snapshot(directory, now.log_index)
         day = _carry_holdings(store, engine, names, now, stored_seq, rows)
         carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
     rows[into("state", 3)].append((1, now.log_index, engine.snapshot()))
@@ -89,16 +86,3 @@ def _carry_holdings(
         holdings.write_balances(account_id, 0)
     holdings.check()
     return day
-
-
-def _names_text(directory: Directory) -> str:
-    """What the missing administrative commands have defined, for the report `admin`."""
-    names = {
-        "instrument_id": {one.instrument_id: one.symbol for one in directory.instruments},
-        "participant_id": {one.participant_id: one.name for one in directory.participants},
-        "account_id": {one.account_id: one.name or one.firm for one in directory.accounts},
-        "user_id": {one.user_id: one.name for one in directory.users},
-        "currency_id": {one.currency_id: one.code for one in directory.currencies if one.code},
-        "scale": {one.instrument_id: str(one.quantity_scale) for one in directory.instruments},
-    }
-    return msgspec.json.encode(names).decode()

@@ -5,6 +5,7 @@ The orders of a link are entered by one command, and therefore have consecutive 
 """
 
 import sqlite3
+from functools import lru_cache
 from typing import Final
 
 from oms.bounds import LINK_ORDERS_MAX
@@ -47,5 +48,6 @@ def _link_id(standing: bytes | None, order_id: int) -> int | None:
     return (link.link_id + order_id if link.bits else 0) or None
 
 
+@lru_cache(maxsize=1_024)
 def _link(standing: bytes | None) -> Membership:
     return NOT_LINKED if standing is None else read_standing(standing).order.link

@@ -12,10 +12,12 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final
 
+from oms.history.foreign_orders import mark_stored_orders
 from oms.history.names import NO_SCALES
 from oms.history.order_rows import ENTRY, EVENT, FILL, ORDER, EventRow, Kinds, OrderRow
 from oms.history.standings import factors_of
 from oms.history.store import Row, Rows, summed, write_rows
+from oms.history.summaries import summarize
 from oms.messages import words
 from oms.messages.order import OrderState, StoredOrder, read_standing, settle
 
@@ -76,6 +78,8 @@ def copy_tables(db: sqlite3.Connection, layout: int, scales: Mapping[int, tuple[
         _copy_unchanged(db)
     else:
         _convert(db, layout, scales)
+    mark_stored_orders(db)
+    summarize(db)
     db.execute("COMMIT")
 
 

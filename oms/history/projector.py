@@ -8,6 +8,7 @@ work and names the place.
 
 from collections import defaultdict
 from collections.abc import Mapping
+from functools import partial
 from typing import Final
 
 import msgspec
@@ -16,6 +17,7 @@ from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.history.administration import Administration, Command, commands_left
 from oms.history.fees import SET_FEES, FeeAccounts
+from oms.history.foreign_orders import FOREIGN_ORDER
 from oms.history.holdings import POSTINGS, SPLIT, Holdings
 from oms.history.names import NO_SCALES, Names
 from oms.history.order_rows import (
@@ -35,6 +37,7 @@ from oms.history.order_rows import (
 from oms.history.plain_orders import PlainOrders
 from oms.history.splits import Ratio
 from oms.history.store import Progress, Row, Rows, Store, hash_of, into, once_into
+from oms.history.summaries import summarize
 from oms.messages import words
 from oms.messages.enums import EventFlag, EventKind, LaterKind, Side
 from oms.messages.event_records import Event, pick, unpack_event, unpack_terms
@@ -268,6 +271,8 @@ class Projector:
         amount = event.qty * quantity
         if kind == _K.ORDER_REJECTED and event.event_seq == first_seq:
             row.order.reason, amount = reason, row.canceled
+            if not event.topic_seq:
+                self._rows[FOREIGN_ORDER].append((first_seq,))
         line = (
             first_seq, event.event_seq, place, event.order_id, words.ORDER_EVENTS[kind], reason,
             e4(event.price, price), amount, event.leaves_qty * quantity,
@@ -453,7 +458,13 @@ class Projector:
         rows += sorted(self._rows.items(), key=lambda item: _SEQUENCE.index(item[0][:6]))
         if self._are_names_new:
             rows += self._names.rows()
-        self.store.commit(self.progress, now, rows)
+        finish = partial(
+            summarize,
+            after_seq=stored_seq,
+            after_index=0 if self.progress is None else self.progress.log_index,
+            busted_fills=[fill_seq for _, fill_seq in self._rows[_BUSTED]],
+        )
+        self.store.commit(self.progress, now, rows, finish)
         self.progress = now
         if is_whole:
             self._state_seq, self.is_whole = now.event_seq, True

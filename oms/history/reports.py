@@ -7,16 +7,19 @@ amounts are exact, and an average is rounded half up once, to four digits. A rep
 
 import json
 import sqlite3
-from collections.abc import Generator, Iterator
-from contextlib import closing
+from collections.abc import Callable, Generator
 from enum import Enum
-from operator import itemgetter
+from functools import lru_cache
+from itertools import islice
 from typing import Final, NamedTuple
 
-from oms.history import admin_words, links
+from oms.history import audit_trail, links, positions, statements, tickets
+from oms.history.audit_trail import PLACES
 from oms.history.cells import Holds, Value
+from oms.history.foreign_orders import IS_OWN
 from oms.history.gaps import MissingDays, missing_days
 from oms.history.order_rows import e4
+from oms.history.positions import Found, Key, Search
 from oms.history.standings import factors_of
 from oms.messages import words
 from oms.messages.order import read_standing
@@ -40,9 +43,9 @@ class Report(NamedTuple):
     summary: str = ""
     filters: tuple[str, ...] = ("account", "symbol")  # Those that it has besides the dates.
     audience: Audience = Audience.VENUE
-    # After the columns, the query returns so many values that identify and sort a row.
-    key_length: int = 0
-    is_by_event: bool = False  # The key is the event_seq of an event of the selected days.
+    # `read` returns the rows after a key. Without it, the query is run, and its rows are counted.
+    read: Callable[[Search], Found] | None = None
+    key_length: int = 1  # So many values follow a row's columns, and identify and sort it.
 
 
 class Selection(NamedTuple):
@@ -68,7 +71,10 @@ _MAY_READ: Final = f"(:readable = 0 OR {{0}} IN {_READABLE})"
 _WHOSE: Final = (
     f"(:account_id = 0 OR {{0}}.account_id = :account_id) AND {_MAY_READ.format('{0}.account_id')}"
     " AND (:instrument_id = 0 OR {0}.instrument_id = :instrument_id)"
+    f" AND (:readable = 0 OR {IS_OWN})"
 )
+# positions.py finds the keys. CROSS JOIN keeps their order, and makes SQLite look up each row.
+_KEYS: Final = "json_each(:keys) AS j CROSS JOIN"
 
 FILLS: Final = Report(
     {
@@ -77,19 +83,20 @@ FILLS: Final = Report(
         "liquidity": _W, "match_id": _N, "order_id": _N, "client_order_id": _T, "busted": _W,
     },
     f"""
-    SELECT e.trading_date, e.time_ns, a.account, s.user_name, i.symbol, e.side, e.quantity_e4,
-      e.price_e4, e.value_e4, i.currency, e.fee_e4, e.liquidity, e.match_id, o.order_id,
-      o.client_order_id, CASE WHEN e.busted_seq IS NULL THEN '' ELSE 'BUSTED' END, e.event_seq
-    FROM executions AS e JOIN order_rows AS o USING (first_seq)
-      JOIN accounts AS a ON a.account_id = e.account_id
-      JOIN instruments AS i ON i.instrument_id = e.instrument_id
-      JOIN sessions AS s USING (session_id)
-    WHERE {_WHEN.format("e")} AND {_WHOSE.format("e")}
-    ORDER BY e.trading_date, e.event_seq
+    SELECT d.trading_date, e.time_ns, a.account, s.user_name, i.symbol, k.side, f.quantity_e4,
+      f.price_e4, f.value_e4, i.currency, f.fee_e4, k.liquidity, f.match_id, o.order_id,
+      o.client_order_id, CASE WHEN f.busted_seq IS NULL THEN '' ELSE 'BUSTED' END, f.event_seq
+    FROM {_KEYS} fill_rows AS f NOT INDEXED ON f.event_seq = j.value
+      CROSS JOIN days AS d ON d.day = f.day CROSS JOIN kinds AS k ON k.kind = f.kind
+      CROSS JOIN order_rows AS o ON o.first_seq = f.first_seq
+      LEFT JOIN entries AS e ON e.event_seq = f.event_seq - f.place
+      LEFT JOIN accounts AS a ON a.account_id = f.account_id
+      LEFT JOIN instruments AS i ON i.instrument_id = f.instrument_id
+      LEFT JOIN sessions AS s ON s.session_id = o.session_id
     """,  # noqa: S608 - no value is in it
     frozenset(("trading_date", "user", "value", "currency", "liquidity")),
     summary="List every fill (the trade blotter).",
-    audience=Audience.ACCOUNTS, key_length=1, is_by_event=True,
+    audience=Audience.ACCOUNTS, read=positions.fills,
 )  # fmt: skip
 
 # The average price divides these. It divides before it multiplies, so that no product overflows.
@@ -118,22 +125,23 @@ ORDERS: Final = Report(
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
       iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
+@lru_cache(maxsize=1_024)
       link_id(o.standing, o.order_id), link_role(o.standing), stop_trigger(o.standing), o.first_seq
     FROM orders AS o LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
+      link_id(o.standing, o.order_id), link_role(o.standing), o.first_seq
+    FROM {_KEYS} orders AS o ON o.first_seq = j.value
+      LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
       LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
       LEFT JOIN sessions AS s ON s.session_id = o.session_id
-    WHERE o.first_seq IN (
-      SELECT first_seq FROM orders AS e WHERE {_WHEN.format("e")} AND {_WHOSE.format("e")}
-      UNION SELECT first_seq FROM executions AS e WHERE {_WHEN.format("e")} AND {_WHOSE.format("e")}
-    ) ORDER BY o.first_seq
+    WHERE {_WHOSE.format("o")} ORDER BY j.key
     """,  # noqa: S608 - no value is in it
     frozenset((
         "trading_date", "changed", "user", "time_in_force", "canceled", "value", "fee", "ord_type",
         "average_price",
     )),
     summary="List orders with their status, including rejected orders.",
-    audience=Audience.ACCOUNTS, key_length=1,
+    audience=Audience.ACCOUNTS, read=positions.orders,
 )  # fmt: skip
 
 TICKET: Final = Report(
@@ -142,36 +150,10 @@ TICKET: Final = Report(
         "side": _W, "price": _A, "quantity": _A, "open": _A, "order_id": _N, "log_index": _N,
         "event": _N, "explanation": _T, "link_id": _N, "link_role": _W,
     },
-    """
-    WITH ticket AS (
-      SELECT first_seq, event_seq, order_id, log_index, time_ns, what, reason, price_e4,
-        quantity_e4, open_e4, is_asked_for, explanation
-      FROM order_events WHERE what <> 'TRADE_BUSTED' AND first_seq = :first_seq
-    ), lines AS (
-      SELECT * FROM ticket
-      -- A trade may be busted after its order has ended, so the fill is what has it.
-      UNION ALL SELECT t.first_seq, f.busted_seq, t.order_id, e.log_index, e.time_ns,
-        'TRADE_BUSTED', '', t.price_e4, t.quantity_e4,
-        (SELECT b.open_e4 FROM ticket AS b WHERE b.event_seq < f.busted_seq
-          ORDER BY b.event_seq DESC LIMIT 1), 0, ''
-        FROM ticket AS t JOIN fill_rows AS f USING (event_seq) JOIN entries AS e
-          ON e.event_seq = (SELECT max(event_seq) FROM entries WHERE event_seq <= f.busted_seq)
-        WHERE f.busted_seq > 0
-    )
-    SELECT v.time_ns, v.what, v.reason, iif(v.is_asked_for, s.user_name, ''), a.account, i.symbol,
-      o.side,
-      -- An order without a limit has a price where it trades, and nowhere else.
-      iif(o.price_e4 IS NULL AND v.what NOT IN ('EXECUTED', 'TRADE_BUSTED'), NULL, v.price_e4),
-      v.quantity_e4, v.open_e4, v.order_id, v.log_index, v.event_seq,
-      v.explanation, link_id(o.standing, o.order_id), link_role(o.standing)
-    FROM lines AS v JOIN orders AS o USING (first_seq)
-      LEFT JOIN accounts AS a USING (account_id) LEFT JOIN instruments AS i USING (instrument_id)
-      LEFT JOIN sessions AS s USING (session_id)
-    ORDER BY v.event_seq
-    """,
+    "",
     frozenset(("event",)),
     summary="Show the complete history of one order.",
-    filters=(), audience=Audience.ACCOUNTS, key_length=2,
+    filters=(), audience=Audience.ACCOUNTS, read=tickets.read, key_length=2,
 )  # fmt: skip
 
 _BUYER_SHOWN: Final = _MAY_READ.format("t.buyer_id")
@@ -187,19 +169,17 @@ TRADES: Final = Report(
       iif({_BUYER_SHOWN}, b.account, NULL), iif({_SELLER_SHOWN}, s.account, NULL), t.match_id,
       iif({_BUYER_SHOWN}, bo.order_id, NULL), iif({_SELLER_SHOWN}, so.order_id, NULL),
       CASE WHEN t.busted_seq IS NULL THEN '' ELSE 'BUSTED' END, t.event_seq
-    FROM trades AS t JOIN instruments AS i USING (instrument_id)
-      JOIN accounts AS b ON b.account_id = t.buyer_id
-      JOIN accounts AS s ON s.account_id = t.seller_id
-      JOIN order_rows AS bo ON bo.first_seq = t.buy_first_seq
-      JOIN order_rows AS so ON so.first_seq = t.sell_first_seq
-    WHERE {_WHEN.format("t")} AND (:instrument_id = 0 OR t.instrument_id = :instrument_id)
-      AND (:account_id = 0 OR :account_id IN (t.buyer_id, t.seller_id))
-      AND ({_BUYER_SHOWN} OR {_SELLER_SHOWN})
-    ORDER BY t.trading_date, t.match_id
+    FROM {_KEYS} trades AS t ON t.event_seq = j.value
+      LEFT JOIN instruments AS i ON i.instrument_id = t.instrument_id
+      LEFT JOIN accounts AS b ON b.account_id = t.buyer_id
+      LEFT JOIN accounts AS s ON s.account_id = t.seller_id
+      LEFT JOIN order_rows AS bo ON bo.first_seq = t.buy_first_seq
+      LEFT JOIN order_rows AS so ON so.first_seq = t.sell_first_seq
+    ORDER BY j.key
     """,  # noqa: S608 - no value is in it
     frozenset(("trading_date", "value", "currency", "buy_order_id", "sell_order_id")),
     summary="List the venue's trades, each with its buyer and seller.",
-    audience=Audience.ACCOUNTS, key_length=1, is_by_event=True,
+    audience=Audience.ACCOUNTS, read=positions.trades,
 )  # fmt: skip
 
 MARKET: Final = Report(
@@ -208,14 +188,19 @@ MARKET: Final = Report(
         "volume": _A, "value": _A, "trades": _N,
     },
     f"""
-    SELECT b.trading_date, b.symbol, b.open_e4, b.high_e4, b.low_e4, b.close_e4, b.volume_e4,
+    SELECT b.trading_date, i.symbol, o.price_e4, b.high_e4, b.low_e4, c.price_e4, b.volume_e4,
       b.value_e4, b.trades, b.trading_date, b.instrument_id
-    FROM bars AS b WHERE b.length = 'day' AND {_WHEN.format("b")}
+    FROM market_rows AS b CROSS JOIN instruments AS i USING (instrument_id)
+      CROSS JOIN fill_rows AS o ON o.event_seq = b.open_seq
+      CROSS JOIN fill_rows AS c ON c.event_seq = b.close_seq
+    WHERE b.trading_date IN (
+        SELECT trading_date FROM days WHERE {_WHEN.format("days")} AND trading_date >= :after_date
+      ) AND (b.trading_date > :after_date OR b.instrument_id > :after_id)
       AND (:instrument_id = 0 OR b.instrument_id = :instrument_id)
     ORDER BY b.trading_date, b.instrument_id
     """,  # noqa: S608 - no value is in it
     summary="Show each instrument's daily open, high, low, close and volume.",
-    filters=("symbol",), audience=Audience.ACCOUNTS, key_length=2,
+    filters=("symbol",), audience=Audience.ACCOUNTS, read=positions.market, key_length=2,
 )  # fmt: skip
 
 STATEMENT: Final = Report(
@@ -224,76 +209,23 @@ STATEMENT: Final = Report(
         "balance": _A, "symbol": _T, "quantity": _A, "price": _A, "position": _A, "cost": _A,
         "realised": _A, "unrealised": _A, "match_id": _N, "posting_key": _W,
     },
-    # The opening balances, every movement in the log's order, the closing balances.
-    """
-    WITH asked AS (
-      SELECT min(trading_date) AS first, max(trading_date) AS last FROM balances
-      WHERE trading_date BETWEEN :from_date AND :to_date
-    ), ends AS (  -- by which balances and positions have them: that of a day that runs is 0
-      SELECT coalesce(first, runs) AS first, coalesce(runs, last) AS last
-      FROM asked LEFT JOIN (
-        SELECT 0 AS runs FROM progress WHERE trading_date BETWEEN :from_date AND :to_date
-      )
-    ), rows AS (
-      SELECT 1 AS part, 0 AS log_index, 0 AS line, NULL AS trading_date, NULL AS time_ns,
-        'OPENING' AS what, currency_id, NULL AS amount_e4,
-        iif(currency_id, opening_e4, NULL) AS cash_e4, instrument_id, NULL AS shares_e4,
-        iif(instrument_id, opening_e4, NULL) AS position_e4, NULL AS cost_e4, NULL AS realised_e4,
-        NULL AS unrealised_e4, 0 AS match_id, '' AS posting_key
-        FROM ends JOIN holdings ON trading_date = first WHERE account_id = :account_id
-      UNION ALL SELECT 2, e.log_index, f.line, d.trading_date, e.time_ns, 'TRADE', f.currency_id,
-        iif(k.side = 'BUY', -f.value_e4, f.value_e4), f.cash_e4, f.instrument_id,
-        iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.shares_e4, NULL, NULL, NULL,
-        f.match_id, ''
-        FROM days AS d JOIN fill_rows AS f ON f.account_id = :account_id AND f.day = d.day
-          JOIN kinds AS k USING (kind) JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-        WHERE d.trading_date BETWEEN :from_date AND :to_date
-      -- The shares of a trade that is taken back are on the line behind its money.
-      UNION ALL SELECT 2, log_index, line, trading_date, time_ns, what, currency_id,
-        iif(currency_id, amount_e4, NULL), iif(currency_id, balance_e4, NULL),
-        iif(is_both, next_id, instrument_id),
-        iif(is_both, next_e4, iif(instrument_id, amount_e4, NULL)),
-        iif(is_both, next_balance_e4, iif(instrument_id, balance_e4, NULL)),
-        NULL, NULL, NULL, match_id, posting_key
-        FROM (
-          SELECT *, currency_id AND what = 'BUST' AS is_both,
-            lead(instrument_id) OVER lines AS next_id, lead(amount_e4) OVER lines AS next_e4,
-            lead(balance_e4) OVER lines AS next_balance_e4
-          FROM movements WHERE account_id = :account_id AND what <> 'TRADE'
-            AND trading_date BETWEEN :from_date AND :to_date
-          WINDOW lines AS (ORDER BY log_index, line)
-        ) WHERE currency_id OR match_id = 0
-      UNION ALL SELECT 3, 0, 0, NULL, NULL, 'CLOSING', currency_id, NULL, cash_e4, 0, NULL, NULL,
-        NULL, NULL, NULL, 0, ''
-        FROM ends JOIN balances ON trading_date = last WHERE account_id = :account_id
-      UNION ALL SELECT 4, 0, 0, NULL, NULL, 'POSITION', 0, NULL, NULL, instrument_id, NULL,
-        quantity_e4, cost_e4, realised_e4, unrealised_e4, 0, ''
-        FROM ends JOIN positions ON trading_date = last WHERE account_id = :account_id
-    )
-    SELECT r.trading_date, r.time_ns, r.what, c.code, r.amount_e4, r.cash_e4, i.symbol, r.shares_e4,
-      iif(r.shares_e4,
-        (SELECT price_e4 FROM fill_rows AS f WHERE f.match_id = r.match_id AND f.pair > 0), NULL),
-      r.position_e4, r.cost_e4, r.realised_e4, r.unrealised_e4, nullif(r.match_id, 0),
-      r.posting_key, r.part, r.log_index, r.line, r.instrument_id, r.currency_id
-    FROM rows AS r LEFT JOIN currencies AS c USING (currency_id)
-      LEFT JOIN instruments AS i USING (instrument_id)
-    ORDER BY r.part, r.log_index, r.line, r.instrument_id, r.currency_id
-    """,
+    "",
     frozenset(("trading_date", "posting_key")),
     summary="Show an account's opening balances, movements and closing.",
-    filters=("account",), audience=Audience.ACCOUNTS, key_length=5,
+    filters=("account",), audience=Audience.ACCOUNTS, read=statements.read,
+    key_length=statements.KEY_LENGTH,
 )  # fmt: skip
 
 PROCESSES: Final = Report(
     {"time": Holds.TIME, "process": _W, "level": _W, "event": _W, "fields": _T},
     """
     SELECT time_ns, process, level, event, fields, time_ns, process, ends_at, file FROM process_log
-    WHERE CAST(strftime('%Y%m%d', time_ns / 1000000000, 'unixepoch') AS INTEGER)
-      BETWEEN :from_date AND :to_date
+    WHERE time_ns >= :first_ns AND time_ns < :end_ns
+      AND (+time_ns, process, ends_at, file) > (:time_ns, :process, :ends_at, :file)
     ORDER BY time_ns, process, ends_at, file
     """,
     summary="List the log messages of the venue's processes, by UTC date.",
-    filters=(), key_length=4,
+    filters=(), read=audit_trail.messages, key_length=4,
 )  # fmt: skip
 
 ADMIN: Final = Report(
@@ -301,36 +233,21 @@ ADMIN: Final = Report(
         "trading_date": Holds.DATE, "time": Holds.TIME, "author": _T, "command": _W,
         "description": _T, "result": _W, "account": _T, "log_index": _N,
     },
-    # A command belongs to the day that was started last, and the venue's creation to the first.
+    # audit_trail.py adds the date, and replaces the fields with the description.
     f"""
-    WITH starts AS (
-      SELECT trading_date,
-        iif(row_number() OVER in_order = 1, 0, log_index) AS first_index, place AS first_place,
-        lead(log_index, 1, 1 << 62) OVER in_order AS end_index,
-        lead(place, 1, 0) OVER in_order AS end_place
-      FROM (
-        SELECT json_extract(fields, '$.trading_date') AS trading_date, log_index, place
-        FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
-        UNION ALL SELECT to_date, log_index, 0 FROM gaps WHERE to_date > 0
-      )
-      WINDOW in_order AS (ORDER BY log_index, place)
-    )
-    SELECT d.trading_date, c.time_ns, s.user_name, c.command,
-      admin_words(c.log_index, c.place, c.command, c.fields), c.result,
-      (SELECT account FROM accounts WHERE account_id = admin_account(c.command, c.fields)),
-      c.log_index, c.log_index, c.place
-    FROM starts AS d CROSS JOIN admin AS c
-        ON (c.log_index, c.place) >= (d.first_index, d.first_place)
-        AND (c.log_index, c.place) < (d.end_index, d.end_place)
+    SELECT c.time_ns, s.user_name, c.command, c.fields, c.result, a.account, c.log_index,
+      c.log_index, c.place
+    FROM {_KEYS} admin AS c ON c.log_index = j.value / {PLACES} AND c.place = j.value % {PLACES}
       LEFT JOIN sessions AS s USING (session_id)
-    WHERE {_WHEN.format("d")}
-      AND (:account_id = 0 OR admin_concerns(c.command, c.fields, :account_id))
-      AND (:readable = 0 OR admin_is_within(c.command, c.fields, :readable))
-    ORDER BY c.log_index, c.place
+      LEFT JOIN admin_account_rows AS r ON r.position = j.value AND r.nth = 0
+      LEFT JOIN accounts AS a USING (account_id)
+    WHERE :readable = 0 OR NOT EXISTS (
+      SELECT 1 FROM admin_account_rows WHERE position = j.value AND account_id NOT IN {_READABLE}
+    )
     """,  # noqa: S608 - no value is in it
     frozenset(("trading_date", "command", "account")),
     summary="List administrative commands with their authors and results.",
-    filters=("account",), audience=Audience.ROLES, key_length=2,
+    filters=("account",), audience=Audience.ROLES, read=audit_trail.commands, key_length=2,
 )  # fmt: skip
 
 REPORTS: Final = {
@@ -345,53 +262,29 @@ REPORTS: Final = {
 }
 
 
-# Orders by a present or former order_id, else by client order id: a refused order has only that.
-_CALLED: Final = f"""
-WITH readable AS NOT MATERIALIZED (
-  SELECT * FROM order_rows WHERE {_MAY_READ.format("account_id")}
-), numbered AS (
-  SELECT first_seq FROM readable WHERE order_id = :order_id AND :order_id > 0
-  UNION SELECT first_seq FROM event_rows AS v JOIN readable USING (first_seq)
-    WHERE v.order_id = :order_id AND what IN ('ACCEPTED', 'REPLACED')
-)
-SELECT first_seq FROM numbered
-UNION SELECT first_seq FROM readable WHERE client_order_id = :client_order_id
-  AND :client_order_id <> '' AND NOT EXISTS (SELECT 1 FROM numbered)
-"""  # noqa: S608 - no value is in it
-_IS_READABLE: Final = f"""
-SELECT 1 FROM order_rows WHERE first_seq = :first_seq AND {_MAY_READ.format("account_id")}
-"""  # noqa: S608 - no value is in it
+_BATCH_ROWS: Final = 4_096
 _DIGITS_MAX: Final = 19  # of the largest number in the tables
 LAST_DAY: Final = 99_991_231
 
 
 def rows(db: sqlite3.Connection, report: Report, wanted: Selection) -> Generator[tuple[Value, ...]]:
     """Run a report; its rows come one by one, in the log's order."""
-    if report is TICKET:
-        yield from (line for _, line in ticket_lines(db, wanted))
-        return
     count = len(report.columns)
-    with closing(db.execute(*prepare(db, report, wanted))) as found:
-        yield from (row[:count] for row in found)
+    yield from (row[:count] for row in rows_after(db, report, wanted, (), _BATCH_ROWS))
 
 
-def ticket_lines(
-    db: sqlite3.Connection, wanted: Selection
-) -> Iterator[tuple[tuple[int, int], tuple[Value, ...]]]:
-    """The rows of the report `order`, each after its key. A link's orders are merged."""
-    query, values = prepare(db, TICKET, wanted)
-    called = db.execute(_CALLED, values).fetchall()
-    by_event = itemgetter(list(TICKET.columns).index("event"))
-    for orders in dict.fromkeys(tuple(links.orders_of_link(db, seq)) for (seq,) in called):
-        # The orders of a rejected link can name different accounts.
-        of_orders = [values | {"first_seq": seq} for seq in orders]
-        shown = [one for one in of_orders if db.execute(_IS_READABLE, one).fetchone()]
-        lines = [line for one in shown for line in db.execute(query, one)]
-        for line in sorted(lines, key=by_event):
-            yield (orders[0], by_event(line)), line
+def rows_after(
+    db: sqlite3.Connection, report: Report, wanted: Selection, after: Key, batch_rows: int
+) -> Found:
+    """The rows after a key, each followed by its own key. The caller provides the transaction."""
+    search = Search(db, *_prepare(db, report, wanted), after, batch_rows)
+    if report.read is not None:
+        return report.read(search)
+    counted = enumerate(search.run(search.query), 1)
+    return ((*row, nth) for nth, row in islice(counted, search.number(0), None))
 
 
-def prepare(
+def _prepare(
     db: sqlite3.Connection, report: Report, wanted: Selection
 ) -> tuple[str, dict[str, Value]]:
     """Define the functions that a report calls, and return its query and parameters."""
@@ -400,12 +293,12 @@ def prepare(
     db.create_function("stop_trigger", 1, _stop_trigger, deterministic=True)
     db.create_function("kept_value_e4", 2, _kept_value_e4, deterministic=True)
     links.add_functions(db)
-    if report is ADMIN:
-        admin_words.add_functions(db)
     query, values = report.query, wanted._asdict()
     values["readable"] = 0 if wanted.readable is None else json.dumps(wanted.readable)
     if wanted.readable is not None and wanted.account_id not in (0, *wanted.readable):
         values["account_id"] = -1  # No row has it.
+    accounts = [values["account_id"]] if values["account_id"] else wanted.readable
+    values["accounts"] = None if accounts is None else json.dumps(accounts)
     for name, value in values.items():
         if value:  # lets SQLite use an index
             query = query.replace(f":{name} = 0 OR ", "")
@@ -464,6 +357,7 @@ def _entry_stop_price_e4(standing: bytes | None) -> int | None:
     return e4(order.entry_stop_price or order.terms.stop_price, factor) or None
 
 
+@lru_cache(maxsize=1_024)
 def _stop_trigger(standing: bytes | None) -> str:
     if standing is None:
         return ""
@@ -471,6 +365,7 @@ def _stop_trigger(standing: bytes | None) -> str:
     return words.TRIGGERS[terms.trigger] if terms.stop_price else ""
 
 
+@lru_cache(maxsize=1_024)
 def _term_e4(standing: bytes | None, name: str) -> int | None:
     """One of an order's terms in units of 0.0001; None: the order does not have it."""
     if standing is None:

@@ -66,8 +66,7 @@ CREATE TABLE gaps (
   log_index INTEGER PRIMARY KEY,  -- the last missing entry
   from_date INTEGER NOT NULL,  -- the first date that is missing or incomplete; 0: the venue's first
   to_date INTEGER NOT NULL,  -- the last such date
-  history INTEGER NOT NULL,  -- the number of the last restore before the snapshot; 0: none
-  names TEXT NOT NULL  -- the snapshot's names and decimal places by their IDs, as JSON
+  history INTEGER NOT NULL  -- the number of the last restore before the snapshot; 0: none
 ) STRICT;
 
 -- An order that was open at the start or the end of a gap.
@@ -128,6 +127,14 @@ CREATE TABLE order_rows (
 CREATE INDEX orders_of_account ON order_rows (account_id, day);
 CREATE INDEX live_orders ON order_rows (open_e4) WHERE open_e4 > 0;
 CREATE INDEX order_numbers ON order_rows (order_id);
+-- oms/history/positions.py explains the blocks of 2^15 events.
+CREATE INDEX orders_of_instrument ON order_rows (first_seq >> 15, instrument_id, account_id);
+CREATE INDEX order_names ON order_rows (first_seq >> 15, client_order_id) WHERE client_order_id <> '';
+
+-- A rejected order whose sender was not permitted to enter orders for its account.
+CREATE TABLE foreign_orders (
+  first_seq INTEGER PRIMARY KEY  -- the order, which reports hide from the account's readers
+) STRICT;
 
 -- What the view `executions` is made of, and with it `trades` and the movements of trades.
 CREATE TABLE fill_rows (
@@ -155,7 +162,34 @@ CREATE TABLE fill_rows (
 ) STRICT;
 CREATE INDEX fills_of_account ON fill_rows (account_id, day);
 CREATE INDEX fills_of_match ON fill_rows (match_id) WHERE pair > 0;
-CREATE INDEX fees_of_account ON fill_rows (fee_account_id) WHERE fee_account_id > 0;
+CREATE INDEX fees_of_account ON fill_rows (fee_account_id) WHERE fee_account_id > 0 AND fee_e4 <> 0;
+CREATE INDEX fills_of_instrument ON fill_rows (event_seq >> 15, instrument_id, account_id, first_seq);
+CREATE INDEX busted_fills ON fill_rows (first_seq, busted_seq) WHERE busted_seq IS NOT NULL;
+
+-- An order that traded on a later day than that of its entry.
+CREATE TABLE overnight_rows (
+  day INTEGER NOT NULL,  -- the day on which it traded
+  first_seq INTEGER NOT NULL,  -- the order
+  account_id INTEGER NOT NULL,  -- its account
+  instrument_id INTEGER NOT NULL,  -- its instrument
+  PRIMARY KEY (day, first_seq)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX overnight_of_account ON overnight_rows (day, account_id, first_seq);
+CREATE INDEX overnight_of_instrument ON overnight_rows (day, instrument_id, first_seq);
+
+-- The totals of an instrument's trading day, without busted trades.
+CREATE TABLE market_rows (
+  trading_date INTEGER NOT NULL,  -- the day
+  instrument_id INTEGER NOT NULL,  -- the instrument
+  open_seq INTEGER NOT NULL,  -- the second fill of the first trade
+  close_seq INTEGER NOT NULL,  -- the second fill of the last trade
+  high_e4 INTEGER NOT NULL,  -- the highest price
+  low_e4 INTEGER NOT NULL,  -- the lowest price
+  volume_e4 INTEGER,  -- the total quantity; none: it exceeds 64 bits
+  value_e4 INTEGER,  -- the total value; none: it exceeds 64 bits
+  trades INTEGER NOT NULL,  -- the number of trades
+  PRIMARY KEY (trading_date, instrument_id)
+) STRICT, WITHOUT ROWID;
 
 -- What happened to an order besides: neither its row nor its fills tell it.
 CREATE TABLE event_rows (
@@ -192,6 +226,7 @@ CREATE TABLE move_rows (
   PRIMARY KEY (log_index, line)
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX moves_of_account ON move_rows (account_id);
+CREATE INDEX moves_of_day ON move_rows (account_id, day);
 
 -- What the view `phases` is made of.
 CREATE TABLE phase_rows (
@@ -244,6 +279,26 @@ CREATE TABLE admin (
   fields TEXT NOT NULL,  -- its values as JSON, without salts and hashes of passwords
   PRIMARY KEY (log_index, place)
 ) STRICT, WITHOUT ROWID;
+CREATE INDEX admin_by_command ON admin (command);
+
+-- An account that an administrator's command concerns, and that existed at that time.
+CREATE TABLE admin_account_rows (
+  position INTEGER NOT NULL,  -- the command's log index times 65,536, plus its place
+  nth INTEGER NOT NULL,  -- the account's place in the command, from 0
+  account_id INTEGER NOT NULL,  -- the account
+  PRIMARY KEY (position, nth)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX admin_of_account ON admin_account_rows (account_id, position);
+
+-- The name that an ID in administrators' commands has from some command on.
+CREATE TABLE admin_name_rows (
+  field TEXT NOT NULL,  -- the kind of ID, such as user_id, or quantity_scale
+  id INTEGER NOT NULL,  -- the ID
+  log_index INTEGER NOT NULL,  -- the entry of the command that defined the name
+  place INTEGER NOT NULL,  -- the command's place in that entry
+  name TEXT NOT NULL,  -- the name, or an instrument's decimal places
+  PRIMARY KEY (field, id, log_index, place)
+) STRICT, WITHOUT ROWID;
 
 -- A login.
 CREATE TABLE logins (
@@ -266,7 +321,7 @@ CREATE TABLE process_log (
   fields TEXT NOT NULL,  -- the rest of it as JSON
   PRIMARY KEY (process, file, ends_at)
 ) STRICT, WITHOUT ROWID;
-CREATE INDEX process_log_by_time ON process_log (time_ns);
+CREATE INDEX process_log_by_time ON process_log (time_ns, process, ends_at);
 
 -- What each table's rows add up to: `oms report check` finds one that was changed since.
 CREATE TABLE sums (
@@ -561,5 +616,7 @@ INSERT INTO sqlite_stat1 VALUES
   ('fill_rows', 'fills_of_account', '10000000 100000 400 noskipscan'),
   ('fill_rows', 'fills_of_match', '5000000 1'),
   ('fill_rows', 'fees_of_account', '10000000 1000'),
+  ('order_rows', 'orders_of_instrument', '10000000 10000 1000 100 noskipscan'),
+  ('fill_rows', 'fills_of_instrument', '10000000 10000 1000 100 2 noskipscan'),
   ('event_rows', 'event_rows', '1000000 2 1'), ('event_rows', 'later_order_numbers', '100000 1'),
   ('move_rows', 'move_rows', '1000 1 1'), ('move_rows', 'moves_of_account', '1000 10');

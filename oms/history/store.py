@@ -218,9 +218,13 @@ class Store:
         return None if row is None else Progress(*row)
 
     def commit(
-        self, before: Progress | None, now: Progress, rows: Iterable[tuple[str, list[Row]]]
-    ) -> None:
-        """Execute statements with their rows, and store the position. Raises: SettingsError."""
+        self, before: Progress | None, now: Progress, rows: Iterable[tuple[str, list[Row]]],
+        finish: Callable[[sqlite3.Connection], None] = lambda _: None,
+    ) -> None:  # fmt: skip
+        """Execute statements with their rows, call `finish`, and store the position.
+
+        Raises: SettingsError.
+        """
         db = self.db
         db.execute("BEGIN IMMEDIATE")
         try:
@@ -230,6 +234,7 @@ class Store:
             for statement, values in rows:
                 write_rows(db, statement, values, self.rest)
                 self.rest()
+            finish(db)
             fields = msgspec.structs.astuple(now)
             db.execute(into("progress", len(fields) + 1), (1, *fields))
             db.execute("COMMIT")

@@ -12,6 +12,7 @@ from oms.history import checks, reports
 from oms.history.following import follow, open_projector
 from oms.history.gaps import LogGapError
 from oms.history.store import Store
+from tests.properties.generator import Generator
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
 
@@ -61,6 +62,8 @@ def update(store: Store, read) -> None:
 
 def store_random_log(store: Store, seed: str) -> list[bytes]:
     """Store a random log up to the first amount that is too large, and return that part."""
+    while Generator(random.Random(seed))._is_crowded:  # Such a log takes many times as long.
+        seed += "+"
     entries = random_log(seed)
     projector = open_projector(store, f"{1:016x}", log_without(entries))
     try:

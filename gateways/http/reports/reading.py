@@ -113,7 +113,7 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
         raise wrong_field("from", f"must not be later than to, which is {date_text(last)}")
     wanted = wanted._replace(from_date=first, to_date=last)
     page = Page(db, report, wanted, () if cursor is None else cursor.key, request.limit)
-    lines = _csv_lines(report, page) if request.is_csv else _json_objects(report, page)
+    lines = _csv_lines(report, page) if request.is_csv else json_objects(report, page)
     following = None if page.next is None else Cursor(request.mark, first, last, page.next).text()
     missing = reports.missing(db, report, wanted)
     if request.is_csv:
@@ -157,6 +157,6 @@ def _csv_lines(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]
     return [line(report.columns), *(line(texts(row)) for row in rows)]
 
 
-def _json_objects(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]:
+def json_objects(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]:
     texts = formatter(report.columns.values(), str)
     return [_encode(dict(zip(report.columns, texts(row), strict=True))) for row in rows]

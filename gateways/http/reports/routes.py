@@ -17,7 +17,6 @@ from oms.gateways.api.venue import has_right
 from oms.gateways.http.reports import contract
 from oms.gateways.http.reports.cursors import mark_of, read_cursor
 from oms.gateways.http.reports.reading import PageRead, PageRequest, Reader
-from oms.history.pages import key_length
 from oms.history.reports import (
     REPORTS,
     STATEMENT,
@@ -107,7 +106,7 @@ def _page_request(call: Call, name: str, report: Report) -> PageRequest:
         instrument_id = call.venue.instrument_id(given.get("symbol"))
         wanted = Selection(*_dates(given), account_id, instrument_id)
     mark = mark_of(name, wanted, names.directory.cluster_id, names.directory.history)
-    cursor = None if asked.cursor is None else read_cursor(asked.cursor, mark, key_length(report))
+    cursor = None if asked.cursor is None else read_cursor(asked.cursor, mark, report.key_length)
     if not oversees_all(asker):
         readable = [one for one in asker.rights if has_right(asker, one, reads=True)]
         wanted = wanted._replace(readable=tuple(readable))

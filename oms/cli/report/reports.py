@@ -152,6 +152,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
     with output(asked.out) as file, _open_tables(places) as store:
         if places.data is None and places.file is None:
             _say_if_incomplete(store)
+        store.db.execute("BEGIN")  # All queries of the report read the same moment.
         catalog = catalog_of(store.db, REPORTS[name])
         wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
         warn_of(missing(store.db, REPORTS[name], wanted))

@@ -18,10 +18,13 @@ from oms.gateways.api import past_days
 from oms.gateways.api.problems import Refusal
 from oms.gateways.http.reports import reading
 from oms.gateways.http.reports.cursors import Cursor, read_cursor
+from oms.history.following import follow, open_projector
 from oms.history.reports import REPORTS
 from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind, Entitlement, KillScope, Phase, Protocol
+from tests.properties.test_history_gaps import log_without
+from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways import credentials, readers
 from tests.unit.gateways.readers import A1, B1, NORTH, PASSWORD, as_owner
 from tests.unit.gateways.reporting import NOBODY, Reporting
@@ -403,5 +406,42 @@ def test_a_report_that_takes_too_long_is_stopped(reporting, monkeypatch) -> None
 
     async def scenario(it: Reporting) -> None:
         assert "select fewer days" in (await it.get("AUDIT", "orders")).body["detail"]
+
+    reporting(scenario)
+
+
+def test_a_rejected_request_keeps_the_name_that_it_proposed(reporting) -> None:
+    async def scenario(it: Reporting) -> None:
+        user_id = len(it.venue.engine.directory().users) + 1
+        for name, deadline in ((b"FIRST", 1), (b"SECOND", 1 << 62), (b"THIRD", 1 << 62)):
+            user = ac.AddUser(*NOBODY, user_id, NORTH, name, bytes(16), bytes(32))
+            it.act("BOSS", user, ac.Grant(*NOBODY, user_id, A1, Entitlement.READ), before=deadline)
+        it.write()
+        grants = [row for row in await it.rows("AUDIT", "admin") if row["command"] == "GRANT"]
+        assert [(row["description"].split()[3], row["result"]) for row in grants[-3:]] == [
+            ("FIRST,", "TOO_LATE"), ("SECOND,", "APPLIED"), ("THIRD,", "NOT_APPLIED"),
+        ]  # fmt: skip
+
+    reporting(scenario)
+
+
+def test_pages_name_the_missing_days(reporting) -> None:
+    async def scenario(it: Reporting) -> None:
+        assert (await it.get("U1", "fills")).body["missing_days"] == []
+        await it.use("U1")
+        await it.api.call("POST", "/v1/orders", order("rests", side="SELL"))
+        lost = len(it.venue.entries)
+        await it.trade()
+        it.path.unlink()
+        read = log_without(it.venue.entries, 1, lost)
+        with closing(Store(it.path)) as store:
+            follow(open_projector(store, f"{CLUSTER_ID:016x}", read), read, lambda _: None)
+        page = (await it.get("U1", "fills")).body
+        (fill,) = page["rows"]
+        assert fill["client_order_id"] == "rests"
+        assert page["missing_days"] == [f"../{fill['trading_date']}"]
+        as_csv = await it.get("U1", "fills?format=csv")
+        assert [as_csv.headers["quorate-missing-days"]] == page["missing_days"]
+        assert "missing or incomplete" in (await it.get("U1", "order?order=1")).body["detail"]
 
     reporting(scenario)

@@ -15,7 +15,7 @@ from oms.cli.main import app
 from oms.config import SettingsError
 from oms.history.checks import CHECKS, damaged, faults
 from oms.history.following import follow, open_projector
-from oms.history.store import Store, summed
+from oms.history.store import Store, into, summed
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 ISSUED = "the accounts hold exactly the cash and shares that were issued"
@@ -114,6 +114,9 @@ def test_each_cell_counts(store: Store) -> None:
         "INSERT INTO process_log VALUES (?, ?, ?, ?, ?, ?, ?)", [("n1", "f", 1, 2, "", "", "")]
     )
     store.add("INSERT OR IGNORE INTO logins VALUES (?, ?, ?, ?, ?)", [(1, 99, 2, None, "7")])
+    unused = {"gaps": 4, "gap_orders": 4, "foreign_orders": 1, "overnight_rows": 4}
+    for table, width in unused.items():
+        store.add(into(table, width), [(1,) * width])
     with closing(sqlite3.connect(store.path, isolation_level=None)) as db:
         db.execute("PRAGMA ignore_check_constraints = ON")
         assert damaged(db) == []

@@ -1,0 +1,81 @@
+"""Measures the CPU time of a page of every report, with 100,000 and with 1,000,000 fills.
+
+    python perf/bench_reports.py --keep DIR
+
+Each page of 1,000 rows is read on a new connection and encoded as JSON, as in the HTTP gateway. A
+figure is that of the slowest of the first, the middle and the last page, each the best of five
+runs. The databases and the positions of their pages are stored in DIR, and later runs reuse them.
+"""
+
+import argparse
+import json
+import sqlite3
+import sys
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import Final
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+
+from oms.gateways.http.reports.reading import json_objects
+from oms.history.pages import Page
+from oms.history.positions import Key
+from oms.history.reports import REPORTS, Report, Selection
+from perf.report_workload import SELECTIONS, build, page_starts
+
+PAGE_ROWS: Final = 1_000
+RUNS: Final = 5
+Starts = dict[str, dict[str, dict[str, Key]]]  # By report, selection and page.
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
+    parser.add_argument("--keep", type=Path, required=True, help="The databases' directory.")
+    parser.add_argument("--fills", type=int, nargs="+", default=[100_000, 1_000_000])
+    options = parser.parse_args()
+    options.keep.mkdir(parents=True, exist_ok=True)
+    paths = {fills: options.keep / f"{fills}.sqlite" for fills in options.fills}
+    starts = {path: prepare(path, fills) for fills, path in paths.items()}
+    print(f"{'fills':>58}", *(f"{fills:>20,}" for fills in paths))
+    for name, report in REPORTS.items():
+        for label, wanted in SELECTIONS[name].items():
+            slowest = [
+                max(measure(path, report, wanted, tuple(key)) for key in keys[name][label].values())
+                for path, keys in starts.items()
+            ]
+            print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
+
+
+def prepare(path: Path, fills: int) -> Starts:
+    stored = path.with_suffix(".json")
+    if not stored.exists():
+        path.unlink(missing_ok=True)
+        build(path, fills, rare_trades=PAGE_ROWS)
+        with closing(sqlite3.connect(path)) as db:
+            found = {
+                name: {
+                    label: page_starts(db, REPORTS[name], wanted, PAGE_ROWS)
+                    for label, wanted in selections.items()
+                }
+                for name, selections in SELECTIONS.items()
+            }
+        stored.write_text(json.dumps(found))
+    starts: Starts = json.loads(stored.read_text())
+    return starts
+
+
+def measure(path: Path, report: Report, wanted: Selection, after: Key) -> tuple[float, int]:
+    """A page's CPU time in milliseconds, and its number of rows."""
+    runs = []
+    for _ in range(RUNS):
+        began_s = time.process_time()
+        with closing(sqlite3.connect(path)) as db:
+            db.execute("BEGIN")
+            rows = json_objects(report, Page(db, report, wanted, after, PAGE_ROWS))
+        runs.append(((time.process_time() - began_s) * 1_000, len(rows)))
+    return min(runs)
+
+
+if __name__ == "__main__":
+    main()
