@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
-from oms.backup.segments import SegmentDamaged, SegmentSeries, segments_of
+from oms.backup.segments import check_segments, header_of, segments_of
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.node import skip_orders, snapshot_shelf
@@ -19,8 +19,17 @@ from oms.node.engine import make_engine
 from oms.node.event_file import CRC_RECORDS, EVENTS, AllEvents, EventFile, seq_at
 from oms.node.log_replay import LogReplay
 from oms.node.snapshot_shelf import NodeFolder
+from oms.node.stored_files import SNAPSHOT
+from oms.replication import snapshot_file
 from oms.replication.journal_reader import OnProgress
 from oms.replication.packed_file import PACKED, PIECE_BYTES, PackedFile, is_packed
+from oms.replication.stored_log import (
+    EXCERPT,
+    FIRST_COMMANDS,
+    LocalFiles,
+    SegmentDamaged,
+    StoredLog,
+)
 
 
 class ArchiveDamaged(Exception):
@@ -32,7 +41,7 @@ def check_archive(
 ) -> None:
     """Check the files `copied`, which are in the archive of `copy`.
 
-    `previous` is the same node in the previous generation. Raises: ArchiveDamaged, OSError.
+    `previous` is the node in the previous generation. Raises: ArchiveDamaged, OSError.
     """
     new = [path for path in copied if not _equals_earlier_copy(path, copy, previous)]
     if not new:
@@ -43,9 +52,22 @@ def check_archive(
     try:
         paths = segments_of(copy.path)
         start = next(at for at, path in enumerate(paths) if path in new or _in_journal(path))
+        log, first_indexes = StoredLog(LocalFiles(copy.path)), []
         if not _in_journal(paths[start]):  # Otherwise the check of the journal replays these days.
-            _replay(copy, SegmentSeries(paths[start:]), previous, on_progress)
-    except SegmentDamaged as error:
+            check_segments(paths[start:])
+            first_indexes.append(header_of(paths[start]).first_index)
+        for extent in log.extents:
+            if EXCERPT.search(extent.name) and copy.path / extent.name in new:
+                log.excerpt(extent)
+                first_indexes.append(extent.first)
+        for path in new:
+            if SNAPSHOT.fullmatch(path.name):
+                snapshot_file.check(path)
+        if first_indexes:
+            if min(first_indexes) > FIRST_COMMANDS:  # The earlier entries have been checked before.
+                log.base_index = max(log.base_index, min(first_indexes) - 1)
+            _replay(copy, log, previous, on_progress)
+    except (SegmentDamaged, snapshot_file.SnapshotDamaged) as error:
         raise ArchiveDamaged(str(error)) from error
 
 
@@ -96,7 +118,7 @@ def _check_events(path: Path, copy: NodeFolder) -> None:
 
 
 def _replay(
-    copy: NodeFolder, series: SegmentSeries, previous: NodeFolder | None, on_progress: OnProgress
+    copy: NodeFolder, series: StoredLog, previous: NodeFolder | None, on_progress: OnProgress
 ) -> None:
     """Replay up to the snapshot with which the check of the journal begins, or a later one."""
     own = snapshot_shelf.load_all(copy)[1]

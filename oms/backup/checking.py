@@ -9,7 +9,18 @@ from typing import Final, NamedTuple
 from oms.backup import followed
 from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.backup.followed import End
-from oms.backup.kept import SETTINGS, VENUE, Backup, damaged, files_below, read_backup, sha256_of
+from oms.backup.kept import (
+    NODE,
+    SETTINGS,
+    VENUE,
+    Backup,
+    KeptFile,
+    damaged,
+    files_below,
+    read_backup,
+    sha256_of,
+)
+from oms.backup.selection import ADMINISTERS
 from oms.bounds import EVENT_BYTES
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.node import skip_orders, snapshot_shelf
@@ -17,10 +28,12 @@ from oms.node.engine import Engine, make_engine
 from oms.node.event_file import ARCHIVE, AllEvents, seq_at
 from oms.node.log_replay import PROGRESS_ENTRIES, LogReplay, starts_a_day
 from oms.node.snapshot_shelf import NodeFolder
+from oms.node.stored_files import node_files
 from oms.replication import snapshot_file
 from oms.replication.journal_reader import JournalReader, OnProgress
 
 _GENESIS: Final = "genesis.bin"
+_SETTINGS_FILES: Final = f"{SETTINGS}/[a-z]*.toml"
 
 
 class CopyDiffers(Exception):
@@ -55,17 +68,18 @@ def verify(backup: Path, on_progress: OnProgress) -> Verified:
         for view in snapshot_shelf.load_all(node)[0]:
             if view.fault:
                 raise damaged(backup, f"snapshot {view.file}: {view.fault}")
-        _check_settings(kept.content(backup) / SETTINGS, kept.nodes)
+        _check_settings(kept.files_in(backup, SETTINGS), kept.nodes)
         verified = Verified(backup, kept, end, replay.engine, replay.day_began_ns)
         return _replay_followed(verified, on_progress) if kept.is_followed else verified
     except (ArchiveDamaged, CopyDiffers, OSError) as error:
         raise damaged(backup, str(error)) from error
 
 
-def _check_settings(directory: Path, node_ids: Collection[str]) -> None:
+def _check_settings(paths: list[Path], node_ids: Collection[str]) -> None:
     """A restore must be able to read each settings file. Raises: SettingsError."""
-    for path in sorted(directory.glob("*.toml")):
-        load(path, NodeSettings if path.stem in node_ids else GatewaySettings)
+    for path in paths:
+        if path.suffix == ".toml":
+            load(path, NodeSettings if path.stem in node_ids else GatewaySettings)
 
 
 def _replay_followed(backup: Verified, on_progress: OnProgress) -> Verified:
@@ -84,18 +98,30 @@ def _replay_followed(backup: Verified, on_progress: OnProgress) -> Verified:
 
 
 def _compare_files(backup: Path, kept: Backup) -> None:
-    content = kept.content(backup)
     for file in kept.files:
-        path = content / file.path
-        name = path.relative_to(backup)
-        if not path.is_file():
-            raise damaged(backup, f"{name} is missing")
-        if (size := path.stat().st_size) != file.size:
-            raise damaged(backup, f"{name} has {size:,} bytes instead of {file.size:,}")
-        if sha256_of(path) != file.sha256:
-            raise damaged(backup, f"{name} does not match its checksum")
-    if unlisted := kept.unlisted_files(backup):
-        raise damaged(backup, f"{unlisted[0].relative_to(backup)} is not part of the backup")
+        compare_file(backup, kept, file)
+    refuse_added_history(backup, kept)
+
+
+def compare_file(backup: Path, kept: Backup, file: KeptFile) -> None:
+    """Raises: SettingsError, OSError."""
+    path = kept.content(backup) / file.path
+    name = path.relative_to(backup)
+    if not path.is_file():
+        raise damaged(backup, f"{name} is missing")
+    if (size := path.stat().st_size) != file.size:
+        raise damaged(backup, f"{name} has {size:,} bytes instead of {file.size:,}")
+    if sha256_of(path) != file.sha256:
+        raise damaged(backup, f"{name} does not match its checksum")
+
+
+def refuse_added_history(backup: Path, kept: Backup) -> None:
+    """An unlisted file is harmless, unless it has a name that is read. Raises: SettingsError."""
+    read = {*node_files(kept.node(backup).path), *kept.content(backup).glob(_SETTINGS_FILES)}
+    read |= set(kept.content(backup).glob(f"{SETTINGS}/[a-z]*{ADMINISTERS}"))
+    if added := read.difference(kept.files_in(backup, NODE), kept.files_in(backup, SETTINGS)):
+        name = min(added).relative_to(backup)
+        raise damaged(backup, f"{name} is not part of the backup, and must be moved away")
 
 
 def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgress) -> None:

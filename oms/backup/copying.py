@@ -10,12 +10,13 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms.backup import checking, segments
+from oms.backup import checking
 from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.backup.destination import Destination, claimed
+from oms.backup.filling import fill_entries
 from oms.backup.followed import read_end, time_of_batch
-from oms.backup.generation import Generation, archived_days
-from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, files_below
+from oms.backup.generation import Generation
+from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, damaged, files_below
 from oms.backup.rebuilding import EventsMissing, Rebuilder
 from oms.config import SettingsError
 from oms.datadir.folder import DataFolder, is_of_several, venue_of_several
@@ -23,9 +24,14 @@ from oms.errors import StorageError
 from oms.node.event_file import ARCHIVE
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
+from oms.replication.stored_log import SEGMENT, LocalFiles, SegmentDamaged, StoredLog
 
 ATTEMPTS: Final = 3  # A day may end while the files are copied.
-_DAMAGE: Final = (ArchiveDamaged, EventsMissing, checking.CopyDiffers, segments.SegmentDamaged)
+_OTHER_NODE: Final = (
+    "wait until `oms cluster health` reports that the node has fetched its archive, or back up"
+    " another node; otherwise give a new directory, and keep the earlier backup"
+)
+_DAMAGE: Final = (ArchiveDamaged, EventsMissing, checking.CopyDiffers, SegmentDamaged)
 
 
 class Agreed(NamedTuple):
@@ -50,7 +56,7 @@ def copy_venue(
     except (OSError, *_DAMAGE) as error:
         copy = re.escape(f"{out}/{GENERATIONS}/") + rf"\d+/{NODE}"
         why = str(error)
-        if not isinstance(error, OSError):  # The damage is in the original.
+        if isinstance(error, _DAMAGE):  # The damage is in the original.
             why = re.sub(copy, lambda _: str(node.path), why)
         raise _not_made(
             out,
@@ -80,15 +86,19 @@ def _write_generation(
     else:
         generation, end = _copy_node(node, agreed, destination, on_progress), agreed
     copy = _copy_of(node, destination)
-    is_same_node = previous is not None and previous.generation and previous.node_id == node.node_id
-    earlier = previous.node(destination.path) if previous is not None and is_same_node else None
+    earlier = None
+    if previous is not None:
+        _refuse_unless_continued(destination.path, previous, copy, end.log_index)
+        generation.copied_archive += _keep_earlier_entries(destination.path, previous, copy)
+        earlier = previous.node(destination.path) if previous.generation else None
     unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
     check_archive(copy, unchecked, earlier, on_progress)
     generation.copy_settings_and_venue(folder)
     has_several_hosts = is_of_several(folder.path)
     venue = venue_of_several(folder.path) if has_several_hosts else folder.venue
-    last = segments.last_batch(copy.path, end.log_index)
-    made = Backup(
+    log = _log_of(copy)
+    last = log.last_batch(end.log_index)
+    return Backup(
         format_version=FORMAT_VERSION,
         cluster_id=venue.cluster_id,
         node_id=node.node_id,
@@ -102,12 +112,34 @@ def _write_generation(
         last_entry_ns=0 if last is None else time_of_batch(last.batch),
         has_several_hosts=has_several_hosts,
         is_offline=agreed is None,
-        first_log_index=segments.first_index(copy.path),
+        first_log_index=log.base_index + 1,
         files=generation.sync_and_list(),
     ).with_checksum()
-    if previous is not None:
-        _refuse_unless_continued(destination.path, previous, made)
-    return made
+
+
+def _log_of(node: NodeFolder) -> StoredLog:
+    return StoredLog(LocalFiles(node.path))
+
+
+def _keep_earlier_entries(out: Path, old: Backup, copy: NodeFolder) -> list[Path]:
+    """Take over the entries that only the earlier backup has, and return the new files."""
+    if not _log_of(copy).gaps:
+        return []
+    for file in old.files:
+        if not (old.content(out) / file.path).exists() and SEGMENT.search(file.path):
+            raise damaged(out, f"{file.path} is missing")
+    try:
+        added = fill_entries(copy.path, LocalFiles(old.node(out).path))
+        had = [(one.first, min(one.last, old.log_index)) for one in _log_of(old.node(out)).extents]
+    except SegmentDamaged as error:
+        raise damaged(out, str(error)) from error
+    had.append((old.log_index + 1, read_end(out, old).log_index))
+    for gap in _log_of(copy).gaps:
+        for first, last in had:
+            if lost := range(max(first, gap.start), min(last + 1, gap.stop)):
+                why = f"that backup has log index {lost[0]:,}, which {copy.node_id} lacks"
+                raise _not_made(out, why, _OTHER_NODE)
+    return added
 
 
 def _copy_of(node: NodeFolder, destination: Destination) -> NodeFolder:
@@ -119,15 +151,14 @@ def _copy_node(
 ) -> Generation:
     """Raises: CopyDiffers or FileNotFoundError, if the last attempt fails too."""
     previous = destination.current
-    if previous is not None and previous.node_id != node.node_id:
-        previous = None  # The files of two nodes cannot be mixed.
+    is_same_node = previous is not None and previous.node_id == node.node_id
     attempt = 1
     while True:
         destination.next_content.mkdir(mode=0o700)
         generation = Generation(destination.next_content, destination.path, previous)
         try:
-            generation.copy_node(node.path, may_link=attempt == 1)
-            generation.keep_earlier_days()
+            generation.copy_node(node.path, may_link=is_same_node and attempt == 1)
+            generation.keep_earlier_days(has_same_segments=is_same_node)
             checking.complete(_copy_of(node, destination), end.log_index, end.digest, on_progress)
         except (FileNotFoundError, checking.CopyDiffers):
             if attempt == ATTEMPTS:
@@ -161,31 +192,29 @@ def _copy_stopped_node(
     return generation, end
 
 
-def _refuse_unless_continued(out: Path, old: Backup, new: Backup) -> None:
-    """The new backup must contain all that the old one has.
+def _refuse_unless_continued(out: Path, old: Backup, new: NodeFolder, log_index: int) -> None:
+    """The new copy must continue the history of the old backup.
 
     Each batch has a timestamp in nanoseconds, so two histories never have the same one.
     """
     end = read_end(out, old)
-    if new.log_index < end.log_index:
+    if log_index < end.log_index:
         why = (
             f"the backup there (log index {end.log_index:,}) is newer than the venue"
-            f" ({new.log_index:,})"
+            f" ({log_index:,})"
         )
         raise _not_continued(out, why)
     old_last_ns = end.last_entry_ns
-    if not old.generation and (old_last := segments.last_batch(old.node(out).path, end.log_index)):
+    if not old.generation and (old_last := _log_of(old.node(out)).last_batch(end.log_index)):
         old_last_ns = time_of_batch(old_last.batch)
-    same = segments.last_batch(new.node(out).path, end.log_index)
+    same = _log_of(new).last_batch(end.log_index)
     if same is None:
         why = f"{new.node_id} no longer has log index {end.log_index:,}, where that backup ends"
-        raise _not_continued(out, why)
+        raise _not_made(out, why, _OTHER_NODE)
     if time_of_batch(same.batch) != old_last_ns:
         raise _not_continued(
             out, "the venue has another history than that backup, as after a restore"
         )
-    if lost := sorted(set(archived_days(old, out)) - set(archived_days(new, out))):
-        raise _not_continued(out, f"that backup has days that {new.node_id} lacks, from {lost[0]}")
 
 
 def _not_continued(out: Path, why: str) -> SettingsError:

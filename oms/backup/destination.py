@@ -26,13 +26,13 @@ from oms.backup.kept import (
     read_backup,
 )
 from oms.config import SettingsError
-from oms.datadir.folder import STAGED_SUFFIX, sync_folder, to_toml, write_whole
+from oms.datadir.folder import OF_THE_STORAGE, STAGED_SUFFIX, sync_folder, to_toml, write_whole
 from oms.errors import StorageError
 from oms.replication.journal_archive import make_folder
 
 _FOLLOWER: Final = "follower.lock"
 _NAMES_SHOWN: Final = 4
-_OF_A_FILE_SYSTEM: Final = "lost+found"  # The destination may be the root of its own disk.
+SET_ASIDE: Final = "set-aside"
 
 
 class Destination:
@@ -76,13 +76,16 @@ class Destination:
             with contextlib.suppress(OSError):  # It contains other files.
                 (self.path / part).rmdir()
 
-    def refuse_added_files(self) -> None:
+    def set_aside_added_files(self) -> None:
         """The current generation is going to be removed, so it must contain only its own files."""
         if self.current is None or not self.current.generation:
             return
-        if unlisted := self.current.unlisted_files(self.path):
-            why = f"{unlisted[0].relative_to(self.path)} is not part of the backup"
-            raise _unusable(self.path, why, "move that file away")
+        for path in self.current.unlisted_files(self.path):
+            target = self.path / SET_ASIDE / path.relative_to(self.path / GENERATIONS)
+            while os.path.lexists(target):
+                target = target.with_name(f"{target.name}~")
+            make_folder(target.parent)
+            path.rename(target)
 
 
 @contextlib.contextmanager
@@ -101,7 +104,7 @@ def claimed(out: Path, *, data: Path, node: Path) -> Iterator[Destination]:
             raise _unusable(out, why, do) from None
         sync_folder(out / GENERATIONS)
         destination = Destination(out)
-        destination.refuse_added_files()
+        destination.set_aside_added_files()
         destination.remove_other_generations()
         try:
             yield destination
@@ -171,8 +174,8 @@ def _refuse_foreign_files(out: Path) -> None:
         if read_backup(out).generation or is_marked or _is_missing_or_empty(generations):
             return
         raise _unusable(out, f"its {GENERATIONS} was not written by `oms backup`", do)
-    own = {_OF_A_FILE_SYSTEM}
-    if is_marked and any(path.name not in {LOCK, "1"} for path in generations.iterdir()):
+    own = set(OF_THE_STORAGE)
+    if is_marked and any(path.name not in {LOCK, "1", *own} for path in generations.iterdir()):
         raise _unusable(out, f"it is a backup that has lost its {FILE}", "give a new directory")
     if is_marked:  # The first backup was interrupted.
         own |= {GENERATIONS, f"{FILE}{STAGED_SUFFIX}"}

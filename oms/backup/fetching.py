@@ -29,7 +29,7 @@ _NICE: Final = 19
 
 def fetch(task: Task, sources: Sequence[RemoteFiles], log: Log) -> int:
     """Return the exit code, and remove the marker if that is 0. Raises: OSError, SettingsError."""
-    node, events_base = Path(task.settings.data), task.status.events_base
+    node = Path(task.settings.data)
     failures = []
     for source in sources:
         try:
@@ -38,9 +38,9 @@ def fetch(task: Task, sources: Sequence[RemoteFiles], log: Log) -> int:
             log.warning("archive_not_fetched", peer=str(source), reason=str(error))
             if not isinstance(error, SegmentDamaged):  # Another attempt cannot repair damage.
                 failures.append(error)
-        if not any(missing_in(node, events_base).counts):
+        if not any(missing_in(node).counts):
             break
-    missing = missing_in(node, events_base).texts()
+    missing = missing_in(node).texts()
     if missing and failures:
         return EXIT_UNSUPPORTED if all(isinstance(one, NotServed) for one in failures) else 1
     (node / MARKER).unlink()

@@ -20,12 +20,11 @@ from oms.replication import snapshot_file
 from oms.replication.journal_archive import make_folder
 from oms.replication.packed_file import PACKED, pack_in_steps
 from oms.replication.segment_maker import sync_folder
-from oms.replication.stored_log import Files, LocalFiles, StoredLog, days_of
+from oms.replication.stored_log import FIRST_COMMANDS, Files, LocalFiles, StoredLog, days_of
 from oms.runtime import system
 
 FREE_BYTES_MIN: Final = 8 * JOURNAL_SEGMENT_BYTES  # This space is left for the node's journal.
 _SYNC_BYTES: Final = 1 << 18  # A larger write would delay the journal's syncs.
-_FIRST_COMMANDS: Final = 2  # Every new journal has entry 1, which is empty.
 _STAGING: Final = "fetching/incomplete"  # Readers of the archive look only one level deep.
 
 
@@ -34,6 +33,14 @@ def fill_entries(node: Path, source: Files, from_day: str = "") -> list[Path]:
 
     The log is not extended backward into days before `from_day`.
     """
+    written: list[Path] = []
+    # New entries can reveal that the entries before them were never committed, which opens a gap.
+    while added := _fill_gaps(node, source, from_day):
+        written += added
+    return written
+
+
+def _fill_gaps(node: Path, source: Files, from_day: str) -> list[Path]:
     gaps = StoredLog(LocalFiles(node)).gaps
     if not gaps:
         return []
@@ -46,7 +53,7 @@ def fill_entries(node: Path, source: Files, from_day: str = "") -> list[Path]:
         for extent in reversed(log.extents):
             day = Path(extent.name).parent.name if extent.name.startswith(ARCHIVE) else newest_day
             overlaps = max(gap[0], extent.first) <= min(gap[-1], extent.last)
-            if not overlaps or (gap[0] <= _FIRST_COMMANDS and day < from_day):
+            if not overlaps or (gap[0] <= FIRST_COMMANDS and day < from_day):
                 continue
             part = log.clipped(extent, gap[0], gap[-1])
             target = node / ARCHIVE / day / part.excerpt_name

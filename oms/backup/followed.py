@@ -17,9 +17,10 @@ from typing import Final
 
 import msgspec
 
-from oms.backup.kept import FOLLOWED, Backup, damaged
+from oms.backup.kept import FOLLOWED, READ_FOLLOW, Backup, damaged
 from oms.config import read_utf8
-from oms.datadir.folder import to_toml, write_whole
+from oms.datadir.folder import STAGED_SUFFIX, to_toml
+from oms.errors import StorageError
 from oms.messages.link import Entry
 from oms.messages.records import BATCH_HEADER
 from oms.replication.journal_archive import make_folder
@@ -104,16 +105,40 @@ class Appender:
 
     def __init__(self, backup: Path, kept: Backup, end: End) -> None:
         """Raises: OSError, SettingsError."""
+        self._backup = backup
+        self._kept = msgspec.structs.replace(kept, is_followed=True)
         self._folder = kept.content(backup) / FOLLOWED
         self._hash = check_entries(backup, kept, end)
         self.end = end
         make_folder(self._folder)
         self._fd = os.open(self._folder / ENTRIES, os.O_WRONLY | os.O_CREAT, 0o600)
         os.ftruncate(self._fd, end.size)
-        write_whole(self._folder / END, to_toml(end.with_checksum()))
+        self._folder_fd = os.open(self._folder, os.O_RDONLY | os.O_DIRECTORY)
+        self._write_end(end)
+
+    def check(self) -> None:
+        """The backup's path must lead to what was written. Raises: OSError, SettingsError."""
+        entries, opened = self._folder / ENTRIES, os.fstat(self._fd)
+        if not (
+            entries.exists()
+            and os.path.samestat(entries.stat(), opened)
+            and os.path.samestat(self._folder.stat(), os.fstat(self._folder_fd))
+        ):
+            raise StorageError(
+                what=f"the backup in {self._backup} is no longer followed",
+                why=f"{entries} was deleted, moved or replaced",
+                do="run the command again with the backup's present directory",
+                read=READ_FOLLOW,
+            )
+        if read_end(self._backup, self._kept) != self.end.with_checksum():
+            raise damaged(self._backup, f"{FOLLOWED}/{END} was replaced")
+        if (opened.st_size, opened.st_ctime_ns) != (self.end.size, self._changed_ns):
+            check_entries(self._backup, self._kept, self.end)
+            self._changed_ns = opened.st_ctime_ns
 
     def append(self, entries: Sequence[Entry], log_index: int, digest: str) -> None:
         """Make the entries durable. The log has `digest` at `log_index`. Raises: OSError."""
+        self.check()
         data = b"".join(_HEAD.pack(one.log_index, len(one.batch)) + one.batch for one in entries)
         written = 0
         while written < len(data):
@@ -130,8 +155,21 @@ class Appender:
             self.end.size + len(data),
             self._hash.hexdigest(),
         )
-        write_whole(self._folder / END, to_toml(end.with_checksum()))
+        self._write_end(end)
+
+    def _write_end(self, end: End) -> None:
+        """Write next to the open entries, even if the path has begun to name a copy."""
+        self._changed_ns = os.fstat(self._fd).st_ctime_ns
+        staged, folder = END + STAGED_SUFFIX, self._folder_fd
+        descriptor = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600, dir_fd=folder)
+        with os.fdopen(descriptor, "wb") as file:
+            file.write(to_toml(end.with_checksum()).encode())
+            file.flush()
+            os.fsync(descriptor)
+        os.rename(staged, END, src_dir_fd=folder, dst_dir_fd=folder)
+        os.fsync(folder)
         self.end = end
 
     def close(self) -> None:
         os.close(self._fd)
+        os.close(self._folder_fd)

@@ -6,11 +6,14 @@ stored. A follower node serves the entries if it can, so that the leader has les
 """
 
 import time
+from collections.abc import Iterator
+from itertools import islice, starmap
 from typing import Final
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestForbidden, RequestRefused
 from oms.backup.followed import Appender
 from oms.backup.kept import READ_FOLLOW
+from oms.backup.remote_files import NotServed, NotStored, RemoteFiles, committed_entries
 from oms.config import SettingsError
 from oms.errors import CommandRejected
 from oms.messages import link
@@ -24,6 +27,7 @@ STATUS_S: Final = 0.5
 STATUS_MAX_S: Final = 4.0  # A distant venue gets more time after each round without a response.
 ENTRIES_S: Final = 5.0
 READY_LAG_S: Final = 5.0
+ARCHIVED_AT_ONCE: Final = 1_024
 HUNG_S: Final = 120.0
 _NEW_BACKUP: Final = "make a backup in a new directory with `oms backup`, and follow that backup"
 
@@ -37,6 +41,7 @@ class Follower:
         self._engine = engine
         self._log = log
         self._leader = self._source = ""  # They are empty until the next round has found them.
+        self._archived: Iterator[link.Entries] = iter(())
         self._status_s = STATUS_S
         self._is_in_contact: bool | None = None
         self._round_began_s = time.monotonic()
@@ -50,6 +55,7 @@ class Follower:
     def run_round(self) -> None:
         """Fetch what is new. Raises: SettingsError if following cannot continue, OSError."""
         began_s = self._round_began_s = time.monotonic()
+        self._appender.check()
         try:
             status = self._newest_status()
             # A leader that is behind the backup cannot confirm it, and may have been deposed.
@@ -109,7 +115,9 @@ class Follower:
     def _next_entries(self, newest: str) -> link.Entries:
         """At least one more entry, from the usual source or else from the node `newest`."""
         wanted = self._engine.applied_index + 1
-        first_indexes = []
+        if (archived := next(self._archived, None)) is not None:
+            return archived
+        first_indexes = {}
         for name in dict.fromkeys([self._source, newest, *self._nodes.node_ids]):
             try:
                 found = self._nodes.ask(
@@ -120,11 +128,38 @@ class Follower:
                 continue
             if found.first_index <= wanted <= found.applied_index:
                 return found
-            first_indexes.append(found.first_index)
-        if first_indexes and min(first_indexes) > wanted:
-            why = f"the nodes have archived the entries after log index {wanted - 1:,}"
-            raise _cannot_follow(why, _NEW_BACKUP)
+            first_indexes[name] = found.first_index
+        if first_indexes and min(first_indexes.values()) > wanted:
+            self._archived = self._read_archives(first_indexes)
+            return next(self._archived)
         raise NoAnswer(f"no node has sent log index {wanted:,}")
+
+    def _read_archives(self, first_indexes: dict[str, int]) -> Iterator[link.Entries]:
+        """Yield the entries before a node's journal, from the first archive that has them."""
+        problems = [
+            f"{one} does not respond" for one in self._nodes.node_ids if one not in first_indexes
+        ]
+        for name, first_index in first_indexes.items():
+            wanted, last = self._engine.applied_index + 1, first_index - 1
+            if last < wanted:  # Another archive has failed after it had sent enough.
+                return
+            entries = starmap(
+                link.Entry, committed_entries(RemoteFiles(self._nodes, name), wanted, last)
+            )
+            try:
+                while part := list(islice(entries, ARCHIVED_AT_ONCE)):
+                    yield link.Entries(part, wanted, part[-1].log_index)
+            except (NotServed, NotStored):
+                continue
+            except OSError as error:
+                problems.append(str(error))
+                continue
+            yield link.Entries([], wanted, last)
+            return
+        why = f"the nodes have archived the entries after log index {self._engine.applied_index:,}"
+        if problems:
+            raise NoAnswer(f"{why}, and {problems[0]}")
+        raise _cannot_follow(f"{why}, and no node can send them", _NEW_BACKUP)
 
     def _wait_s(self, name: str, newest: str) -> float:
         """A node that hangs must not delay the backup for long if another one has responded."""

@@ -10,33 +10,20 @@ from pathlib import Path
 from typing import Final
 
 from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
+from oms.backup.selection import ADMINISTERS, shared_files
 from oms.config import GatewaySettings, NodeSettings, load
-from oms.datadir.folder import VENUE_FILE, DataFolder
-from oms.metrics.companion import TARGETS_FILE
+from oms.datadir.folder import DataFolder
+from oms.local import administering
 from oms.node.event_file import ARCHIVE, EVENTS
+from oms.node.stored_files import is_stored, node_files
 from oms.replication.packed_file import PACKED
+from oms.replication.stored_log import SEGMENT
 from oms.runtime import system
-from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE
 
 PIECE_BYTES: Final = 1 << 20
 REST: Final = (
     1  # The pause after each piece, in multiples of its duration. The node needs the disk.
 )
-# These belong to the running process, or are created by every start.
-_NOT_OF_THE_NODE: Final = (
-    "lock",
-    "applying",
-    "mark",
-    "vote",
-    "reserve",
-    "members",
-    "node.toml",
-    "*.aside",
-    "*.making",
-    "*.new",
-)
-_NOT_OF_THE_VENUE: Final = ("lock", VENUE_FILE, CLUSTER_FILE, TARGETS_FILE)
 _ARCHIVED: Final = f"{NODE}/{ARCHIVE}/"
 _CURRENT_EVENTS: Final = f"{NODE}/{EVENTS}"
 
@@ -72,9 +59,11 @@ class Generation:
                 if name.startswith(_ARCHIVED):
                     self.copied_archive.append(self._content / name)
 
-    def keep_earlier_days(self) -> None:
-        """Days that the node has removed from its archive stay in the backup."""
+    def keep_earlier_days(self, *, has_same_segments: bool) -> None:
+        """Days that the node lacks stay in the backup. Two nodes' segments cannot be mixed."""
         for name, old in self._previous.items():
+            if SEGMENT.search(name) and not has_same_segments:
+                continue
             forms = (name.removesuffix(PACKED), name.removesuffix(PACKED) + PACKED)
             if name.startswith(_ARCHIVED) and not any(
                 (self._content / form).exists() for form in forms
@@ -89,17 +78,19 @@ class Generation:
         venue = folder.venue
         nodes = {one.node_id: folder.node_settings(one.node_id) for one in venue.nodes}
         settings = nodes | {one.name: folder.gateway_settings(one.name) for one in venue.gateways}
+        gateways = []
         for name, file in settings.items():
-            if file.is_file():
-                load(file, NodeSettings if name in nodes else GatewaySettings)
-        shared = [*folder.path.iterdir(), *folder.keys.glob(f"{keys.API_KEYS}*")]
-        sources = {f"{SETTINGS}/{name}.toml": file for name, file in settings.items()}
-        sources |= {
-            f"{VENUE}/{file.name}": file for file in shared if file.name not in _NOT_OF_THE_VENUE
-        }
-        for name, source in sources.items():
-            if source.is_file():
-                _copy(source, self._content / name)
+            if not file.is_file():
+                continue
+            _copy(file, self._content / SETTINGS / f"{name}.toml")
+            if name in nodes:
+                load(file, NodeSettings)
+            else:
+                gateways.append(load(file, GatewaySettings))
+                if administering.is_on(folder, name):
+                    (self._content / SETTINGS / f"{name}{ADMINISTERS}").touch(mode=0o600)
+        for file in shared_files(folder, gateways):
+            _copy(file, self._content / VENUE / file.name)
 
     def sync_and_list(self) -> list[KeptFile]:
         files = []
@@ -139,16 +130,7 @@ def _files_of(kept: Backup, content: Path) -> dict[str, KeptFile]:
     files = kept.files or [
         KeptFile(str(path.relative_to(content)), -1, "", 0) for path in files_below(content / NODE)
     ]
-    return {file.path: file for file in files}
-
-
-def node_files(node: Path) -> list[Path]:
-    """The files of a node's directory that belong into a copy of it."""
-    return [path for path in files_below(node) if _is_wanted(path.relative_to(node))]
-
-
-def _is_wanted(name: Path) -> bool:
-    return "set-aside" not in name.parts and not any(map(name.match, _NOT_OF_THE_NODE))
+    return {file.path: file for file in files if is_stored(file.path.removeprefix(f"{NODE}/"))}
 
 
 def _copy(source: Path, target: Path) -> None:

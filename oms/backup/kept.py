@@ -4,9 +4,10 @@
     generations/lock        marks the directory as Quorate's, and is locked while it is in use
     generations/N/node/     one node's directory: its journal, archive, snapshots and event log
     generations/N/settings/ the settings of each node and gateway on that host
-    generations/N/venue/    the other files of the data directory, and `api-keys.*`
+    generations/N/venue/    the other files that a restore needs (selection.py)
     generations/N/followed/ the later entries that `oms backup --follow` has added (followed.py)
     venue/                  for a venue on several hosts, the files that the operator adds
+    set-aside/N/            files that others had added to generation N
 
 A new generation is written beside the current one. Replacing `backup.toml` makes it current. Format
 1 has no generations and no checksums: `node/`, `settings/` and `venue/` are at the top.
@@ -80,6 +81,13 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         listed = {self.content(backup) / file.path for file in self.files}
         listed |= {self.content(backup) / FOLLOWED / name for name in _FOLLOWED_FILES}
         return [path for path in files_below(self.content(backup)) if path not in listed]
+
+    def files_in(self, backup: Path, part: str) -> list[Path]:
+        """The backup's own files below `node/`, `settings/` or `venue/`."""
+        content = self.content(backup)
+        if not self.generation:
+            return files_below(content / part)
+        return [content / file.path for file in self.files if file.path.startswith(f"{part}/")]
 
     def with_checksum(self) -> "Backup":
         fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))

@@ -5,11 +5,12 @@ of earlier releases. Entries and events are numbered from 1 without gaps, which 
 """
 
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import NamedTuple
 
 from oms.node.event_file import EVENTS, EventFile, archived
+from oms.replication import snapshot_file
 from oms.replication.stored_log import LocalFiles, StoredLog
 
 
@@ -44,21 +45,30 @@ class Missing(NamedTuple):
         return texts
 
 
-def missing_in(node: Path, event_seq: int) -> Missing:
-    """`event_seq` is the last event, and is used if today has no events yet. Raises: OSError."""
-    return Missing(StoredLog(LocalFiles(node)).gaps, list(_missing_days(node, event_seq)))
+def missing_in(node: Path) -> Missing:
+    """Raises: OSError."""
+    return Missing(StoredLog(LocalFiles(node)).gaps, list(_missing_days(node)))
 
 
-def _missing_days(node: Path, event_seq: int) -> Iterator[MissingDays]:
+def _missing_days(node: Path) -> Iterator[MissingDays]:
     last, last_day = 0, ""
     days = [(path.parent.name, _events_of(path)) for path in archived(node)]
-    today = _events_of(node / EVENTS) or range(event_seq + 1, event_seq + 2)
+    today = _events_of(node / EVENTS) or _next_event(node)
     for day, events in [*reversed(days), ("", today)]:
         if not events:
             continue
         if events[0] > last + 1:
             yield MissingDays(range(last + 1, events[0]), last_day, day)
         last, last_day = max(last, events[-1]), day
+
+
+def _next_event(node: Path) -> range:
+    """Without any event of the current day, the newest snapshot shows where the history ends."""
+    for path in snapshot_file.newest_first(node / "snapshots"):
+        with suppress(snapshot_file.SnapshotDamaged):
+            event_seq = snapshot_file.read(path).event_seq
+            return range(event_seq + 1, event_seq + 2)
+    return range(0)
 
 
 def _events_of(path: Path) -> range:

@@ -18,8 +18,6 @@ from typing import Final, NamedTuple, NoReturn
 from oms import bounds
 from oms.backup import followed
 from oms.backup.checking import Verified
-from oms.backup.generation import node_files
-from oms.backup.kept import files_below
 from oms.backup.new_history import restore_command
 from oms.backup.rebuilding import Rebuilder
 from oms.local.past_log import NO_OP, ROOM_S
@@ -28,6 +26,7 @@ from oms.messages.link import Entry
 from oms.messages.packing import pack_batch
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.snapshot_shelf import NodeFolder
+from oms.node.stored_files import node_files
 from oms.replication import journal_format as fmt
 from oms.replication import members, snapshot_file
 from oms.replication.journal import DiskJournal
@@ -65,7 +64,7 @@ def restore_node(
     """Fill `node`, which must have no journal. Raises: OSError, SettingsError."""
     copy = backup.kept.node(backup.path)
     last, term = _end_of_copied_log(backup, options.until_ns)
-    for source in files_below(copy.path):
+    for source in node_files(copy.path):
         _copy_file(source, node.path / source.relative_to(copy.path))
     for snapshot in snapshot_file.newest_first(node.snapshots):
         if int(snapshot.stem, 16) > last:

@@ -7,14 +7,14 @@ they get free local ports. The directory does not count as a venue until it is c
 
 import shutil
 from pathlib import Path
-from typing import Final
 
 import msgspec
 
 from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
-from oms.config import GatewaySettings, NodeSettings, plain_path
+from oms.backup.selection import ADMINISTERS, LOGINS_FILE, SUSPENSION_FILE, TIMETABLE_FILE
+from oms.config import GatewaySettings, NodeSettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
     HOST,
@@ -28,18 +28,14 @@ from oms.datadir.folder import (
 )
 from oms.datadir.listening import split
 from oms.datadir.ports import bind_error, free_ports
-from oms.datadir.processes import TIMETABLE
 from oms.datadir.venue_ports import gateway_ports
 from oms.errors import InvalidConfiguration
+from oms.local import administering
 from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.restored import GATEWAY_PLACES, NODE_PLACES, take_settings
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
 from oms.transport import keys
-
-TIMETABLE_FILE: Final = f"{TIMETABLE}.toml"
-SUSPENSION_FILE: Final = f"{TIMETABLE}.suspended"
-_OF_AN_ADDRESS: Final = ("listen", "tls_certificate", "tls_key")
 
 
 def open_backup(
@@ -78,9 +74,7 @@ def open_backup(
         for node in others:
             copy_node(first, node, restored.term)
         for gateway in gateways:
-            places = (*GATEWAY_PLACES, *(() if gateway in kept.gateways else _OF_AN_ADDRESS))
-            file = folder.gateway_settings(gateway.name)
-            take_settings(file, settings, GatewaySettings, except_for=places)
+            _restore_gateway(folder, gateway.name, settings, is_moved=gateway not in kept.gateways)
         retired = retired_names(restored, kept.nodes)
         write_whole(
             data / UNFINISHED_FILE, to_toml(msgspec.structs.replace(venue, retired=retired))
@@ -89,6 +83,24 @@ def open_backup(
 
     lay_out(data, venue, NewVenue(cluster, shared, secrets | api_keys), fill_nodes_and_gateways)
     return results[0]
+
+
+def _restore_gateway(folder: DataFolder, name: str, settings: Path, *, is_moved: bool) -> None:
+    """TLS stays on at any address. A certificate in the data directory moves with the venue."""
+    file, former = folder.gateway_settings(name), settings / f"{name}.toml"
+    if not former.exists():
+        return
+    places = (*GATEWAY_PLACES, "listen") if is_moved else GATEWAY_PLACES
+    take_settings(file, settings, GatewaySettings, except_for=places)
+    old, moved = load(former, GatewaySettings), {}
+    for field in ("tls_certificate", "tls_key"):
+        path = Path(getattr(old, field))
+        if path.parent == Path(old.keys).parent and (folder.path / path.name).is_file():
+            moved[field] = str(folder.path / path.name)
+    if moved:
+        write_whole(file, to_toml(msgspec.structs.replace(load(file, GatewaySettings), **moved)))
+    if former.with_suffix(ADMINISTERS).exists():
+        administering.turn_on(folder, name)
 
 
 def _can_listen(gateway: GatewayAddress) -> bool:
@@ -104,11 +116,11 @@ def venue_files(
     They come from the generation, and from `venue/` if the operator has added files there.
     """
     kept = backup.kept
-    files = {
-        path.name: path.read_bytes() for path in files_below(kept.content(backup.path) / VENUE)
-    }
+    files = {path.name: path.read_bytes() for path in kept.files_in(backup.path, VENUE)}
+    files.pop(LOGINS_FILE, None)  # Releases before 0.35.0 copied this file.
     for path in files_below(backup.path / VENUE) if kept.generation else ():
-        if path.name != TIMETABLE_FILE and not path.name.startswith(keys.API_KEYS):
+        is_known = path.name == TIMETABLE_FILE or path.name.startswith(keys.API_KEYS)
+        if not is_known or path.parent != backup.path / VENUE:
             continue
         data = path.read_bytes()
         if not kept.has_several_hosts or files.setdefault(path.name, data) != data:

@@ -1,11 +1,13 @@
 """Chooses the node that a backup is made from, and waits until that node is current."""
 
+import sys
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from oms.admin.requests import NodeRequests
 from oms.backup.kept import READ
+from oms.backup.missing import missing_in
 from oms.config import SettingsError
 from oms.datadir.folder import is_of_several, venue_of_several
 from oms.errors import VenueUnavailable
@@ -17,10 +19,22 @@ from oms.replication.journal_reader import JournalReader
 from oms.transport import keys
 
 PATIENCE_S: Final = 10.0  # For an election, or for a node that is catching up.
+PREFERENCE_S: Final = 2.0  # A node with a worse rank is accepted after this time.
 _POLL_S: Final = 0.05
 
+Rank = tuple[int, ...]  # The lowest is the best.
 
-def current_status(venue: LocalVenue, candidates: Collection[str]) -> Status:
+
+def rank_of(node: NodeFolder, usual: str | None = None) -> Rank:
+    """Prefer the most complete history, and then the node whose files the backup can reuse."""
+    try:
+        counts = missing_in(node.path).counts
+    except OSError:  # If the node is copied nevertheless, the backup reports the cause.
+        counts = sys.maxsize, sys.maxsize
+    return *counts, node.node_id != usual
+
+
+def current_status(venue: LocalVenue, candidates: Mapping[str, Rank]) -> Status:
     """The status of a candidate that has applied all that a leader had committed before.
 
     A node that has restarted and found no leader has applied its log only up to a snapshot, and
@@ -35,6 +49,7 @@ def current_status(venue: LocalVenue, candidates: Collection[str]) -> Status:
     path = venue.folder.path
     nodes = venue_of_several(path).nodes if is_of_several(path) else venue.nodes
     deadline = time.monotonic() + PATIENCE_S
+    best, patient_until = min(candidates[name] for name in running), time.monotonic() + PREFERENCE_S
     committed: int | None = None
     with NodeRequests(nodes, venue.keys, asks_as) as requests:
         while time.monotonic() < deadline:
@@ -42,8 +57,18 @@ def current_status(venue: LocalVenue, candidates: Collection[str]) -> Status:
             if committed is None and found:
                 committed = _committed(requests, max(found, key=lambda one: one.term))
             current = [one for one in found if committed and one.applied_index >= committed]
-            if current:
-                return min(current, key=lambda one: (one.accepting, one.is_joining, one.node_id))
+            chosen = min(
+                (one for one in current if not one.outputs_missing),
+                key=lambda one: (
+                    candidates[one.node_id],
+                    one.accepting,
+                    one.is_joining,
+                    one.node_id,
+                ),
+                default=None,
+            )
+            if chosen and (candidates[chosen.node_id] == best or time.monotonic() > patient_until):
+                return chosen
             time.sleep(_POLL_S)
     if committed is None:
         raise _no_source(f"no leader confirms that {', '.join(running)} is up to date")
@@ -82,6 +107,7 @@ def most_advanced(nodes: Sequence[NodeFolder]) -> tuple[NodeFolder, int]:
         except SettingsError:
             if node is nodes[-1] and not ranked:
                 raise
+    ranked.sort(key=lambda one: rank_of(one[1]))  # Of equal logs, the first is chosen.
     (_, term, _), best = max(ranked, key=lambda one: one[0])
     return best, term
 

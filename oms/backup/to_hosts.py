@@ -10,7 +10,6 @@ from pathlib import Path
 import msgspec
 
 from oms.backup.checking import Verified
-from oms.backup.generation import node_files
 from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.opening import venue_files
@@ -25,6 +24,7 @@ from oms.local.site import Placed
 from oms.messages import views
 from oms.messages.enums import Protocol
 from oms.node.snapshot_shelf import NodeFolder
+from oms.node.stored_files import node_files
 from oms.replication.journal_archive import make_folder
 from oms.replication.journal_reader import OnProgress
 from oms.transport import keys

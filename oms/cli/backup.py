@@ -10,11 +10,13 @@ import typer
 
 from oms.backup.checking import verify
 from oms.backup.copying import Agreed, copy_venue
-from oms.backup.destination import held_for_reading
+from oms.backup.destination import SET_ASIDE, held_for_reading
 from oms.backup.followed import End, read_end
 from oms.backup.generation import archived_days
-from oms.backup.kept import FILE, Backup, read_backup
-from oms.backup.source import current_status, most_advanced
+from oms.backup.kept import FILE, VENUE, Backup, read_backup
+from oms.backup.missing import missing_in
+from oms.backup.selection import LOGINS_FILE, ROBOTS_FILE
+from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.errors import InvalidArgument
@@ -55,8 +57,7 @@ def backup(
     ] = None,
     *,
     node: Annotated[
-        str | None,
-        typer.Option(help="The node to copy (default: the same as last time, or a follower)."),
+        str | None, typer.Option(help="The node to copy (default: the one with the most history).")
     ] = None,
     only_verifies: Annotated[
         bool, typer.Option("--verify", help="Only check the backup in DIR. No venue is needed.")
@@ -111,6 +112,13 @@ def backup(
         nodes = present_nodes(data) if node is None else chosen_nodes(data, node)
         made = (_copy_stopped if is_offline else _copy_running)(LocalVenue.open(data), nodes, out)
         describe(out, made, read_end(out, made))
+        if (aside := out / SET_ASIDE / str(made.generation - 1)).exists():
+            print(f"files that were not part of the earlier backup were moved to {aside}")
+        if (data / ROBOTS_FILE).exists():
+            print(
+                f"warning: {ROBOTS_FILE} is left out, because it contains passwords; a restored"
+                " venue has no simulated traders until you copy that file into its directory"
+            )
         print(f"to restore it: oms up --from {shlex.quote(str(out))} --data NEW")
 
 
@@ -125,9 +133,9 @@ def _check_options(given: list[str]) -> None:
 def _verify(out: Path) -> None:
     with held_for_reading(out), progress("verifying", "entries") as on_progress:
         verified = verify(out, on_progress)
-        describe(out, verified.kept, verified.end)
+        is_complete = describe(out, verified.kept, verified.end)
     if verified.kept.generation:
-        print("the backup is intact")
+        print("the backup is intact" if is_complete else "the backup is restorable, but incomplete")
     else:
         print("the log is intact; format 1 has no checksums for the settings")
 
@@ -136,7 +144,7 @@ def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
     folders = {one.node_id: one for one in nodes}
     # Files can be shared with the earlier backup only if they come from the same node.
     same = read_backup(out).node_id if (out / FILE).exists() else None
-    status = current_status(venue, [same] if same in folders and same in venue.asked() else folders)
+    status = current_status(venue, {one.node_id: rank_of(one, same) for one in nodes})
     end = Agreed(status.applied_index, status.digest, status.timestamp_ns)
     with (
         ThreadPoolExecutor(1, initializer=os.nice, initargs=(NICE,)) as aside,
@@ -161,7 +169,8 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
     return made
 
 
-def describe(out: Path, kept: Backup, end: End) -> None:
+def describe(out: Path, kept: Backup, end: End) -> bool:
+    """Print what a backup contains, and return whether its history is complete."""
     last_entry = utc_text(end.last_entry_ns or end.timestamp_ns)
     print(
         f"{out}: {kept.node_id} up to log index {end.log_index:,} of {last_entry}, "
@@ -169,10 +178,24 @@ def describe(out: Path, kept: Backup, end: End) -> None:
     )
     if days := archived_days(kept, out):
         print(f"archived days: {len(days):,}, from {days[0]} to {days[-1]}")
-    if kept.first_log_index > 1:
+    return print_warnings(out, kept)
+
+
+def print_warnings(out: Path, kept: Backup) -> bool:
+    """Return whether the backup's history is complete."""
+    missing = missing_in(kept.node(out).path).texts()
+    for text in missing:
+        print(f"warning: the backup lacks {text}")
+    if missing:
         print(
-            f"warning: the log before index {kept.first_log_index:,} is missing. The venue can be"
-            " restored, but its reports cannot be rebuilt from this backup."
+            "balances and open orders are complete; for the missing history, back up another node"
+            " into this directory, or keep an earlier backup"
         )
+    for path in kept.unlisted_files(out) if kept.generation else ():
+        print(f"warning: {path.relative_to(out)} is not part of the backup, and is ignored")
+    for path in kept.files_in(out, VENUE):
+        if path.name in {LOGINS_FILE, ROBOTS_FILE}:
+            print(f"warning: {path.relative_to(out)} has clear passwords; the next backup omits it")
     if kept.is_offline:
         print(OFFLINE_WARNING)
+    return not missing

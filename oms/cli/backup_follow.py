@@ -16,6 +16,8 @@ from oms.backup.destination import held_for_following, mark_as_followed
 from oms.backup.followed import Appender
 from oms.backup.following import PAUSE_S, Follower
 from oms.backup.kept import READ_FOLLOW, read_backup
+from oms.backup.missing import missing_in
+from oms.backup.watching import Watch
 from oms.cli.progress import progress
 from oms.config import METRICS_ANYWHERE
 from oms.datadir import listening
@@ -46,14 +48,18 @@ def follow(out: Path, key: Path, metrics: str | None) -> None:
 def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> None:
     log = CountedLog("backup", sys.stderr, role="process")
     with backup_key.connect(key, read_backup(out)) as nodes:
+        watch = Watch(out)
         with progress("verifying", "entries") as on_progress:
             _, kept, end, engine, _ = verify(out, on_progress)
+        for text in missing_in(kept.node(out).path).texts():
+            log.warning("backup_incomplete", missing=text)
         with contextlib.closing(Appender(out, kept, end)) as appender:
             mark_as_followed(out, kept)
             follower = Follower(nodes, appender, engine, log)
             with contextlib.closing(MetricsServer(follower, metrics, log)):
                 follower.run_round()
                 while not stop.wait(PAUSE_S):
+                    watch.check()
                     follower.run_round()
             log.info("stopped", log_index=appender.end.log_index)
 

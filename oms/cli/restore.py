@@ -8,14 +8,16 @@ from typing import Final
 
 import typer
 
+from oms.backup.changes import changes_on_hosts, changes_on_one_host
 from oms.backup.checking import Verified, verify
 from oms.backup.destination import held_for_reading
-from oms.backup.kept import READ_RESTORE, SETTINGS
+from oms.backup.kept import READ_RESTORE
 from oms.backup.node_restore import Restored, RestoreOptions
-from oms.backup.opening import TIMETABLE_FILE, open_backup, venue_files
+from oms.backup.opening import open_backup, venue_files
 from oms.backup.rebuilding import EventsMissing
+from oms.backup.selection import TIMETABLE_FILE
 from oms.backup.to_hosts import restore_to_hosts
-from oms.cli.backup import OFFLINE_WARNING
+from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import refuse_content
@@ -46,6 +48,8 @@ def restore_here(
             restored = open_backup(verified, data, options, on_progress)
         print(f"created a venue in {data}: {_state_text(verified, options)}")
         _describe(verified, options, restored)
+        for line in changes_on_one_host(verified, data):
+            print(line)
 
 
 def restore_on_hosts(
@@ -64,7 +68,8 @@ def restore_on_hosts(
         names = {one.name for one in gateways}
         if left_out := [one.name for one in verified.kept.gateways if one.name not in names]:
             print(f"warning: no --gateway names {', '.join(left_out)}, which the backup has")
-        _warn_of_default_settings(verified, sorted(names))
+        for line in changes_on_hosts(verified, sorted(names)):
+            print(line)
     return cluster
 
 
@@ -105,8 +110,7 @@ def _state_text(backup: Verified, options: RestoreOptions) -> str:
 
 
 def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> None:
-    if backup.kept.is_offline:
-        print(OFFLINE_WARNING)
+    print_warnings(backup.path, backup.kept)
     print(
         f"the restore is recorded at log index {restored.log_index:,} with history number"
         f" {restored.history}: clients must log in to new sessions"
@@ -142,12 +146,3 @@ def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:
             print("return each instrument to that phase; CONTINUOUS would match collected orders")
     if has_schedule:
         print("the trading schedule is suspended until `oms admin timetable resume`")
-
-
-def _warn_of_default_settings(backup: Verified, gateways: list[str]) -> None:
-    settings = backup.kept.content(backup.path) / SETTINGS
-    if lacking := [name for name in gateways if not (settings / f"{name}.toml").exists()]:
-        print(
-            f"warning: the backup has no settings for {', '.join(lacking)}; the defaults apply,"
-            " including the CompID and no TLS"
-        )

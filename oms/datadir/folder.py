@@ -56,6 +56,10 @@ UNFINISHED_FILE: Final = "venue.toml.unfinished"
 REPLACING_FILE: Final = "venue.toml.replacing"  # the next venue.toml: oms/local/replacement.py
 # Of a file that is being written. The next attempt removes a leftover, so this must be a name that
 # an operator would not give to a draft, as `node.toml.new` is.
+# File systems, file servers and file managers create these in a directory that is otherwise empty.
+OF_THE_STORAGE: Final = frozenset(
+    {"lost+found", ".snapshot", ".zfs", "@eaDir", ".DAV", ".DS_Store", "Thumbs.db", "desktop.ini"}
+)
 STAGED_SUFFIX: Final = ".quorate.new"
 JOURNAL: Final = "journal"
 READ: Final = "docs/operating.md, The data directory"
@@ -337,7 +341,7 @@ def sync_folder(path: Path) -> None:
 def refuse_content(path: Path) -> None:
     """Raises: SettingsError unless the folder for a new venue is empty or missing."""
     if path.is_dir():
-        found = sorted(entry.name for entry in path.iterdir())
+        found = sorted(entry.name for entry in path.iterdir() if entry.name not in OF_THE_STORAGE)
         if not found:
             return
         why = f"it is not empty: {', '.join(found[:4])}{' ...' if len(found) > 4 else ''}"

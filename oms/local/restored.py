@@ -117,7 +117,10 @@ def _merged(
     if not former.exists():
         return new
     own = {name: getattr(new, name) for name in except_for}
-    return msgspec.structs.replace(load(former, type(new)), **own)
+    old = load(former, type(new))
+    if not old.metrics:  # A port that the operator has closed stays closed.
+        own["metrics"] = ""
+    return msgspec.structs.replace(old, **own)
 
 
 def _sha256_of(path: Path) -> str:

@@ -199,7 +199,7 @@ def archived(node: Path) -> Iterator[Path]:
     """Event files of days that are over, the newest first; `node` is the node's folder."""
     days = {path.parent: path for path in (node / ARCHIVE).glob(f"*/{EVENTS}{PACKED}")}
     days |= {path.parent: path for path in (node / ARCHIVE).glob(f"*/{EVENTS}")}
-    yield from (days[day] for day in sorted(days, reverse=True))
+    yield from (days[day] for day in sorted(days, reverse=True) if day.name.isdecimal())
 
 
 def read_archived(node: Path, from_event_seq: int, count: int) -> bytes:

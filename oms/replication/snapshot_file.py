@@ -134,7 +134,7 @@ def _head(path: Path, data: bytes, file_bytes: int) -> tuple[Snapshot, int]:
 
 def newest_first(folder: Path) -> list[Path]:
     """Snapshot files, the one with the highest log index first."""
-    return sorted(folder.glob(f"*{SUFFIX}"), reverse=True)
+    return sorted(folder.glob(f"{_STEM}{SUFFIX}"), reverse=True)
 
 
 def prune(folder: Path, kept: int, spared: int = 0) -> None:

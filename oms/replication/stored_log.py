@@ -20,6 +20,7 @@ from oms.replication import journal_format as fmt
 from oms.replication.packed_file import PACKED, PackedFile, is_packed, read_file
 
 OWN_TYPE: Final = b"\x20"  # This is the first byte of a payload that is a batch.
+FIRST_COMMANDS: Final = 2  # Every new journal has entry 1, which is empty.
 DAY: Final = re.compile(r"[0-9]{8}")
 SEGMENT: Final = re.compile(r"segment-([0-9]{8})(?:\.packed)?")
 EXCERPT: Final = re.compile(r"entries-([0-9]+)-([0-9]+)-([0-9]+)-([0-9]+)\.packed")

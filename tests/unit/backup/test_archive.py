@@ -7,11 +7,11 @@ from collections import deque
 import pytest
 
 from oms.backup.checking import verify
-from oms.backup.segments import SegmentSeries, last_batch, segments_of
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
 from oms.replication.journal_reader import OWN_TYPE, no_progress
 from oms.replication.packed_file import pack_in_steps
+from oms.replication.stored_log import LocalFiles, StoredLog
 from tests.support.backups import archive_a_day, convert_to_format_1, entries_of
 from tests.support.journals import flip
 
@@ -91,7 +91,7 @@ def test_a_series_leaves_out_truncated_entries(stopped):
         journal.add(OWN_TYPE + entry.batch, entry.log_index - 1, entry.term)
     journal.sync()
     journal.close()
-    series = SegmentSeries(segments_of(stopped.node().path))
+    series = StoredLog(LocalFiles(stopped.node().path))
     assert list(series.entries()) == entries_of(stopped.node())
-    assert last_batch(stopped.node().path, start).batch == stopped.entries[start].batch
-    assert last_batch(stopped.node().path, start + 3) is None
+    assert series.last_batch(start).batch == stopped.entries[start].batch
+    assert series.last_batch(start + 3) is None

@@ -128,9 +128,8 @@ def test_format_1_is_restored_and_then_converted(stopped, out, tmp_path):
 def test_a_file_that_was_added_to_a_generation_is_not_removed(stopped, out):
     note = stopped.back_up(out).content(out) / "note.txt"
     note.write_text("mine")
-    with pytest.raises(SettingsError, match=r"note\.txt is not part of the backup"):
-        stopped.back_up(out)
-    assert note.exists()
+    stopped.back_up(out)
+    assert (out / "set-aside/1/note.txt").read_text() == "mine"
 
 
 def test_a_read_only_backup_gives_a_venue_that_can_be_written(stopped, out, tmp_path):
@@ -165,8 +164,8 @@ def test_a_day_that_the_node_has_removed_stays_in_the_backup(stopped, out, tmp_p
     shutil.rmtree(day)
     assert archived_days(stopped.back_up(out), out) == [day.name]
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
-    with pytest.raises(SettingsError, match=f"days that n2 lacks, from {day.name}"):
-        stopped.back_up(out, name="n2")
+    stopped.back_up(out, name="n2")
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
 
 
 def test_a_backup_whose_end_has_been_archived_since_is_continued(stopped, out, tmp_path):

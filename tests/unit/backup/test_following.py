@@ -1,5 +1,6 @@
 """`oms backup --follow`, with nodes that are played by the test."""
 
+import io
 import os
 import shutil
 from contextlib import closing
@@ -7,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.admin.requests import NoAnswer
+from oms.admin.requests import NoAnswer, RequestRefused
 from oms.backup import backup_key
 from oms.backup.checking import verify
 from oms.backup.destination import held_for_following, mark_as_followed
@@ -15,11 +16,13 @@ from oms.backup.followed import Appender, time_of_batch
 from oms.backup.following import Follower
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
+from oms.backup.watching import Watch
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import to_toml
 from oms.lab import Market
 from oms.messages import link
+from oms.node import stored_files
 from oms.node.engine import make_engine
 from oms.replication.journal_reader import no_progress
 from oms.runtime.process_log import Log
@@ -36,6 +39,7 @@ class Nodes:
     node_ids = ("n1", "n2")
 
     def __init__(self, stopped):
+        self.archives = {}
         self._entries = stopped.entries
         self.applied = dict.fromkeys(self.node_ids, stopped.last_index)
         self.first = dict.fromkeys(self.node_ids, 1)
@@ -49,6 +53,10 @@ class Nodes:
     def ask(self, name, request, _answer, _timeout_s):
         if name in self.down:
             raise NoAnswer(name)
+        if isinstance(request, link.ListStored | link.ReadStored):
+            if name not in self.archives:
+                raise RequestRefused("invalid request")  # An older release responds like this.
+            return stored_files.answer(self.archives[name], request)
         applied = self.applied[name]
         if isinstance(request, link.GetStatus):
             return SimpleNamespace(
@@ -238,3 +246,37 @@ def test_a_power_cut_at_any_operation_leaves_a_backup_that_resumes(stopped, node
             assert verify(out, no_progress).end.log_index == last
     assert ends[0] == stopped.middle_index
     assert ends[-1] == last
+
+
+@pytest.mark.usefixtures("base")
+def test_archived_entries_come_from_a_node_that_has_them(stopped, out, nodes, tmp_path):
+    nodes.first = dict.fromkeys(nodes.node_ids, stopped.last_index - 3)
+    nodes.archives["n1"] = stopped.node().path
+    follow(out, nodes)
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
+
+
+@pytest.mark.usefixtures("base")
+def test_a_backup_that_is_moved_to_another_disk_stays_valid(stopped, out, nodes, tmp_path):
+    _, kept, end, engine, _ = verify(out, no_progress)
+    with closing(Appender(out, kept, end)) as appender:
+        mark_as_followed(out, kept)
+        copy = shutil.copytree(out, tmp_path / "copy")
+        shutil.rmtree(out)
+        out.symlink_to(copy)
+        with pytest.raises(SettingsError, match="deleted, moved or replaced"):
+            Follower(nodes, appender, engine, Log("backup", io.StringIO())).run_round()
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.middle_index
+
+
+def test_damage_to_any_file_is_noticed_without_a_new_entry(base, out, nodes):
+    follow(out, nodes)
+    _, kept, end, _, _ = verify(out, no_progress)
+    names = [*(file.path for file in base.files), "followed/entries", "followed/end.toml"]
+    for path in (out / "backup.toml", *(base.content(out) / name for name in names)):
+        data, watch = path.read_bytes(), Watch(out)
+        with closing(Appender(out, kept, end)) as appender:
+            path.write_bytes(b"?" + data)
+            with pytest.raises(SettingsError, match=path.name):
+                (appender if path.parent.name == "followed" else watch).check()
+        path.write_bytes(data)
