@@ -110,6 +110,7 @@ class Appender:
         self._folder = kept.content(backup) / FOLLOWED
         self._hash = check_entries(backup, kept, end)
         self.end = end
+        self._changed_ns = 0  # The change time of the entries after the last write or check.
         make_folder(self._folder)
         self._fd = os.open(self._folder / ENTRIES, os.O_WRONLY | os.O_CREAT, 0o600)
         os.ftruncate(self._fd, end.size)

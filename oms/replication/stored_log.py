@@ -137,8 +137,7 @@ class StoredLog:
                 continue
             first, term, after = header.first_index, header.term_before, headers.get(number + 1)
             extents.append(Extent(segments[number], first, first - 1, term, term))
-            if after and after.first_index - first == after.records_before - header.records_before:
-                # Each record has added one entry, so the segment need not be read.
+            if after and _has_only_entries(header, after):
                 last = after.first_index - 1
                 extents[-1] = extents[-1]._replace(last=last, last_term=after.term_before)
             else:
@@ -194,6 +193,18 @@ class StoredLog:
             return fmt.unpack_segment_header(data)
         except ValueError as error:
             raise SegmentDamaged(f"{self._files}/{name}: {error}") from error
+
+
+def _has_only_entries(header: fmt.SegmentHeader, after: fmt.SegmentHeader) -> bool:
+    """Whether the headers of a segment and its successor make it unnecessary to read the segment.
+
+    A truncation and a base record could cancel out in the count, but a truncation needs a new term.
+    """
+    count = after.records_before - header.records_before
+    return (after.first_index, after.term_before) == (
+        header.first_index + count,
+        header.term_before,
+    )
 
 
 def records(data: bytes, header: fmt.SegmentHeader) -> Iterator[fmt.Record]:

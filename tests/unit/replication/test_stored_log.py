@@ -69,7 +69,8 @@ def test_each_node_in_turn_receives_exactly_the_committed_entries(tmp_path, numb
     source = write_node(tmp_path / "n1", draw)
     for name in ("n2", "n3"):
         first = draw.randrange(2, 70)
-        skipped = range(first, draw.randrange(first + 3, LAST))
+        # The snapshot that replaces the entries of a deposed leader is from a later term.
+        skipped = range(first, draw.randrange(first + 26, LAST))
         node = write_node(tmp_path / name, draw, skipped)
         assert StoredLog(LocalFiles(node)).base_index == skipped[-1]
         fill_entries(node, LocalFiles(source))
