@@ -10,6 +10,7 @@ from oms.datadir import history_on_demand
 from oms.datadir.folder import VENUE_FILE, read_venue
 from oms.datadir.processes import TIMETABLE
 from oms.gateways import process
+from oms.gateways.api import history_writer
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.service import ApiService
 from oms.history.store import tables_of
@@ -30,6 +31,7 @@ class ApiProcess(process.GatewayProcess):
         self._secret = keys.load(self._keys, keys.Role.GATEWAY).secret
         self.data = self._keys.parent
         super().__init__(settings, log)
+        self._has_writer = history_writer.start_if_configured(self.data, log)
 
     def secret_of(self, number: bytes, user_id: int, key_id: str) -> str:
         """The secret of an API key. Raises: Refusal, if this machine lacks the file for it."""
@@ -62,9 +64,18 @@ class ApiProcess(process.GatewayProcess):
             tables=tables_of(self.data),
         )
         service.venue.timetable = self._timetable
-        service.venue.past_days.start_writer = lambda: history_on_demand.start_if_allowed(self.data)
-        service.venue.past_days.is_on_demand = lambda: history_on_demand.is_allowed(self.data)
+        service.venue.past_days.start_writer = self._start_writer
+        service.venue.past_days.is_on_demand = self._will_have_database
         return service
+
+    def _will_have_database(self) -> bool:
+        return self._has_writer or history_on_demand.is_allowed(self.data)
+
+    def _start_writer(self) -> bool:
+        """Return whether a request must wait for a writer that may have only just started."""
+        if self._has_writer:
+            return not tables_of(self.data).exists()
+        return history_on_demand.start_if_allowed(self.data)
 
     def newest_api_keys(self) -> bytes | None:
         """The number of the secret for new API keys, or None if this host has none.

@@ -57,12 +57,10 @@ class NodeRequests:
         identity: bytes = b"",
     ) -> None:
         """`asks_as`: the owner of the key; nodes answer fewer requests of others than `admin`."""
-        known = keys.KeyFolder(key_folder)
-        self._pair = known.pair(asks_as)
-        self._routers = {
-            node.node_id: (node.router, known.public(keys.node_name(node.node_id)))
-            for node in nodes
-        }  # before the context: when a key is missing there is nothing to close
+        self._key_folder = key_folder
+        self._pair = keys.KeyFolder(key_folder).pair(asks_as)
+        # This precedes the context, so that there is nothing to close if a key is missing.
+        self._routers = self._routers_of(nodes)
         self._context = sockets.context()
         self._identity_bytes = len(identity)
         self._sockets = {node_id: self._connect(node_id, identity) for node_id in self._routers}
@@ -75,6 +73,8 @@ class NodeRequests:
 
     def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
         """Send one request to one node. Raises: NoAnswer, NotTheLeader, RequestRefused."""
+        if node_id not in self._sockets:
+            raise NoAnswer(f"{node_id} is not a node of the cluster")
         deadline = time.monotonic() + timeout_s
         request_id = self._send(node_id, request, deadline)
         if request_id is None:
@@ -110,6 +110,18 @@ class NodeRequests:
                 continue
         return answers
 
+    def set_nodes(self, nodes: Sequence[NodeAddress]) -> None:
+        """Reconnect if the nodes or their addresses have changed. Raises: SettingsError."""
+        known = {node_id: address for node_id, (address, _) in self._routers.items()}
+        if known == {node.node_id: node.router for node in nodes}:
+            return
+        self._routers = self._routers_of(nodes)
+        for socket in self._sockets.values():
+            socket.close(0)
+        identity = os.urandom(self._identity_bytes)
+        self._sockets = {node_id: self._connect(node_id, identity) for node_id in self._routers}
+        self._watchdogs = {node_id: Watchdog() for node_id in self._routers}
+
     def close(self) -> None:
         for socket in self._sockets.values():
             socket.close(0)
@@ -120,6 +132,13 @@ class NodeRequests:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _routers_of(self, nodes: Sequence[NodeAddress]) -> dict[str, tuple[str, bytes]]:
+        known = keys.KeyFolder(self._key_folder)
+        return {
+            node.node_id: (node.router, known.public(keys.node_name(node.node_id)))
+            for node in nodes
+        }
 
     def _connect(self, node_id: str, identity: bytes) -> sockets.Socket:
         address, public = self._routers[node_id]

@@ -16,17 +16,17 @@ from oms.cli.host_work import gateways
 from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
-from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import place, read_cluster
-from oms.datadir.folder import DataFolder, open_folder, speaks_fix, to_toml, write_whole
+from oms.datadir.folder import DataFolder, open_folder, to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS, Gateway, is_installed
 from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
-from oms.local import administering
+from oms.local import administering, gateway_files
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import another_gateway
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
+from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, READ
 
 _BLANKS: Final = " \0"
@@ -118,8 +118,9 @@ def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> str:
     where = place(gateway.host, gateway.port)
     print(f"{gateway.name} ({KINDS[protocol].spoken}) will listen on {where}")
     print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
-    is_fix = speaks_fix(protocol)
-    shared = [FIX_FILE] if is_fix and (folder.path / FIX_FILE).exists() else []
+    if protocol == "http":
+        keys.newest_api_keys(folder.keys)  # This creates the first secret.
+    shared = gateway_files.needed_from(folder.path, [protocol])
     for command in copies_for_gateway(folder.path, gateway, others, shared):
         print(f"  {command}")
     print(f"then run on that host, as root:\n  oms gateway format {gateway.name} --data {FOLDER}")

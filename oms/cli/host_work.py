@@ -17,7 +17,9 @@ from oms.cli.up_service import services_files
 from oms.datadir import listening
 from oms.datadir.cluster_file import HostedNode, place
 from oms.datadir.ports import is_answered
+from oms.datadir.processes import HISTORY
 from oms.local import restored
+from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.host import Host
 from oms.local.venue import LocalVenue
 from oms.messages import link
@@ -45,7 +47,7 @@ Metrics = Annotated[
     int | None,
     typer.Option(
         metavar="PORT", min=1, max=65_535,
-        help="Serve metrics to other hosts on this port. Each further gateway uses the next port"
+        help="Serve metrics to other hosts on this port. Each further process uses the next port"
 " (default: metrics are served only on 127.0.0.1).",
     ),
 ]  # fmt: skip
@@ -148,6 +150,14 @@ def format_gateways(
     ] = None,
     listen: Listen = None,
     metrics: Metrics = None,
+    *,
+    history: Annotated[
+        bool | None,
+        typer.Option(
+            help="Keep a reporting database on this host, from which HTTP and gRPC gateways serve"
+            " reports and past days. The choice is saved (default: on)."
+        ),
+    ] = None,
 ) -> None:
     """Create the settings files of this host's gateways.
 
@@ -157,6 +167,9 @@ def format_gateways(
     wanted = [host.gateway(name) for name in names or ()] or [host.gateway(None)]
     if listen is not None and len(wanted) > 1:
         raise typer.BadParameter("--listen applies to only one gateway at a time")
+    readers = [gateway for gateway in wanted if gateway.protocol in API_PROTOCOLS]
+    if history is not None and not readers:
+        raise typer.BadParameter("--history and --no-history require an HTTP or gRPC gateway")
     cluster_id = host.cluster.cluster_id
     with services_files(data):
         for gateway in wanted:
@@ -168,6 +181,8 @@ def format_gateways(
                     " cluster.toml"
                 )
         hosts = [(gateway.name, gateway.host) for gateway in wanted]
+        if readers and host.choose_history(is_wanted=history):
+            hosts.append((HISTORY, readers[0].host))
         up_metrics.keep(LocalVenue.open(data), _metrics_at(hosts, metrics))
     _print_next_step(host, "gateway run", wanted[0].name)
 
@@ -192,6 +207,8 @@ def run_gateway(
     gateway = host.gateway(name)
     with services_files(data):
         if host.format_gateway(gateway, listen):
+            if gateway.protocol in API_PROTOCOLS:
+                host.choose_history(is_wanted=None)
             up_metrics.keep(LocalVenue.open(data))
     _become_process(host, gateway.name)
 

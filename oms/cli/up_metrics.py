@@ -19,7 +19,7 @@ from oms.config import SettingsError
 from oms.datadir import listening
 from oms.datadir.folder import DataFolder, load_gateway, load_node, to_toml, write_whole
 from oms.datadir.ports import free_ports
-from oms.datadir.processes import COMPANIONS
+from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.datadir.venue_ports import port_of, venue_ports
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import TARGETS_FILE, place_of
@@ -76,6 +76,8 @@ def _places(folder: DataFolder) -> dict[str, str]:
     names = [node.node_id for node in folder.venue.nodes if not folder.is_lost(node.node_id)]
     names += [gateway.name for gateway in folder.venue.gateways]
     names += [name for name in COMPANIONS if (folder.path / f"{name}.toml").exists()]
+    if TIMETABLE in names and not folder.may_ask:  # It is a copy for the gateways.
+        names.remove(TIMETABLE)
     return {name: _place(folder, name) for name in names}
 
 
@@ -98,7 +100,9 @@ def _taken(folder: DataFolder) -> set[int]:
 
 
 def _write_address(folder: DataFolder, name: str, place: str) -> None:
-    if name in {gateway.name for gateway in folder.venue.gateways}:
+    if name == HISTORY:  # The address is its only setting.
+        write_whole(folder.path / f"{name}.toml", f"metrics = {json.dumps(place)}\n")
+    elif name in {gateway.name for gateway in folder.venue.gateways}:
         gateway = msgspec.structs.replace(load_gateway(folder, name), metrics=place)
         write_whole(folder.gateway_settings(name), to_toml(gateway))
     else:

@@ -72,7 +72,10 @@ def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = Fals
     if is_service(venue.folder.path):
         everybody = wanted_units(venue)
         everybody += [] if venue.folder.is_operators else [TARGET, _unit_name(venue, HISTORY)]
-        _keep_down([_unit_name(venue, name) for name in names] or everybody)
+        units = [_unit_name(venue, name) for name in names] or everybody
+        if not venue.folder.may_ask:  # A unit of that name belongs to the operator's directory.
+            units = [unit for unit in units if unit != unit_of(HISTORY)]
+        _keep_down(units)
     return ended
 
 
@@ -95,8 +98,9 @@ def wanted_units(venue: LocalVenue) -> list[str]:
     if not venue.folder.is_operators:
         names += [node.node_id for node in venue.nodes]
         names += [gateway.name for gateway in venue.folder.venue.gateways]
-    names += [TIMETABLE] if venue.folder.may_ask else []
-    names += [name for name in COMPANIONS if name != TIMETABLE and venue.settings_of(name).exists()]
+    if venue.folder.may_ask:  # On any other host, `history` is the child of a gateway.
+        others = [name for name in COMPANIONS if name != TIMETABLE]
+        names += [TIMETABLE, *(name for name in others if venue.settings_of(name).exists())]
     return [_unit_name(venue, name) for name in names]
 
 

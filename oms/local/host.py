@@ -40,6 +40,7 @@ from oms.datadir.folder import (
     write_whole,
 )
 from oms.datadir.ports import bind_error
+from oms.datadir.processes import HISTORY
 from oms.errors import InvalidConfiguration
 from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
@@ -244,6 +245,18 @@ class Host:
             gateways = list((here | {gateway.name: address}).values())
             keep(self.folder, msgspec.structs.replace(self.folder.venue, gateways=gateways))
         return False
+
+    def choose_history(self, *, is_wanted: bool | None) -> bool:
+        """Save and return whether gateways run the process `history`. None keeps the choice."""
+        on, off = self.path / f"{HISTORY}.toml", self.path / f"{HISTORY}.off"
+        if is_wanted is None:
+            is_wanted = on.exists() or not off.exists()
+        chosen, other = (on, off) if is_wanted else (off, on)
+        if other.exists() and not chosen.exists():
+            other.rename(chosen)
+        other.unlink(missing_ok=True)
+        chosen.touch()
+        return is_wanted
 
     def _listening_address(
         self, gateway: HostedGateway, listen: str | None, former: GatewayAddress | None

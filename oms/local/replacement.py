@@ -39,6 +39,7 @@ from oms.datadir.folder import (
 )
 from oms.datadir.processes import COMPANIONS
 from oms.errors import CommandRejected
+from oms.local import gateway_files
 from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
 from oms.local.site import NODE_NAME, Placed, check_places
@@ -285,8 +286,7 @@ def replace_in_site(
     if is_begun:
         _update_folder(out, after, own)
     else:
-        shared = [folder.genesis, *folder.path.glob(FIX_FILE)]
-        _create_folder(out, after, {path.name: path.read_bytes() for path in shared}, own)
+        _create_folder(out, after, _shared_files(folder, after, hosts[new]), own)
     place = next(node.address for node in after.nodes if node.node_id == new)
     enter(Replaced(old=old, key=pair.public.decode(), **msgspec.structs.asdict(place)))
     write_whole(folder.path / CLUSTER_FILE, to_toml(after))
@@ -294,6 +294,14 @@ def replace_in_site(
     write_whole(folder.keys / keys.public_file(keys.node_name(new)), pair.public)
     told = [host for host in dict.fromkeys(hosts.values()) if host != hosts[new]]
     return NewFolder(out, hosts[new], told if len(own) > 1 else [], elsewhere)
+
+
+def _shared_files(folder: DataFolder, cluster: ClusterFile, host: str) -> dict[str, bytes]:
+    """Read the operator's files that the node and the gateways of a host need."""
+    protocols = [one.protocol for one in cluster.gateways if one.host == host]
+    names = [path.name for path in (folder.genesis, *folder.path.glob(FIX_FILE))]
+    names += gateway_files.needed_from(folder.path, protocols)
+    return {name: (folder.path / name).read_bytes() for name in names}
 
 
 def _is_made_for(out: Path, cluster: ClusterFile, old: str, new: str) -> bool:

@@ -15,6 +15,7 @@ Promises: wrong input is refused before anything is written, and all folders are
 
 import contextlib
 import itertools
+import os
 import re
 import shutil
 import socket
@@ -41,6 +42,7 @@ from oms.datadir.folder import sync_folder, to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS, Gateway
 from oms.datadir.processes import COMPANIONS
 from oms.errors import InvalidArgument
+from oms.local import gateway_files
 from oms.local.fix_files import files_of_several_hosts
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.transport import keys
@@ -101,8 +103,11 @@ def make_site(
         cluster=msgspec.structs.replace(new.cluster, gateways=hosted_gateways),
         beginning=new.beginning | files_of_several_hosts(config.fix),
     )
+    api_keys = {}
+    if any(one.protocol == "http" for one in hosted_gateways):
+        api_keys[f"{keys.API_KEYS}1"] = os.urandom(keys.CLUSTER_KEY_BYTES)
     with making(out) as folder:
-        write_folders(folder, new, {})
+        write_folders(folder, new, api_keys)
     return new.cluster
 
 
@@ -140,14 +145,19 @@ def write_folders(site: Path, new: NewVenue, api_keys: Mapping[str, bytes]) -> N
     cluster, beginning, secrets = new
     needed = {OPERATOR: beginning}
     needed |= {node.node_id: {GENESIS: beginning[GENESIS]} for node in cluster.nodes}
-    http = {one.name for one in cluster.gateways if one.protocol == "http"}
-    with_http = [name for name, own in gateways_by_folder(cluster).items() if http & set(own)]
-    everywhere = {name: content for name, content in beginning.items() if name == FIX_FILE}
+    protocol_of = {one.name: one.protocol for one in cluster.gateways}
+    gateways = gateways_by_folder(cluster)
     for name, files in secrets_by_folder(cluster).items():
+        protocols = [protocol_of[one] for one in gateways.get(name, [])]
         own = {file: secrets[file] for file in files}
-        if name in {OPERATOR, *with_http}:
+        if name == OPERATOR or "http" in protocols:
             own |= api_keys
-        write_folder(site / name, cluster, needed.get(name, {}) | everywhere, own)
+        shared = {
+            file: content
+            for file, content in beginning.items()
+            if file == FIX_FILE or gateway_files.is_needed(file, protocols)
+        }
+        write_folder(site / name, cluster, needed.get(name, {}) | shared, own)
     sync_folder(site)
 
 

@@ -63,6 +63,8 @@ class VenueLayout:
     def names(self) -> list[str]:
         """The names of all processes, such as "g1" and "n1", in shutdown order (nodes last)."""
         others = [name for name in COMPANIONS if self.settings_of(name).exists()]
+        if TIMETABLE in others and not self.folder.may_ask:  # It is a copy for the gateways.
+            others.remove(TIMETABLE)
         others += [gateway.name for gateway in self.folder.venue.gateways]
         return [*others, *(node.node_id for node in self.nodes)]
 

@@ -250,7 +250,7 @@ class FollowTopic(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=14
 
 class ReplayLog(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=15):
     """-> Entries: committed and applied ones from `from_index` on, at most REPLAY_BYTES_MAX of
-    them. They contain password hashes, so the admin key or a backup key is required.
+    them. They contain password hashes, so a feed key is not sufficient.
     """
 
     from_index: int

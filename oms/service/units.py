@@ -42,7 +42,7 @@ def files(place: Place, wanted: Sequence[str]) -> dict[str, str]:
         TARGET_FILE: target(wanted),
         NODE_UNIT: _service_unit(place, "%i", what="node %i", more=_WATCHED + _FIRST),
         f"{UNIT_FOLDER}/{unit_of('', 'gateway')}": _service_unit(
-            place, "%i", what="gateway %i", more=_WATCHED
+            place, "%i", what="gateway %i", more=_WATCHED + _OUTLIVES_CHILD
         ),
         **{f"{UNIT_FOLDER}/{unit_of(name)}": _companion_unit(place, name) for name in COMPANIONS},
         "etc/sysusers.d/quorate.conf": f'u {USER} - "Quorate matching venue"\n',
@@ -142,6 +142,11 @@ Type=exec
 # Without a majority of its nodes the venue stands: other programs give way first.
 _FIRST: Final = """\
 OOMScoreAdjust=-900
+"""
+
+# A gateway continues if the kernel kills its reporting process for lack of memory.
+_OUTLIVES_CHILD: Final = """\
+OOMPolicy=continue
 """
 
 # Nobody comes after anybody: gateways would wait for the last node, though two of three are enough.

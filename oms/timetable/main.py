@@ -7,11 +7,14 @@ folder or timetable cannot be used, with four lines that say why and a code of
 oms/service/exit_codes.py.
 """
 
+import contextlib
 import sys
 import time
 from pathlib import Path
 
 from oms.admin.requests import NodeRequests
+from oms.config import SettingsError
+from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import open_folder
 from oms.datadir.processes import TIMETABLE
 from oms.metrics.companion import Companion, become
@@ -30,6 +33,9 @@ def follow(settings: Path, say: CountedLog) -> None:
         seen.turned()
         supervisor.turned(time.monotonic_ns(), "following the trading schedule")
         time.sleep(seconds)
+        if folder.is_operators:  # A node that has replaced another one may become the leader.
+            with contextlib.suppress(SettingsError):  # The file may be in the middle of an edit.
+                asks.set_nodes(read_cluster(folder.path).addresses)
 
     with NodeRequests(folder.venue.nodes, folder.keys) as asks:
         clock = Clock(time.monotonic_ns, report_and_sleep)

@@ -15,10 +15,12 @@ import typer
 from oms.admin.trading_day import NS, date_of, trading_day, zone
 from oms.cli import up_metrics, up_service
 from oms.cli.admin.administrator import administrator
+from oms.cli.cluster.copies import FOLDER, copies_of_schedule
 from oms.cli.dates import trading_date
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
+from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import STAGED_SUFFIX, write_whole
 from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
@@ -57,6 +59,7 @@ def set_timetable(
         up_metrics.keep(venue)
         _start_process(venue)
     show(data)
+    _print_copies(venue)
 
 
 @app.command()
@@ -123,6 +126,7 @@ def suspend(data: Data) -> None:
         _void_commands_under_way(venue)
     print("the trading schedule is suspended, so days and phases only change manually")
     print("resume it with `oms admin timetable resume`")
+    _print_copies(venue)
 
 
 @app.command()
@@ -135,6 +139,16 @@ def resume(data: Data) -> None:
         suspension(venue.timetable).unlink(missing_ok=True)
         _start_process(venue)
     show(data)
+    _print_copies(venue)
+
+
+def _print_copies(venue: LocalVenue) -> None:
+    if not venue.folder.is_operators:
+        return
+    path, is_suspended = venue.folder.path, suspension(venue.timetable).exists()
+    if lines := copies_of_schedule(path, read_cluster(path), is_suspended=is_suspended):
+        print("run these commands to update the calendar of the HTTP and gRPC gateways;")
+        print(f"they assume that each host's data directory is {FOLDER}:", *lines, sep="\n  ")
 
 
 def _start_process(venue: LocalVenue) -> None:

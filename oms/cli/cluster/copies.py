@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.datadir.cluster_file import ClusterFile, HostedGateway
+from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
 from oms.local.replacement import NewFolder
 from oms.local.site import gateways_by_folder
 from oms.transport import keys
@@ -54,6 +55,20 @@ def copies_of_api_secret(
         lines.append(f"scp {file} {_there(host, '/keys/')}")
         lines.append(f"ssh root@{host} chown --reference={there} {there}/{new}")
         lines += [f"ssh root@{host} rm -f {there}/{name}" for name in former]
+    return lines
+
+
+def copies_of_schedule(operators: Path, cluster: ClusterFile, *, is_suspended: bool) -> list[str]:
+    """The commands that give the trading schedule to the gateways that publish it."""
+    schedule, suspension = SCHEDULE_FILES
+    hosts = (one.host for one in cluster.gateways if one.protocol in API_PROTOCOLS)
+    lines: list[str] = []
+    for host in dict.fromkeys(hosts):
+        lines += [
+            f"scp {shlex.quote(str(operators / schedule))} {_there(host, f'/{schedule}')}",
+            f"ssh root@{host} chown --reference={FOLDER} {FOLDER}/{schedule}",
+            f"ssh root@{host} {'touch' if is_suspended else 'rm -f'} {FOLDER}/{suspension}",
+        ]
     return lines
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import time
+from collections import deque
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, TypeVar
@@ -11,8 +12,11 @@ import msgspec
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
+from oms.cli.report.remote_archive import find_entries
 from oms.cli.report.snapshot_choice import oldest_snapshot
-from oms.datadir.folder import is_of_several, is_operators, open_folder
+from oms.config import SettingsError
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import DataFolder, is_of_several, open_folder
 from oms.errors import StorageError, VenueUnavailable
 from oms.history.gaps import LogGapError
 from oms.local.venue import LocalVenue
@@ -20,11 +24,13 @@ from oms.messages import link
 from oms.node import skip_orders
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import JournalReader
+from oms.transport import keys
 
 ANSWER_S: Final = 5.0
 STATUS_S: Final = 0.5
 BEHIND_S: Final = 10.0  # how long to wait for restarted nodes to catch up
 BEHIND_PAUSE_S: Final = 0.1
+ARCHIVE_ATTEMPTS: Final = 10
 
 _Answer = TypeVar("_Answer", bound=msgspec.Struct)
 
@@ -37,9 +43,12 @@ class VenueLog:
         self._is_live = is_live
         venue = LocalVenue.open(data)
         self.cluster_id = venue.folder.venue.cluster_id
-        self._requests = NodeRequests(venue.nodes, venue.keys)
+        self._is_of_several = is_of_several(data)
+        nodes = read_cluster(data).addresses if self._is_of_several else venue.nodes
+        key = _key_of(venue.folder) if self._is_of_several else keys.Role.ADMIN
+        self._requests = NodeRequests(nodes, venue.keys, key)
         # On other machines nodes may run; on this one it is known.
-        self._asked = None if is_live or is_of_several(data) else venue.asked()
+        self._asked = None if is_live or self._is_of_several else venue.asked()
         self._readers: list[JournalReader] = []  # kept while no node runs: a new one reads all
         self.last_index = 0  # the last known entry of the log
         self._node_id = ""  # the node that answered last
@@ -60,7 +69,9 @@ class VenueLog:
             found := self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)
         ) is not None:
             if from_index < found.first_index:
-                yield from self._from_files(from_index, found.first_index - 1)
+                self.last_index = max(self.last_index, self._known_index)
+                read = self._from_archives if self._is_of_several else self._from_files
+                yield from read(from_index, found.first_index - 1)
                 from_index = found.first_index
                 continue
             self.last_index = max(found.applied_index, self._known_index)
@@ -75,7 +86,7 @@ class VenueLog:
             if found.is_end and from_index > self._known_index:
                 return
         if self._is_live:
-            raise NoAnswer("no node responds")
+            raise NoAnswer("no node responds to a request for the log")
         yield from self._from_files(from_index, None)
 
     def compare(self, log_index: int, digest: str) -> None:
@@ -124,6 +135,9 @@ class VenueLog:
         return None
 
     def _statuses(self) -> list[link.Status]:
+        if self._is_of_several:
+            with contextlib.suppress(SettingsError):  # The file may be in the middle of a copy.
+                self._requests.set_nodes(read_cluster(self._data).addresses)
         answers = self._requests.ask_all(link.GetStatus(), link.Status, STATUS_S, self._asked)
         return [status for status in answers.values() if status is not None]
 
@@ -137,17 +151,41 @@ class VenueLog:
         self._node_id = node_id
         return found
 
+    def _from_archives(self, from_index: int, to_index: int) -> Iterator[tuple[int, bytes]]:
+        """Read archived entries from other hosts. A node may move a file while it is being read."""
+        cluster_id, failures = int(self.cluster_id, 16), 0
+        while wanted := range(from_index, to_index + 1):
+            nodes = deque(sorted(self._statuses(), key=lambda one: one.role == "leader"))
+            nodes.rotate(-failures)  # The archive of the first choice may be damaged.
+            try:
+                stretch = find_entries(self._requests, nodes, wanted, cluster_id)
+                for entry in stretch.entries:
+                    yield entry
+                    from_index, failures = entry[0] + 1, 0
+                from_index = stretch.last + 1
+            except OSError as error:
+                failures += 1
+                if failures < ARCHIVE_ATTEMPTS:
+                    time.sleep(BEHIND_PAUSE_S * failures)
+                elif self._is_live:
+                    raise NoAnswer(f"cannot read the archived log: {error}") from error
+                else:
+                    raise self._unavailable(from_index, str(error)) from error
+
+    def _unavailable(self, from_index: int, why: str) -> VenueUnavailable:
+        rebuild = f"`oms report rebuild --file LOG --store {self._data / 'history'}`"
+        return VenueUnavailable(
+            what=f"no node can send the log from index {from_index:,}",
+            why=why,
+            do="check `oms cluster health`; alternatively, run `oms log export --raw --out LOG` on"
+            f" a node's host, copy the file here, and run {rebuild}",
+            read="docs/machines.md",
+        )
+
     def _from_files(self, from_index: int, to_index: int | None) -> Iterator[tuple[int, bytes]]:
         """Up to the last entry that a majority has, or that a node has applied."""
-        if is_operators(self._data):
-            made = f"`oms report rebuild --file LOG --store {self._data / 'history'}`"
-            raise VenueUnavailable(
-                what=f"no node can send the log from index {from_index:,}",
-                why="no node is running, or the nodes have archived those days",
-                do="run `oms log export --raw --out LOG` on a node's host, copy the file here,"
-                f" and run {made}",
-                read="docs/machines.md",
-            )
+        if self._is_of_several:
+            raise self._unavailable(from_index, "no node responds to a request for the log")
         folders, node_count = self._folders()
         if self._asked != [] or not self._readers:
             self._close_readers()
@@ -183,6 +221,15 @@ class VenueLog:
         if len(there) <= len(names) // 2:
             there = names  # then the error names the first lost one
         return [folder for name in there for folder in chosen_nodes(self._data, name)], len(names)
+
+
+def _key_of(folder: DataFolder) -> str:
+    """Return the name of the key with which this directory can read the log."""
+    if folder.may_ask:
+        return keys.Role.ADMIN
+    if folder.venue.gateways:
+        return keys.Role.GATEWAY
+    return keys.node_name(folder.venue.nodes[0].node_id)
 
 
 def _shared_end(reader: JournalReader, newest: JournalReader) -> int:
