@@ -1,0 +1,56 @@
+"""Plans a life from its seed, and compares the venue with the record after each step."""
+
+import contextlib
+
+from tests.life.comparison import compare
+from tests.life.steps import Life
+
+# The number of each kind of step in 30 days. A shorter life has each kind at least once.
+_IN_30_DAYS = {
+    Life.split: 3,
+    Life.restart: 3,
+    Life.replace_node: 3,
+    Life.back_up: 3,
+    Life.restore: 2,
+    Life.miss_days: 1,
+    Life.change_keys: 1,
+    Life.expire_archives: 1,
+}
+_SPLITS_MAX = 6  # More splits would leave prices of only a few ticks.
+
+
+def live(root, seed, days):
+    """Live until the venue has ended `days` trading days that no restore has undone."""
+    print(f"python -m tests.life --seed {seed} --days {days}", flush=True)
+    life = Life(root, seed)
+    with contextlib.closing(life.site):
+        life.begin()
+        for step in _steps(life, days):
+            print(f"day {len(life.record.days)}: {step.__name__}", flush=True)
+            step(life)
+            compare(life)
+        life.site.operate("report", "check")
+        life.site.on_host("h1", "report", "check")
+    print(f"reports have named {len(life.named_missing)} expired days as missing")
+    return life.record
+
+
+def _steps(life, days):
+    yield from _plan(life.random, days)
+    while len(life.record.days) <= days:
+        yield from (Life.trade, Life.end_day)
+    yield Life.trade
+
+
+def _plan(random, days):
+    counts = {step: max(1, count * days // 30) for step, count in _IN_30_DAYS.items()}
+    counts[Life.split] = min(counts[Life.split], _SPLITS_MAX)
+    counts |= {Life.trade: days, Life.end_day: days}
+    steps = [step for step, count in counts.items() for _ in range(count)]
+    random.shuffle(steps)
+    planned = [Life.trade]
+    for step in steps:
+        if step is Life.restore:  # A recent backup lets the venue grow old despite its restores.
+            planned.insert(max(1, len(planned) - random.randint(0, 4)), Life.back_up)
+        planned.append(step)
+    return planned

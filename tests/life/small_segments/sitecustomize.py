@@ -1,0 +1,9 @@
+"""Gives the processes of a life small journal segments.
+
+A node archives only full segments. At their real size, no entry of a life would ever leave the
+journal, and neither the archive nor its expiry would be tested.
+"""
+
+from oms import bounds
+
+bounds.JOURNAL_SEGMENT_BYTES = 16 << 10
