@@ -125,10 +125,7 @@ ORDERS: Final = Report(
       iif(o.open_e4 AND o.ord_type LIKE 'TRAILING%', NULL, term_e4(o.standing, 'stop_price')),
       term_e4(o.standing, 'display_qty'),
       iif(o.ord_type LIKE 'TRAILING%', entry_stop_price_e4(o.standing), NULL),
-@lru_cache(maxsize=1_024)
       link_id(o.standing, o.order_id), link_role(o.standing), stop_trigger(o.standing), o.first_seq
-    FROM orders AS o LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
-      link_id(o.standing, o.order_id), link_role(o.standing), o.first_seq
     FROM {_KEYS} orders AS o ON o.first_seq = j.value
       LEFT JOIN gap_orders AS g ON g.first_seq = o.first_seq
       LEFT JOIN accounts AS a ON a.account_id = o.account_id
