@@ -4,6 +4,7 @@ It has the files of a feed key (oms/transport/keys.py), and `nodes.toml` with th
 """
 
 import os
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
@@ -15,6 +16,7 @@ from oms.config import NodeAddress, SettingsError, load
 from oms.datadir import listening
 from oms.datadir.folder import to_toml, write_whole
 from oms.errors import InvalidConfiguration
+from oms.messages.link import Replaced
 from oms.transport import keys
 
 NODES_FILE: Final = "nodes.toml"
@@ -50,6 +52,19 @@ def connect(key: Path, kept: Backup) -> NodeRequests:
             raise _unusable(key, f"{NODES_FILE}, {node.node_id}, router: {error}") from error
     identity = os.urandom(_IDENTITY_BYTES).hex().encode()
     return NodeRequests(nodes.nodes, key, keys.Role.LOGIN, identity=identity)
+
+
+def record_replacements(key: Path, replaced: Sequence[Replaced]) -> None:
+    """Put each new node in the place of its predecessor. Raises: OSError, SettingsError."""
+    known = load(key / NODES_FILE, Nodes)
+    nodes = {node.node_id: node for node in known.nodes}
+    for by in replaced:
+        if nodes.pop(by.old, None) is not None:
+            write_whole(key / keys.public_file(keys.node_name(by.node_id)), by.key)
+            nodes[by.node_id] = NodeAddress(
+                by.node_id, by.raft, by.pull, by.pub, by.feed, by.router
+            )
+    write_whole(key / NODES_FILE, to_toml(Nodes(known.cluster_id, list(nodes.values()))))
 
 
 def _unusable(key: Path, why: str) -> SettingsError:

@@ -42,6 +42,7 @@ class Follower:
         self._log = log
         self._leader = self._source = ""  # They are empty until the next round has found them.
         self._archived: Iterator[link.Entries] = iter(())
+        self.replaced: tuple[link.Replaced, ...] = ()  # These come from the latest status.
         self._status_s = STATUS_S
         self._is_in_contact: bool | None = None
         self._round_began_s = time.monotonic()
@@ -52,12 +53,18 @@ class Follower:
     def lag_s(self) -> float:
         return time.monotonic() - self._current_s
 
+    def use(self, nodes: NodeRequests) -> None:
+        """Continue with other connections."""
+        self._nodes, self._archived = nodes, iter(())
+        self._leader = self._source = ""
+
     def run_round(self) -> None:
         """Fetch what is new. Raises: SettingsError if following cannot continue, OSError."""
         began_s = self._round_began_s = time.monotonic()
         self._appender.check()
         try:
             status = self._newest_status()
+            self.replaced = status.replaced or ()
             # A leader that is behind the backup cannot confirm it, and may have been deposed.
             confirms = status.accepting and status.applied_index >= self._engine.applied_index
             self._fetch_up_to(status)

@@ -4,7 +4,7 @@ import contextlib
 import signal
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -23,6 +23,7 @@ from oms.config import METRICS_ANYWHERE
 from oms.datadir import listening
 from oms.datadir.ports import bind_error
 from oms.errors import StorageError
+from oms.messages.link import Replaced
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 
@@ -47,7 +48,8 @@ def follow(out: Path, key: Path, metrics: str | None) -> None:
 
 def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> None:
     log = CountedLog("backup", sys.stderr, role="process")
-    with backup_key.connect(key, read_backup(out)) as nodes:
+    with contextlib.ExitStack() as connection:
+        nodes = connection.enter_context(backup_key.connect(key, read_backup(out)))
         watch = Watch(out)
         with progress("verifying", "entries") as on_progress:
             _, kept, end, engine, _ = verify(out, on_progress)
@@ -58,10 +60,29 @@ def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> 
             follower = Follower(nodes, appender, engine, log)
             with contextlib.closing(MetricsServer(follower, metrics, log)):
                 follower.run_round()
+                replaced: tuple[Replaced, ...] = ()
                 while not stop.wait(PAUSE_S):
                     watch.check()
+                    if follower.replaced != replaced:
+                        replaced = follower.replaced
+                        if _update_key(key, replaced, nodes.node_ids, log):
+                            connection.close()
+                            nodes = connection.enter_context(backup_key.connect(key, kept))
+                            follower.use(nodes)
                     follower.run_round()
             log.info("stopped", log_index=appender.end.log_index)
+
+
+def _update_key(key: Path, replaced: Sequence[Replaced], known: list[str], log: CountedLog) -> bool:
+    """Return whether the key's directory now lists other nodes."""
+    if not any(one.old in known for one in replaced):
+        return False
+    try:
+        backup_key.record_replacements(key, replaced)
+    except OSError as error:  # The remaining nodes can still be followed.
+        log.warning("backup_key_not_updated", reason=str(error))
+        return False
+    return True
 
 
 @contextlib.contextmanager

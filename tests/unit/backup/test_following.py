@@ -3,9 +3,10 @@
 import io
 import os
 import shutil
-from contextlib import closing
+from contextlib import closing, nullcontext
 from types import SimpleNamespace
 
+import msgspec
 import pytest
 
 from oms.admin.requests import NoAnswer, RequestRefused
@@ -18,6 +19,7 @@ from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.backup.watching import Watch
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
+from oms.cli import backup_follow
 from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import to_toml
 from oms.lab import Market
@@ -26,6 +28,7 @@ from oms.node import stored_files
 from oms.node.engine import make_engine
 from oms.replication.journal_reader import no_progress
 from oms.runtime.process_log import Log
+from oms.transport import keys
 from tests.support.backups import convert_to_format_1
 from tests.support.seeds import seed_of_this_run
 from tests.unit.backup.test_damage import Killed, each_damage, interrupt
@@ -39,7 +42,7 @@ class Nodes:
     node_ids = ("n1", "n2")
 
     def __init__(self, stopped):
-        self.archives = {}
+        self.archives, self.replaced = {}, None
         self._entries = stopped.entries
         self.applied = dict.fromkeys(self.node_ids, stopped.last_index)
         self.first = dict.fromkeys(self.node_ids, 1)
@@ -61,6 +64,7 @@ class Nodes:
         if isinstance(request, link.GetStatus):
             return SimpleNamespace(
                 node_id=name,
+                replaced=self.replaced,
                 accepting=name == self.leader,
                 applied_index=applied,
                 digest=self.digests[applied],
@@ -280,3 +284,29 @@ def test_damage_to_any_file_is_noticed_without_a_new_entry(base, out, nodes):
             with pytest.raises(SettingsError, match=path.name):
                 (appender if path.parent.name == "followed" else watch).check()
         path.write_bytes(data)
+
+
+def test_the_process_continues_from_the_successor_of_a_node(
+    stopped, base, out, nodes, tmp_path, monkeypatch
+):
+    key, venue = tmp_path / "key", stopped.folder.venue
+    backup_key.create_key(key, stopped.folder.keys, backup_key.Nodes(venue.cluster_id, venue.nodes))
+    public = keys.generate_apart(["n3"])["n3"].public.decode()
+    address = msgspec.structs.astuple(venue.nodes[1])[1:]
+    nodes.replaced = (link.Replaced("n2", "n3", *address, public),)
+    nodes.applied = {"n1": base.log_index, "n2": base.log_index, "n3": stopped.last_index}
+    nodes.first["n3"], connect = 1, backup_key.connect
+
+    def connect_to_the_played_nodes(*arguments):
+        with connect(*arguments) as real:
+            nodes.node_ids = real.node_ids
+        nodes.leader = nodes.node_ids[-1]
+        return nullcontext(nodes)
+
+    monkeypatch.setattr(backup_key, "connect", connect_to_the_played_nodes)
+    is_stopped = iter([False, True])
+    stop = SimpleNamespace(wait=lambda _: next(is_stopped))
+    monkeypatch.setattr(backup_follow, "_stop_signal", lambda: nullcontext(stop))
+    backup_follow.follow(out, key, None)
+    assert set(nodes.served) == {"n3"}
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
