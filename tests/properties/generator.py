@@ -174,7 +174,7 @@ class Generator:
 
 
 class LinkGenerator(Generator):
-    """A venue of rule version 9 with room, money and shares, in which links are accepted and trade.
+    """A venue of the newest rules with room, money and shares, in which links can trade.
 
     In most other venues, a limit or a lack of funds rejects the majority of the links.
     """

@@ -64,7 +64,7 @@ CASES = [
     (change(RISK, duplicate_window_ns=3_600_001_000_000), "duplicate_window_ms"),
     (change(RISK, max_exposure=-1), "max_exposure"),
     (change(RISK, short_limit=-1), "short_limit"),
-    (ac.SetRules(*U, 99), "can only be raised to 10"),
+    (ac.SetRules(*U, 99), "can only be raised to 11"),
     (ac.DepositCash(*U, 1, 0), "amount"),
     (ac.DepositCash(*U, 1, MONEY_MAX), "amount"),
     (ac.DepositShares(*U, 1, 1, 0), "amount"),

@@ -60,6 +60,19 @@ def test_its_snapshot_goes_on_like_the_log(released):
     assert (engine.digest(), engine.state_digest()) == released.digests[index]
 
 
+@pytest.mark.parametrize("start", ["reference", "core", "snapshot"])
+def test_rule_version_9_keeps_the_decisions_that_version_10_corrects(start):
+    """Release 0.34.3 computed these digests, for sequences in which it breaks a guarantee."""
+    data = lzma.decompress((GOLDEN / "released_logs_9.bin").read_bytes())
+    for log in msgspec.msgpack.decode(data, type=list[Released]):
+        engine = make_engine("core" if start == "snapshot" else start)
+        if start == "snapshot":
+            engine.restore(log.snapshot)
+        for entry in log.entries[engine.applied_index :]:
+            engine.apply(engine.applied_index + 1, entry)
+        assert (engine.digest(), engine.state_digest()) == log.digests[len(log.entries)]
+
+
 @pytest.mark.parametrize("name", ENGINES)
 @pytest.mark.parametrize("version", [3, 11])
 def test_rules_that_no_release_had_are_refused(name, version):
