@@ -45,4 +45,4 @@ class LinkCauses:
 
 def _text(order: Order, link: Link[Order], what: str) -> str:
     role = "the entry" if order is link.entry else "a leg"
-    return f"order {order.urn}, {role} of its link, was {what}"
+    return f"the order with urn {order.urn}, {role} of its link, was {what}"

@@ -16,7 +16,7 @@ from oms.reference.state import Venue
 def update(venue: Venue, account_id: int) -> None:
     """Begin or end the measurement after a change of the account's daily limits."""
     limits = venue.account_limits[account_id]
-    is_active = limits.basis.is_from_close and limits.day.has_any()
+    is_active = limits.basis.is_from_close
     if is_active == limits.basis.is_active:
         return
     limits.basis.is_active = is_active

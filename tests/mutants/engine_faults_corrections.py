@@ -7,7 +7,7 @@ from tests.mutants.planting import Change
 # fmt: off
 CORRECTIONS: Final = [
     Change(
-        "bust as a trade", "a bust is booked as an opposite trade", "bust.pxd",
+        "bust as a trade", "a bust is booked as an opposite trade", "cost_replay.pxd",
         "is_replayable(state, trade)", "0", "if not is_replayable(state, trade):",
     ),
     Change(

@@ -7,7 +7,6 @@ from oms._core.image.reader cimport Reader, get, get_money, get_up_to
 from oms._core.image.writer cimport Writer, put
 from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
-from oms._core.state.day_usage cimport has_day_limit
 from oms._core.state.ledger cimport Position
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport PositionBefore
@@ -51,8 +50,9 @@ cdef inline void read_day_basis(State* state, Reader* reader) noexcept nogil:
         accounts[i].is_from_close = <uint8_t>get_up_to(reader, 1)
         accounts[i].switched_at = get_up_to(reader, state.numbers.match_id)
         accounts[i].counted_from = get_up_to(reader, state.numbers.match_id)
-        if i and has_day_limit(&state.day_usage.limits[i]):
+        if i:
             accounts[i].is_active = accounts[i].is_from_close
+            state.day_usage.limited += accounts[i].is_active
     if state.day_usage.limited == 0:
         return
     keys = sorted_positions(state)

@@ -11,7 +11,7 @@ cdef struct DayBasis:
     uint64_t counted_from  # Trades up to this match ID were made without any daily limit.
     uint64_t change  # The table's `changes` at that moment. It is not part of the state.
     uint8_t is_from_close
-    uint8_t is_active  # The account has that setting and any daily limit.
+    uint8_t is_active  # The measurement has begun. The defaults are never measured.
 
 cdef struct Mark:
     uint64_t number

@@ -28,7 +28,7 @@ cdef struct DayUsage:
     uint8_t* is_due  # By account id.
     uint64_t events_seen  # The number of this entry's events that have been counted.
     uint32_t due_count
-    uint32_t limited  # The number of accounts with any limit.
+    uint32_t limited  # The number of accounts with any limit, plus those measured from the close.
     size_t accounts
     size_t positions
 

@@ -20,8 +20,8 @@ from oms._core.trading.cost_replay cimport cut_to_money, take_side_out
 cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
     """Begin or end the measurement. The caller then passes each position to `begin_position`."""
     cdef DayBasis* basis = &state.day_basis.accounts[account_id]
-    cdef bint has_limit = has_day_limit(&state.day_usage.limits[account_id])
-    if basis.is_active != (basis.is_from_close & has_limit):
+    if basis.is_active != basis.is_from_close:
+        state.day_usage.limited += basis.is_from_close - basis.is_active
         basis.is_active = not basis.is_active
         basis.switched_at = state.numbers.match_id
         basis.change = state.day_basis.changes
@@ -73,7 +73,10 @@ cdef inline void book_day_bust(
         day = day_position(state, position)
         take_side_out(state, trade, which, &day, state.days_before)
         store_day(state, position, day.qty, day.cost)
-        state.instruments[trade.instrument_id].balances[account_id].day_loss -= day.realised
+        if has_day_limit(&state.day_usage.limits[account_id]) and (
+            trade.match_id > state.day_basis.accounts[account_id].counted_from
+        ):
+            state.instruments[trade.instrument_id].balances[account_id].day_loss -= day.realised
 
 
 cdef inline void follow_quantity(State* state, const Position* position) noexcept nogil:

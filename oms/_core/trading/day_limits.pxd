@@ -152,6 +152,7 @@ cdef inline void count_fills(State* state) noexcept nogil:
     """Count the fills and busts among the events that have not been counted yet."""
     cdef DayUsage* usage = &state.day_usage
     cdef const EventRecord* event
+    cdef uint32_t slot
     while usage.events_seen < state.buffer.count:
         event = &state.buffer.events[usage.events_seen]
         usage.events_seen += 1
@@ -159,6 +160,11 @@ cdef inline void count_fills(State* state) noexcept nogil:
             has_day_limit(&usage.limits[event.account_id])
         ):
             count_fill(state, event, 1 if event.kind == EVENT_ORDER_EXECUTED else -1)
+        elif event.kind == EVENT_ORDER_EXECUTED and (
+            state.day_basis.accounts[event.account_id].is_active
+        ):  # A limit that is set later in the day needs the position's basis.
+            slot = position_find(&state.positions, event.account_id, event.instrument_id)
+            book_day_fill(state, &state.positions.positions[slot], event)
 
 
 cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign) noexcept nogil:

@@ -75,9 +75,11 @@ def _set_kill(names: Names, where: str, name: str, *, is_killed: bool) -> Plan[R
         scope, ids = KillScope.ACCOUNT, [names.account(name, "name").account_id]
     elif where == "instrument":
         scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
+    clears_trip = where == "account" and not is_killed
     return one_step(
         f"new orders are {'rejected' if is_killed else 'accepted again'}: {where} {name}".rstrip(),
         *(ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids),
+        notes=["if a daily limit had tripped the account, the trip is cleared too"] * clears_trip,
     )
 
 

@@ -23,7 +23,7 @@ from oms.lab.why import links as why_links
 from oms.lab.why.log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
 from oms.messages import trails, words
 from oms.messages.decimals import SCALE, price_text, quantity_text
-from oms.messages.enums import CommandKind, EventKind, OrdType, Side, Trigger
+from oms.messages.enums import CommandKind, EventKind, OrdType, Phase, Side, Trigger
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import (
@@ -254,6 +254,11 @@ class Why:
         traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
             end, took = f"still open{' and dormant' * self._is_dormant}", "at the end of the log"
+            if (
+                engine.directory().instruments[order.instrument_id - 1].phase
+                == Phase.VOLATILITY_AUCTION
+            ):
+                took += ", where the price band has paused trading for a volatility auction"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
         self._find_later_busts(replay)

@@ -114,6 +114,8 @@ class OtherOrders:
         why = (
             "on request" if event.reason == CancelReason.USER else f"({cancel_text(event.reason)})"
         )
+        if event.reject_reason:
+            why = f"by the venue ({RejectReason(event.reject_reason).name})"
         return f"was {'reduced' if event.leaves_qty else 'canceled'} {why}"
 
 

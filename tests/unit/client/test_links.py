@@ -71,7 +71,7 @@ def test_a_bracket_from_its_entry_to_its_take_profit(market, me):
     assert stop.order_qty == 70
     trade(market, me, "BUY", 70, "110.00")
     assert (profit.state, stop.state, link.is_open) == (FILLED, CANCELED, False)
-    assert stop.why == "order 2, a leg of its link, was filled"
+    assert stop.why == "the order with urn 2, a leg of its link, was filled"
     assert me.open_orders() == []
 
 

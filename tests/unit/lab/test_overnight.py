@@ -67,7 +67,7 @@ def test_the_client_names_what_has_canceled_a_linked_order():
         other.enter("ALDER", side, qty, price).outcome(timeout=5)
     me.settle()
     assert [links[0].legs[1].why, links[1].legs[0].why, links[2].legs[0].why] == [
-        "order 5, a leg of its link, was filled",
-        "order 9, a leg of its link, was triggered",
-        "order 10, the entry of its link, was canceled",
+        "the order with urn 5, a leg of its link, was filled",
+        "the order with urn 9, a leg of its link, was triggered",
+        "the order with urn 10, the entry of its link, was canceled",
     ]
