@@ -48,7 +48,7 @@ CORRECTIONS: Final = [
     ),
     Change(
         "busted auction keeps the band", "the static band stays around a busted auction",
-        "last_price.pxd", "call.band_reference = 0", "pass",
+        "last_price.pxd", "call.standing -= 1", "pass",
     ),
     Change(
         "split keeps a busted order", "an order whose only fill was busted survives a split",

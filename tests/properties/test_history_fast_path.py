@@ -25,7 +25,7 @@ from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 NOW_NS = 1_772_461_800_000_000_000
 ENTRIES = 600
-FIXED_LOGS = 9
+FIXED_LOGS = 10
 COMMON = ("ACCEPTED", "REPLACED", "EXECUTED", "CANCELED")
 RARE = {
     "auction": "SELECT 1 FROM executions WHERE liquidity IN ('OPENING', 'CLOSING', 'HALT')",

@@ -1,15 +1,18 @@
 """The operations that decide which orders are rejected: kill switches and restrictions."""
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, Symbol
+from oms.admin.defined.limits import account_read
 from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.admin.names import Names
-from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
+from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Role, one_step
 from oms.messages import admin_commands as ac
+from oms.messages import views
 from oms.messages.enums import KillScope, LimitOption, Restriction
 
 _SCOPES: Final = ("venue", "user", "account", "instrument")
@@ -57,11 +60,20 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     scope: Scope
     name: Name = ""
 
+    def reads(self, names: Names) -> Sequence[Read]:
+        if self.scope != "account" or not self.name:
+            return []
+        return [account_read(names, names.account(self.name, "name").account_id)]
+
     def plan(self, facts: Facts) -> Plan[Result]:
-        return _set_kill(facts.names, self.scope, self.name, is_killed=False)
+        is_tripped = any(one.day_limits.tripped_by for one in facts.views(views.AccountView))
+        note = "the account's trip by a daily limit is cleared too" if is_tripped else ""
+        return _set_kill(facts.names, self.scope, self.name, is_killed=False, note=note)
 
 
-def _set_kill(names: Names, where: str, name: str, *, is_killed: bool) -> Plan[Result]:
+def _set_kill(
+    names: Names, where: str, name: str, *, is_killed: bool, note: str = ""
+) -> Plan[Result]:
     if where not in _SCOPES:
         why = "the scopes are venue, user, account and instrument"
         raise wrong(f"{where!r} is not a valid scope", why, "scope")
@@ -75,11 +87,10 @@ def _set_kill(names: Names, where: str, name: str, *, is_killed: bool) -> Plan[R
         scope, ids = KillScope.ACCOUNT, [names.account(name, "name").account_id]
     elif where == "instrument":
         scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
-    clears_trip = where == "account" and not is_killed
     return one_step(
         f"new orders are {'rejected' if is_killed else 'accepted again'}: {where} {name}".rstrip(),
         *(ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids),
-        notes=["if a daily limit had tripped the account, the trip is cleared too"] * clears_trip,
+        notes=[note],
     )
 
 

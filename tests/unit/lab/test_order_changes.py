@@ -169,3 +169,30 @@ def test_a_bust_of_the_latest_trade_restores_the_last_price():
     data = market.market_data("AA")
     data.next(1)
     assert data["AA"].prices[0] == 101_000
+
+
+def test_a_limit_that_moves_or_cancels_a_released_order_is_reported():
+    market = Market()
+    admin, me = market.administrator, market.client("GUEST")
+    admin.set_instrument("ALDER", price_collar_bps=1000)
+    admin.set_risk(account="GST", max_order_value="5000")
+    small, large = (me.enter("ALDER", "SELL", qty, "108.00", tif="AT_THE_CLOSE") for qty in (1, 40))
+    me.settle()
+    market.admin("instrument", "price", "ALDER", 200)
+    admin.set_phase("ALDER", "CLOSING_AUCTION")
+    me.settle()
+    assert (small.is_open, small.price) == (True, 1_800_000)
+    assert "its limit has moved to 180.00" in str(market.why(small))
+    assert large.why.startswith("the venue canceled the order: VALUE_ABOVE_MAX")
+    assert "canceled by the venue (VALUE_ABOVE_MAX)" in str(market.why(large))
+
+
+def test_unkill_says_that_it_clears_a_trip():
+    market = Market()
+    me = market.client("GUEST")
+    market.administrator.set_risk(account="GST", max_day_fills=1)
+    for side in ("BUY", "SELL"):
+        me.enter("ALDER", side, 1, "108.00")
+    me.settle()
+    assert "trip" in market.administrator.unkill("account", "GST").notes[0]
+    assert not market.administrator.unkill("account", "GST").notes
