@@ -13,6 +13,7 @@ from oms.client.blocking import Client
 from tests.hosts.loopback_site import PATIENCE_S, Site, oms
 from tests.life.clients import ADMINISTRATOR, PASSWORD, RestClient, write_config
 from tests.life.record import ACCOUNTS, PRICES, TICK, Order, Record
+from tests.support.certificates import make_certificate
 
 _SMALL_SEGMENTS = {"PYTHONPATH": str(Path(__file__).with_name("small_segments"))}
 
@@ -26,6 +27,7 @@ class Life:
         self.record = None
         self.may_be_missing = set()  # The days that expired before a database could read them.
         self.named_missing = set()  # The days that any report has named as missing.
+        self._certificate = root / "venue.pem"
         self._archive_days = 0
         self._backup = None  # The directory for the backups of the current history.
         self._backed_up = None  # The latest backup, and the record at its time.
@@ -33,10 +35,17 @@ class Life:
 
     def begin(self):
         self.site.create(write_config(self.site.root / "venue.toml"))
-        self.site.start(*self.site.hosts)
-        self.site.wait_until_healthy()
+        make_certificate(self._certificate)
+        self._start_all_hosts()
         today = self.clients[ADMINISTRATOR].get("/v1/clock")["trading_date"]
         self.record = Record([str(date.fromisoformat(today))])
+
+    def _start_all_hosts(self):
+        self.site.configure("g1", tls_certificate=str(self._certificate))
+        for node in self.site.nodes:
+            self.site.configure(node, archive_days=self._archive_days)
+        self.site.start(*self.site.hosts)
+        self.site.wait_until_healthy()
 
     def trade(self):
         for _ in range(self.random.randint(10, 30)):
@@ -63,7 +72,8 @@ class Life:
 
     def _trade_by_ouch(self, count):
         account = self.random.choice(ACCOUNTS)
-        with Client.connect([self.site.address("g1")], account, PASSWORD) as client:
+        addresses, tls = [self.site.address("g1")], str(self._certificate)
+        with Client.connect(addresses, account, PASSWORD, tls=tls) as client:
             for _ in range(count):
                 order = self._new_order(account, ("DAY", "IOC"))
                 fields = order.symbol, order.side, order.open, order.price
@@ -176,10 +186,7 @@ class Life:
         for directory in {site.operator.parent, *map(site.directory, site.hosts)}:
             directory.rename(lost / directory.name)
         site.create("--from", backup)
-        for node in site.nodes:
-            site.configure(node, archive_days=self._archive_days)
-        site.start(*site.hosts)
-        site.wait_until_healthy()
+        self._start_all_hosts()
         site.operate("admin", "phase", "all", "CONTINUOUS")
         self.record, self._backup = copy.deepcopy(record), None
         self._note_expired_days()
