@@ -11,6 +11,7 @@ from oms.messages.decimals import to_price, to_quantity, to_text, to_units
 from oms.messages.second_symbol import second_id
 
 BLANKS: Final = "\0 "
+_DIGITS_MAX: Final = 20
 _T = TypeVar("_T")
 
 
@@ -68,15 +69,17 @@ class Names:
         return {one.participant_id: one.name.strip(BLANKS) for one in self.directory.participants}
 
     def participant_id(self, text: str) -> int:
-        """Find a participant by its name or number."""
-        is_number = text.isascii() and text.isdigit()
+        """Find a participant by its name, or else by its number."""
+        is_number = text.isascii() and text.isdigit() and len(text) <= _DIGITS_MAX
         if is_number and not self.directory.participants:
             return int(text)
         known = self.participants()
-        if is_number and int(text) not in known:
-            why = f"the participants have the numbers 1 to {max(known)}"
-            raise wrong(f"there is no participant {text}", why, "participant")
-        found = [int(text)] if is_number else [one for one in known if known[one] == text]
+        found = [one for one in known if known[one] == text]
+        if is_number and not found:
+            if int(text) not in known:
+                why = f"the participants have the numbers 1 to {max(known)}"
+                raise wrong(f"there is no participant {text}", why, "participant")
+            return int(text)
         if len(found) > 1:
             why = f"specify the participant by its number, one of {found}"
             raise wrong(f"{len(found)} participants are named {text}", why, "participant")
@@ -84,6 +87,11 @@ class Names:
             why = there_are(known.values(), text)
             raise wrong(f"there is no participant {text!r}", why, "participant")
         return found[0]
+
+    def participant_label(self, number: int) -> str:
+        """Describe a participant in a result. An older leader reports only the number."""
+        name = self.participants().get(number) if self.directory.participants else None
+        return f"participant number {number}" if name is None else f"participant {name}"
 
     def require_rules(self, version: int) -> None:
         """Raises: CommandRejected if the rule version is older, which would ignore the command."""

@@ -123,9 +123,10 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         return [] if self.cash == "0" else [_TOTALS]
 
     def plan(self, facts: Facts) -> Plan[AccountAdded]:
-        return self.plan_for(facts, facts.names.participant_id(self.participant))
+        number = facts.names.participant_id(self.participant)
+        return self.plan_for(facts, number, facts.names.participant_label(number))
 
-    def plan_for(self, facts: Facts, participant_id: int) -> Plan[AccountAdded]:
+    def plan_for(self, facts: Facts, participant_id: int, owner: str) -> Plan[AccountAdded]:
         """Plan the account and its cash, for a participant that need not exist yet."""
         directory = facts.directory
         taken = [text for view in directory.accounts for text in (view.firm, view.name)]
@@ -149,7 +150,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
             commands.append(ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, number, 0, defaults=bits))
             limits = ", ".join(followed).replace("_", "-")
             notes += (f"account {self.account} follows the venue's default of {limits}",)
-        steps = [Step(commands, f"added account {number} {self.account}")]
+        steps = [Step(commands, f"added account {number} {self.account} of {owner}")]
         if cash:
             sentence = f"deposited {to_text(cash)} into account {self.account}"
             steps.append(Step([ac.DepositCash(*UNSIGNED, number, cash)], sentence))
@@ -247,16 +248,18 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         notes: tuple[str, ...] = ()
         if participant in names.participants().values() or (self.participant or "").isdigit():
             participant_id = names.participant_id(participant)
+            owner = names.participant_label(participant_id)
         else:
             participant_id, step, notes = _participant_step(names, participant, "participant")
             steps.append(step)
+            owner = f"participant {participant}"
         account = views.FirmView(len(facts.directory.accounts) + 1, participant_id, firm)
         of_account = AddAccount(
             account=firm, participant=participant, cash=self.cash, short_limit=self.short_limit
-        ).plan_for(facts, participant_id)
+        ).plan_for(facts, participant_id, owner)
         steps += [*of_account.steps, *self._share_steps(facts, account)]
         steps += user_steps(
-            facts, self.name, participant_id, [account],
+            facts, self.name, participant_id, [account], owner=owner,
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
         added = TraderAdded(

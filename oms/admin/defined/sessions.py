@@ -208,9 +208,10 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
         found = _find_session(self.session, facts.directory, is_of_fix=bool(self._fix_field()))
         command = self._changed(found, facts.names, self.name)
         note = ""
-        if self.session.isdigit() and self.session != str(found.session_id):
+        if self.session.isdigit() and self.session.lstrip("0") != str(found.session_id):
             note = f"{self.session} was taken as a name, which selects session {found.session_id}"
-        return one_step(f"changed session {self.session}", command, notes=[note])
+        user = facts.directory.users[found.user_id - 1].name.strip(BLANKS)
+        return one_step(f"changed session {self.session} of {user}", command, notes=[note])
 
 
 def _version(text: str) -> int:
@@ -222,7 +223,7 @@ def _version(text: str) -> int:
 
 
 def _find_session(which: str, directory: views.Directory, *, is_of_fix: bool) -> views.SessionView:
-    """Find a session by its name, its number, or the name of a user who has no other.
+    """Find a session by its name, by the name of a user who has no other, or else by its number.
 
     With `is_of_fix`, only the user's FIX sessions count.
     """
@@ -230,12 +231,12 @@ def _find_session(which: str, directory: views.Directory, *, is_of_fix: bool) ->
     user_ids = {one.user_id for one in directory.users if one.name.strip(BLANKS) == which.upper()}
     found = (
         [one for one in known if which and one.name.strip(BLANKS) == which]
-        or [one for one in known if str(one.session_id) == which]
         or [
             one
             for one in known
             if one.user_id in user_ids and (not is_of_fix or one.protocol == Protocol.FIX)
         ]
+        or [one for one in known if str(one.session_id) == which.lstrip("0")]
     )
     if not found:
         why = "`oms admin show directory` lists the sessions"

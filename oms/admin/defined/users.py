@@ -103,8 +103,9 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
     def plan(self, facts: Facts) -> Plan[UserAdded]:
         names = facts.names
         accounts = [names.account(firm, "accounts") for firm in self.accounts]
+        number = self._participant_id(names, accounts)
         steps = user_steps(
-            facts, self.name, self._participant_id(names, accounts), accounts,
+            facts, self.name, number, accounts, owner=names.participant_label(number),
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
         user_id, name = len(facts.directory.users) + 1, self.name.upper()
@@ -158,6 +159,7 @@ def user_steps(
     participant_id: int,
     accounts: Sequence[views.FirmView],
     *,
+    owner: str,
     cancel_on_disconnect: bool,
 ) -> list[Step]:
     """Return the steps that add a user, with a session for each protocol of the venue."""
@@ -169,7 +171,8 @@ def user_steps(
         ac.AddUser(*UNSIGNED, user_id, participant_id, name.encode(), *prepared.ouch_hash),
         *password_commands(user_id, prepared, [first], by_ouch=by_ouch),
     ]
-    steps = [Step(commands, f"added user {user_id} {name}{'' if by_ouch else NOT_FOR_OUCH}")]
+    sentence = f"added user {user_id} {name} of {owner}"
+    steps = [Step(commands, sentence if by_ouch else sentence + NOT_FOR_OUCH)]
     for account in accounts:
         grant = ac.Grant(*UNSIGNED, user_id, account.account_id, OWN_ACCOUNT)
         steps.append(Step([grant], f"{name} may use account {account.firm.strip(BLANKS)}"))
