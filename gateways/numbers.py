@@ -6,7 +6,7 @@ Promises: no metric names a user, a session or an account.
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, Protocol, runtime_checkable
+from typing import Protocol, runtime_checkable
 
 from oms.gateways.certificate import Certificate
 from oms.gateways.order_timer import OrderTimer
@@ -15,20 +15,7 @@ from oms.link.commands import VenueLink
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.sheet import Sheet
-from oms.runtime.process_log import Log, Value
-
-_REFUSED: Final = "unknown user or wrong password"  # why a connection was closed
-
-
-class GatewayLog(CountedLog):
-    """Counts wrong passwords, too, which shows when somebody guesses them."""
-
-    refused_logins = 0
-
-    def _count(self, level: str, event: str, values: dict[str, Value]) -> None:
-        super()._count(level, event, values)
-        if _REFUSED in str(values.get("reason", "")):
-            self.refused_logins += 1
+from oms.runtime.process_log import Log
 
 
 @runtime_checkable
@@ -73,11 +60,12 @@ class GatewayNumbers:
             sheet.gauge("quorate_gateway_connections", "Number of connected clients.", connected)
             logged_in = sum(1 for one in connections if one.session.session_id)
             sheet.gauge("quorate_gateway_sessions", "Number of logged-in clients.", logged_in)
-            if isinstance(log, GatewayLog):
+            if isinstance(log, CountedLog):
                 means = "Number of accepted logins."
                 sheet.counter("quorate_gateway_logins_total", means, log.events["logged_in"])
-                means = "Number of logins rejected for an unknown user or a wrong password."
-                sheet.counter("quorate_gateway_logins_refused_total", means, log.refused_logins)
+            means = "Number of logins rejected for an unknown user or a wrong password."
+            refused = server.password_guard.refused_count
+            sheet.counter("quorate_gateway_logins_refused_total", means, refused)
         if isinstance(server, Describes):
             server.describe(sheet)
         if self._certificate is not None and self._certificate.valid_until_s is not None:
@@ -90,7 +78,7 @@ class GatewayNumbers:
                 "1 if the certificate files cannot be loaded, so an older certificate is in use."
             )
             sheet.gauge(name, means, bool(self._certificate.reload_error))
-        if isinstance(log, GatewayLog):
+        if isinstance(log, CountedLog):
             means = "Number of times that missed events were fetched from a node."
             sheet.counter("quorate_gateway_holes_total", means, log.events["events_missing"])
         counted_log.describe(sheet, log)

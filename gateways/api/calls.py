@@ -12,13 +12,14 @@ from msgspec import Meta
 from oms.gateways.api import limits
 from oms.gateways.api.contract import ENTER_WITHIN_MS, PAGE_ROWS_MAX
 from oms.gateways.api.field_errors import wrong
-from oms.gateways.api.identity import signed_text
+from oms.gateways.api.identity import claimed_user, signed_text
 from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.logins import Login, Logins
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import SEE_LOG, Refusal, wrong_field
 from oms.gateways.api.text import read_time
 from oms.gateways.api.venue import Venue
+from oms.gateways.login_throttle import Source
 from oms.link.events import Clock
 from oms.messages.enums import Entitlement
 from oms.runtime.process_log import Log, trace_of
@@ -193,10 +194,13 @@ def fault(shared: Shared, path: str, error: Exception) -> Refusal:
 
 
 def identify(
-    shared: Shared, headers: dict[bytes, bytes], method: str, target: str, body: bytes, how: str
-) -> tuple[Login | Refusal, bytes]:
+    shared: Shared, headers: dict[bytes, bytes], method: str, target: str, body: bytes, how: str,
+    *, peer: str | None,
+) -> tuple[Login | Refusal, bytes]:  # fmt: skip
     """Find the user by the headers' token or signature. Returns the login, or why there is none,
     and the text that was signed. `target`: the path with its query; `how`: the ways to log in.
+
+    Failures count against the address `peer`. It is None for a lookup that grants no access.
     """
     venue, identity = shared.venue, shared.logins.identity
     now_ms = venue.requests.log_ns() // _MS
@@ -206,7 +210,7 @@ def identify(
             token = token.strip()
             return Login(identity.of_token(token, venue.names, now_ms), b"", token), b""
         except Refusal as refusal:
-            return refusal, b""
+            return refusal if peer is None else _token_failed(shared, token, peer, refusal), b""
     if b"quorate-signature" not in headers:
         return Refusal("UNKNOWN_CREDENTIALS", f"authentication is required; send {how}"), b""
 
@@ -215,11 +219,23 @@ def identify(
 
     timestamp = header(b"quorate-timestamp")
     text = signed_text(venue.venue_id, timestamp, method, target, body)
+    user, signature = header(b"quorate-user"), header(b"quorate-signature")
+
+    def verify() -> Login:
+        return Login(*identity.of_signature(user, timestamp, signature, text, venue.names, now_ms))
+
     try:
-        asker, verifier = identity.of_signature(
-            header(b"quorate-user"), timestamp, header(b"quorate-signature"), text, venue.names,
-            now_ms,
-        )  # fmt: skip
+        if peer is None:
+            return verify(), text
+        return shared.logins.key_guard.check(Source.of(user, peer, "signature"), verify), text
     except Refusal as refusal:
         return refusal, text
-    return Login(asker, verifier), text
+
+
+def _token_failed(shared: Shared, token: str, peer: str, refusal: Refusal) -> Refusal:
+    guard = shared.logins.key_guard
+    source = Source.of(claimed_user(token, shared.venue.names), peer, "token")
+    if not shared.logins.identity.is_genuine(token):
+        return guard.unknown(source, refusal)
+    guard.log(source, "expired or revoked token")  # Clients need this error to log in again.
+    return refusal

@@ -46,6 +46,13 @@ def fingerprint_in(token: str) -> bytes:
     return mark
 
 
+def claimed_user(token: str, names: Names) -> str:
+    """The name of the user in a token that has not been verified, or an empty string."""
+    body = _split_token(token)[0]
+    asker = names.asker_by_id(_BODY.unpack_from(body)[0]) if len(body) >= _BODY.size else None
+    return "" if asker is None else asker.user.name
+
+
 def is_valid(user_id: int, mark: bytes, names: Names) -> bool:
     """Whether the user has a valid password or key with this fingerprint."""
     asker = names.asker_by_id(user_id)
@@ -99,13 +106,17 @@ class Identity:
         self._checked[token] = user_id, expiry_ms
         return asker
 
-    def _check_token(self, token: str, names: Names) -> tuple[int, int]:
+    def is_genuine(self, token: str) -> bool:
+        """Whether this venue has issued the token, which may have expired or been revoked."""
         body, mac = _split_token(token)
         is_whole = len(body) in {_BODY.size, _BODY.size + _SINCE.size}
-        if not is_whole or not hmac.compare_digest(mac, self._sign(body)):
+        return is_whole and hmac.compare_digest(mac, self._sign(body))
+
+    def _check_token(self, token: str, names: Names) -> tuple[int, int]:
+        if not self.is_genuine(token):
             text = "the token is not valid for this venue; request a token with POST /v1/tokens"
             raise _unknown(text)
-        user_id, expiry_ms, mark = _BODY.unpack_from(body)
+        user_id, expiry_ms, mark = _BODY.unpack_from(_split_token(token)[0])
         if not is_valid(user_id, mark, names):
             raise _unknown("the password or key used to obtain this token has been revoked")
         return user_id, expiry_ms

@@ -5,26 +5,25 @@ guesses has to wait longer and longer, without effect on others.
 """
 
 import asyncio
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.identity import TOKEN_MS, Identity, fingerprint, fingerprint_in, is_valid
+from oms.gateways.api.key_guard import KeyGuard
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
+from oms.gateways.login_guard import WRONG, Attempt, PasswordGuard
+from oms.gateways.login_throttle import Source
 from oms.gateways.tcp.actions import CheckPassword
 from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.directory import NOBODY, Credentials, DirectoryIndex
 from oms.link.events import Clock
 from oms.messages.enums import Protocol
 
-FREE_TRIES: Final = 5  # wrong passwords of one peer for one user before it has to wait
-WAIT_MAX_S: Final = 60
-GUESSERS_MAX: Final = 10_000  # pairs of peer and user remembered; beyond, the oldest is forgotten
 _MS: Final = 1_000_000
-_NS: Final = 1_000_000_000
 
 
 class Credential(NamedTuple):
@@ -83,17 +82,34 @@ class Logins:
     identity: Identity
     _passwords: PasswordPool
     _clock: Clock
-    # By peer and user: how many wrong passwords, and until when to wait.
-    _wrong: dict[tuple[str, str], tuple[int, int]] = field(default_factory=dict)
+    password_guard: PasswordGuard
+    key_guard: KeyGuard
 
     async def check(self, user: str, password: str, peer: str) -> Login:
         """Log in with a password. `peer`: the client's address. Raises: Refusal."""
-        guesser = peer, user.upper()
-        count, until_ns = self._wrong.get(guesser, (0, 0))
-        wait_s = (until_ns - self._clock.monotonic_ns()) // _NS + 1
-        if wait_s > 0 and until_ns:
+        guard = self.password_guard
+        turn: asyncio.Queue[int] = asyncio.Queue()  # It receives the seconds to wait, or 0.
+        attempt = Attempt(Source.of(user, peer), lambda: turn.put_nowait(0), turn.put_nowait)
+        guard.enter(attempt)
+        try:
+            wait_s = await turn.get()
+            login = None if wait_s else await self._login_with(user, password)
+        except asyncio.CancelledError:
+            guard.abandon(attempt)
+            raise
+        except Exception:
+            guard.withdraw(attempt)
+            raise
+        if wait_s:
             text = f"too many wrong passwords for {user!r}: try again in {wait_s} s"
             raise Refusal("TOO_MANY_REQUESTS", text, retry_after_s=wait_s)
+        if login is None:
+            guard.fail(attempt)
+            raise Refusal("UNKNOWN_CREDENTIALS", WRONG)
+        guard.succeed(attempt)
+        return login
+
+    async def _login_with(self, user: str, password: str) -> Login | None:
         credentials = self.directory.credentials(user, Protocol.HTTP)
         is_right = await self._is_right(password, credentials)
         fresh = self.directory.credentials(user, Protocol.HTTP)
@@ -102,9 +118,7 @@ class Logins:
             is_right = await self._is_right(password, credentials)
         asker = self._venue.names.asker(user)
         if not is_right or credentials == NOBODY or asker is None:
-            self._note_wrong(guesser, count + 1)
-            raise Refusal("UNKNOWN_CREDENTIALS", "unknown user or wrong password")
-        self._wrong.pop(guesser, None)
+            return None
         return Login(asker, credentials.key_hash)
 
     async def _is_right(self, password: str, credentials: Credentials) -> bool:
@@ -114,13 +128,6 @@ class Logins:
             return await waiting.answer
         finally:
             waiting.is_closed = True
-
-    def _note_wrong(self, guesser: tuple[str, str], count: int) -> None:
-        if len(self._wrong) >= GUESSERS_MAX:
-            del self._wrong[next(iter(self._wrong))]
-        wait_s = 0 if count < FREE_TRIES else min(WAIT_MAX_S, 1 << min(count - FREE_TRIES, 6))
-        until_ns = self._clock.monotonic_ns() + wait_s * _NS if wait_s else 0
-        self._wrong[guesser] = count, until_ns
 
     def renew(self, who: Login) -> c.Token:
         if not who.token:  # the request was signed

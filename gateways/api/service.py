@@ -8,11 +8,14 @@ from pathlib import Path
 
 from oms.gateways.api.calls import Shared
 from oms.gateways.api.identity import Identity
+from oms.gateways.api.key_guard import KeyGuard
 from oms.gateways.api.limits import Limits
 from oms.gateways.api.logins import Logins
 from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.stream import Streams
 from oms.gateways.api.venue import Venue
+from oms.gateways.login_guard import PasswordGuard
+from oms.gateways.login_throttle import API_PASSWORDS
 from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.commands import VenueLink
 from oms.link.directory import DirectoryIndex
@@ -40,7 +43,8 @@ class ApiService:
         self.venue = Venue(link, directory, clock, log, gateway, tables)
         self._link = link
         self._passwords = PasswordPool(clock, cores)
-        logins = Logins(self.venue, directory, Identity(secret), self._passwords, clock)
+        guards = PasswordGuard(API_PASSWORDS, clock, log), KeyGuard(clock, log)
+        logins = Logins(self.venue, directory, Identity(secret), self._passwords, clock, *guards)
         # The HTTP gateway replaces the function `reset_ns` later.
         limits = Limits(rates, weight_per_minute, lambda: self.venue.reset_ns())  # noqa: PLW0108
         self.shared = Shared(self.venue, logins, limits, clock, log)
@@ -49,6 +53,8 @@ class ApiService:
     def tick(self) -> None:
         self.venue.requests.tick()
         self._passwords.tick(self._link.events.known_ns)
+        self.shared.logins.password_guard.tick()
+        self.shared.logins.key_guard.tick()
 
     def close(self) -> None:
         self.venue.requests.close()

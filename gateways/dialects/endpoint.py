@@ -23,6 +23,7 @@ from oms.gateways.dialects.table import (
     Response,
     StreamedResponse,
 )
+from oms.gateways.login_throttle import Source
 from oms.messages.views import UserView
 
 # The login of all requests without a key. No user has its ID, and they share one rate limit.
@@ -145,18 +146,24 @@ class DialectEndpoint:
     ) -> tuple[Login, bytes]:
         """The login, and the text that was signed. Raises: Refusal."""
         key_id = http_request.headers.get(self.dialect.key_header, b"").decode("latin-1")
-        venue = self.shared.venue
+        venue, guard = self.shared.venue, self.shared.logins.key_guard
         asker, number = venue.names.api_keys.get(key_id, (None, b""))
         if asker is None:
             if is_public and ip_address(http_request.peer).is_loopback:
                 return ANYBODY, b""
             reason = None if key_id.isalnum() else "BAD_KEY_FORMAT"
-            raise Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}", reason=reason)
+            refusal = Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}", reason=reason)
+            if not key_id:
+                raise refusal
+            # The ID is not logged, because a client may have sent the secret in its place.
+            raise guard.unknown(Source("", http_request.peer, "API key"), refusal)
         if is_public:
             return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)
-        signed = self.dialect.check(
-            http_request, parameters, secret, venue.requests.log_ns() // _MS
+        now_ms = venue.requests.log_ns() // _MS
+        signed = guard.check(
+            Source.of(asker.user.name, http_request.peer, f"API key {key_id}"),
+            lambda: self.dialect.check(http_request, parameters, secret, now_ms),
         )
         return Login(asker, b"", api_key_id=key_id), signed
 

@@ -143,6 +143,9 @@ class Session(tcp.Session):
         else:
             actions += self.password_checked(is_right=True, now_ns=now_ns)
 
+    def login_delayed(self, now_ns: int) -> None:
+        self._since_ns = now_ns
+
     def password_checked(self, *, is_right: bool, now_ns: int) -> list[Action]:
         actions: list[Action] = []
         if self._is_closed:

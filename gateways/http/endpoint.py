@@ -88,7 +88,9 @@ class Endpoint:
 
     async def _carry_out(self, asked: HttpRequest, extra: list[Header]) -> Answer:
         route, shared = self._route, self._shared
-        who, signed = identify(shared, asked.headers, asked.method, asked.target, asked.body, HOW)
+        who, signed = identify(
+            shared, asked.headers, asked.method, asked.target, asked.body, HOW, peer=asked.peer
+        )
         shared.admit(route, who, extra)
         parameters = self._no_parameters
         if asked.query or parameters is None:
@@ -119,7 +121,7 @@ class Endpoint:
 
 def login_of(shared: Shared, scope: Scope, how: str = HOW) -> Login:
     asked = asked_of(scope)
-    who, _ = identify(shared, asked.headers, asked.method, asked.target, b"", how)
+    who, _ = identify(shared, asked.headers, asked.method, asked.target, b"", how, peer=asked.peer)
     if isinstance(who, Refusal):
         raise who
     return who

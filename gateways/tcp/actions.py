@@ -96,6 +96,10 @@ class Session(Protocol):
     def receive(self, data: bytes, now_ns: int, not_after_ns: int) -> list[Action]:
         """Handle bytes from the socket. `not_after_ns`: when the commands made of them expire."""
 
+    def login_delayed(self, now_ns: int) -> None:
+        """Restart the login's timeout, because its check waits after earlier failed logins."""
+        del now_ns
+
     def password_checked(self, *, is_right: bool, now_ns: int) -> list[Action]:
         """The answer to CheckPassword. A password is called wrong only after the directory was
         updated, because the user may have changed meanwhile.

@@ -65,7 +65,7 @@ class ConnectionFaults:
         for header in _KEY_HEADERS:
             if found := names.api_keys.get(headers.get(header, b"").decode("latin-1")):
                 return found[0].session_id
-        who, _ = identify(self._shared, headers, "", "", b"", "")
+        who, _ = identify(self._shared, headers, "", "", b"", "", peer=None)
         if not isinstance(who, Refusal):
             return who.asker.session_id
         if signer := names.asker(headers.get(b"quorate-user", b"").decode("latin-1")):

@@ -7,12 +7,14 @@ They also see orders that were entered by other protocols.
 import asyncio
 import contextlib
 import json
+from types import SimpleNamespace
 from unittest import mock
 
 import msgspec
 
-from oms.gateways.api import past_days
+from oms.gateways.api import balance_changes, past_days
 from oms.gateways.api.calls import HttpRequest, Shared
+from oms.gateways.api.key_guard import KeyGuard
 from oms.gateways.api.limits import Limits
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.routes import ROUTES
@@ -45,11 +47,14 @@ class SkippingLoop(asyncio.SelectorEventLoop):
         while self._ready:  # noqa: ASYNC110 - a loop has no signal for being idle
             await asyncio.sleep(0)
 
-    def close(self):
+    def cancel_tasks(self):
         while tasks := asyncio.all_tasks(self):  # `wait_for` can swallow a cancellation.
             for task in tasks:
                 task.cancel()
             self.run_until_complete(asyncio.wait(tasks, timeout=POLL_S))
+
+    def close(self):
+        self.cancel_tasks()
         self.run_until_complete(self.shutdown_asyncgens())
         super().close()
 
@@ -57,9 +62,17 @@ class SkippingLoop(asyncio.SelectorEventLoop):
 @contextlib.contextmanager
 def without_delays():
     """A stream waits until the response to an event's request has been read, and a query waits for
-    the writer of the reporting database. Neither is needed here.
+    the writer of the reporting database. Neither is needed here. The database is read without
+    threads, which `SkippingLoop.settle` could not wait for.
     """
+
+    async def call(function, *arguments):
+        await asyncio.sleep(0)
+        return function(*arguments)
+
     with (
+        mock.patch.object(asyncio, "to_thread", call),
+        mock.patch.object(balance_changes, "_RETRY_NS", 0),
         mock.patch.object(connection, "BEHIND_MS", 0),
         mock.patch.object(past_days, "FRESH_WITHIN_S", 0),
     ):
@@ -72,9 +85,14 @@ class BotGateway:
     def __init__(self, name, dialect, gateway):
         self.name = name
         self._gateway, self._log = gateway, gateway.log
-        shared = Shared(gateway.venue, None, Limits(RATES), gateway.link, gateway.logger)
+        logins = SimpleNamespace(key_guard=KeyGuard(gateway.link, gateway.logger))
+        shared = Shared(gateway.venue, logins, Limits(RATES), gateway.link, gateway.logger)
         self._streams = Streams(shared)
         self._endpoint = DialectEndpoint(dialect, shared, ROUTES, lambda *_: SECRET, lambda _: [])
+
+    def at(self, gateway):
+        """The same API at another gateway."""
+        return BotGateway(self.name, self._endpoint.dialect, gateway)
 
     async def ask(self, method, path, query, headers, body=None):
         """The body of the response. The venue may reject a request, unless it is a query."""

@@ -12,8 +12,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from oms.gateways.certificate import Certificate
-from oms.gateways.numbers import GatewayLog, GatewayNumbers
+from oms.gateways.numbers import GatewayNumbers
 from oms.gateways.order_timer import OrderTimer
+from oms.metrics.counted_log import CountedLog
 from tests.support.link_venue import LinkVenue
 from tests.support.prometheus import complaints, values
 from tests.unit.gateways.fix_line import FIX
@@ -28,7 +29,7 @@ def test_logins_are_counted_in_every_protocol(protocol: Spoken) -> None:
     """So that guessed passwords are noticed."""
 
     async def scenario(served: ServedVenue) -> None:
-        served.listener.log = log = GatewayLog("g1", served.log)
+        served.listener.log = log = CountedLog("g1", served.log)
         numbers = GatewayNumbers(served.venue.link, log, OrderTimer(), lambda: served.listener)
         await served.logged_in()
         guesser = await served.connect()
@@ -51,7 +52,7 @@ def test_answers_by_http_are_counted_by_status() -> None:
     """A wrong password is a 401."""
 
     async def scenario(served: ServedApi) -> None:
-        link, log = served.venue.link, GatewayLog("h1", served.log)
+        link, log = served.venue.link, CountedLog("h1", served.log)
         numbers = GatewayNumbers(link, log, OrderTimer(), lambda: served.server)
         await served.log_in()
         await served.call("POST", "/v1/tokens", {"user": "U2", "password": "wrong"})
@@ -70,7 +71,7 @@ def test_gateway_is_ready_when_orders_would_be_taken() -> None:
     """Each reason in words."""
     venue, server = LinkVenue(), [None]
     numbers = GatewayNumbers(
-        venue.link, GatewayLog("g1", io.StringIO()), OrderTimer(), lambda: server[0]
+        venue.link, CountedLog("g1", io.StringIO()), OrderTimer(), lambda: server[0]
     )
     assert numbers.why_not_ready() == "waiting for the venue's directory from a node"
     venue.start()
@@ -99,7 +100,7 @@ def write_certificate(file: Path, until: datetime) -> None:
 
 def test_end_of_the_certificate_in_use_is_told(tmp_path: Path) -> None:
     """Nobody looks at a certificate before it is over. A gateway takes a new one while it runs."""
-    log, file = GatewayLog("h1", io.StringIO()), tmp_path / "gateway.pem"
+    log, file = CountedLog("h1", io.StringIO()), tmp_path / "gateway.pem"
     link, expiry = LinkVenue().link, "quorate_gateway_certificate_expiry_timestamp_seconds"
     first, second = datetime(2030, 1, 2, tzinfo=UTC), datetime(2031, 1, 2, tzinfo=UTC)
     write_certificate(file, first)

@@ -43,8 +43,10 @@ def test_no_number_of_logins_at_once_is_called_a_wrong_password(
         clients = [await served.connect() for _ in range(bounds.CONNECTIONS_MAX)]
         for client in clients:
             client.login()
-        waiting = served.listener._passwords._waiting
-        await served.until(lambda: len(waiting) == len(clients) - password_pool.PASSWORD_THREADS)
+        listener = served.listener
+        await served.until(
+            lambda: sum(bool(one.session.user) for one in listener.connections) == len(clients)
+        )
         is_open.set()
         await served.until(lambda: all(client.heard for client in clients))
         assert all(isinstance(client.heard[0], LetIn) for client in clients)
