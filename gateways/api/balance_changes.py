@@ -81,7 +81,9 @@ class BalanceChanges:
         included = (one for one in reversed(self._events) if one[0] <= seq)
         event_seq, event_ns = next(included, (0, 0))
         known_ns, last = max(event_ns, self._stored.changed_ns), self._last
-        if last is None or seq < last.seq:
+        if known_ns and self._stored.seq >= max(self._first_seq, commands[-1][0]):
+            changed_ns = known_ns  # Nothing is missing, so every gateway has this result.
+        elif last is None or seq < last.seq:
             changed_ns = known_ns or now_ns
         elif event_seq > last.seq or known_ns > last.changed_ns:
             changed_ns = max(known_ns, last.changed_ns)

@@ -63,22 +63,22 @@ async def bars(call: Call) -> Answer:
 async def statistics(call: Call) -> Answer:
     """Get an instrument's statistics for the last 24 hours."""
     venue, symbol = call.venue, call.path["symbol"]
-    _, *scales = venue.names.label(venue.instrument(symbol).instrument_id)
+    price_factor = 10 ** (_E4 - venue.instrument(symbol).price_scale)
     until_ns = venue.requests.log_ns()
     since_ns = until_ns - _DAY * MINUTE_NS
-    minutes = (await venue.history.tape(symbol)).bars
-    whole = functools.reduce(join, (one for one in minutes if one.start_ns > since_ns), None)
+    first_ns = since_ns - since_ns % MINUTE_NS + MINUTE_NS
+    whole = functools.reduce(join, await venue.history.available_minutes(symbol, first_ns), None)
     if whole is not None:  # A split or an operator can set the last price without a trade.
-        whole = whole._replace(close=venue.last_price(symbol) or whole.close)
-    prices = [None] * 4 if whole is None else [write_decimal(one, scales[0]) for one in whole[1:5]]
+        whole = whole._replace(close=venue.last_price(symbol) * price_factor or whole.close)
+    prices = [None] * 4 if whole is None else [write_decimal(one, _E4) for one in whole[1:5]]
     names = ("open_price", "high_price", "low_price", "last_price")
     return Answer(
         c.Statistics(
             symbol=symbol,
             since=write_time(since_ns),
             until=write_time(until_ns),
-            qty=write_decimal(whole.qty if whole else 0, scales[1]),
-            value=write_decimal(whole.value if whole else 0, sum(scales)),
+            qty=write_decimal(whole.qty if whole else 0, _E4),
+            value=write_decimal(whole.value if whole else 0, _E4),
             **dict(zip(names, prices, strict=True)),
         )
     )

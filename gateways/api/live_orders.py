@@ -35,8 +35,10 @@ class LiveOrders:
     async def find_owners(self, states: OrderStates) -> None:
         """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
         older = [one.order_id for one in states.by_id.values() if not one.first_seq]
+        day_seq = self._reader.day_seq
+        has_earlier_days = older and await self._past_days.has_event(day_seq)
         for standing in await self._past_days.recall(older):
-            states.recall(standing.order)
+            states.recall(standing.order, day_seq if has_earlier_days else 0)
         live = (one for one in states.by_id.values() if not one.is_over)
         for session_id in {one.session_id for one in live if one.session_id and not one.has_terms}:
             await self._read_live_orders(states, session_id)

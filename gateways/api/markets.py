@@ -50,7 +50,7 @@ async def describe_instruments(venue: Venue, views: list[InstrumentView]) -> lis
 
 
 async def _learn_top(venue: Venue, instrument_id: int) -> None:
-    found, _ = await venue.questions.ask(GetBook(instrument_id, 1), BookView)
+    found, _ = await venue.questions.ask(GetBook(instrument_id, 1), BookView, venue.seq)
     bid, ask = (side[0].price if side else 0 for side in (found.bids, found.asks))
     venue.reader.tops.setdefault(instrument_id, (bid, ask))
 

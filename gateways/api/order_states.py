@@ -15,10 +15,11 @@ from sortedcontainers import SortedDict
 
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import OrdStatus
-from oms.messages.event_records import Event
+from oms.messages.event_records import Event, unpack_event
 from oms.messages.order import (
     BUSTED,
     EXECUTED,
+    REFUSALS,
     REPLACED,
     Happened,
     Orders,
@@ -64,9 +65,15 @@ class OrderStates(Orders):
         self._older: dict[tuple[int, str], OrderState] = {}
         # The IDs of the orders whose client order ID has a suffix, by the part before that.
         self._by_stem: dict[str, set[int]] = {}
+        # The `event_seq` of the ORDER_STATUS for each order that is known only from such an event.
+        self._listed_seqs: dict[int, int] = {}
+        # The `stop_price` and `entry_stop_price` of trailing stops according to their events.
+        self._logged_stops: dict[int, tuple[int, int]] = {}
 
     def apply(self, data: bytes, offset: int) -> Happened:
         """Take the next event of the account; the records that lead it stand before it."""
+        if self._logged_stops and data[offset] not in REFUSALS:
+            self._restore_stop(unpack_event(data, offset))
         happened = super().apply(data, offset)
         event, order, has_ended, is_renamed = happened
         if event.kind == EXECUTED:
@@ -80,6 +87,15 @@ class OrderStates(Orders):
         if is_renamed:
             self._note_request(order)
         return happened
+
+    def _restore_stop(self, event: Event) -> None:
+        """Undo `see`, so that an event's result does not depend on when an order was queried."""
+        order = self.by_id.get(event.order_id)
+        if order is None and event.kind == REPLACED:
+            order = self.by_ref.get((event.session_id, event.orig_user_ref_num))
+        if order is not None and order.order_id in self._logged_stops:
+            stop_price, order.entry_stop_price = self._logged_stops.pop(order.order_id)
+            order.terms = order.terms._replace(stop_price=stop_price)
 
     def forget(self, before_seq: int) -> None:
         """A day begins: drop what ended before that event, the first of the day before."""
@@ -100,6 +116,7 @@ class OrderStates(Orders):
         order = self.by_id.get(found.order_id)
         if order is None:
             self.by_id[found.order_id] = found
+            self._listed_seqs[found.order_id] = found.event_seq
             self._note_stem(found)
             if found.is_over:
                 self._note_closed(found)
@@ -129,12 +146,19 @@ class OrderStates(Orders):
         self.by_id[order.order_id] = order
         self.see(view)
 
-    def recall(self, then: OrderState) -> None:
-        """Complete an old order from the tables of past days, if it stands there as here."""
+    def recall(self, then: OrderState, complete_seq: int = 0) -> None:
+        """Complete an old order from its row in the reporting database, if that row is current.
+
+        The database has every event before `complete_seq`, and this object has all later ones.
+        """
         order = self.by_id.get(then.order_id)
         if order is None or order.first_seq:
             return
-        if order.event_seq != then.event_seq and _compared_state(order) != _compared_state(then):
+        is_quiet = order.event_seq == self._listed_seqs.get(order.order_id, 0)
+        is_current = (
+            then.event_seq < complete_seq if is_quiet else then.event_seq == order.event_seq
+        )
+        if not is_current and _compared_state(order) != _compared_state(then):
             return
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
@@ -155,6 +179,9 @@ class OrderStates(Orders):
         self.add(order)
         if not order.link_bits:
             order.link_id, order.link_bits = view.link_id, view.link_bits
+        if order.is_trailing and order.first_seq and order.has_terms:
+            logged = order.terms.stop_price, order.entry_stop_price
+            self._logged_stops.setdefault(order.order_id, logged)
         if view.first_stop and view.price == order.price:  # Otherwise a replace is on its way.
             order.entry_stop_price = view.first_stop
         if view.expires_ns and not order.entered_ns:  # The event with its expiry was not seen.
@@ -230,6 +257,7 @@ class OrderStates(Orders):
     def _drop_oldest(self) -> None:
         order = self.by_id.pop(self._closed.popleft(), None)
         if order is not None:
+            self._listed_seqs.pop(order.order_id, None)
             self._forget_stem(order.order_id, order.client_order_id)
 
     def _note_request(self, order: OrderState) -> None:
@@ -253,4 +281,4 @@ class OrderStates(Orders):
 
 
 def _compared_state(order: OrderState) -> tuple[int, int, int, int, int]:
-    return order.status, order.order_qty, order.traded, order.price, order.ord_type
+    return order.status, order.order_qty, order.traded, order.limit, order.ord_type

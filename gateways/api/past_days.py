@@ -227,6 +227,10 @@ class PastDays:
             text = f"min_seq is {min_seq}, but the reporting database is at event {seq}"
             raise Refusal("NOT_YET", text, retry_after_s=1)
 
+    async def has_event(self, event_seq: int) -> bool:
+        """Whether the tables already contain this event. It does not wait for their writer."""
+        return self.exists and await asyncio.to_thread(self._written_seq) >= event_seq
+
     async def _seq_reached(self, event_seq: int, within_s: float) -> int:
         """Wait for the tables to reach this event, and return their last one."""
         loop = asyncio.get_running_loop()

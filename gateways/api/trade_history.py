@@ -174,6 +174,17 @@ class TradeHistory:
             for bar in recent:
                 yield _scale_bar(bar, *factors)
 
+    async def available_minutes(self, symbol: str, since_ns: int) -> list[Bar]:
+        """The minutes from a time on. Those before the tape are omitted while the reporting
+        database does not have them.
+        """
+        tape = await self.tape(symbol)
+        start = self._bars_start(symbol, tape)
+        if since_ns < start.time_ns and await self._past_days.has_event(start.event_seq):
+            with suppress(Refusal):
+                return [bar async for bar in self.bars(symbol, BarQuery(TradeRange(since_ns)))]
+        return self.in_e4(symbol, [bar for bar in tape.bars if bar.start_ns >= since_ns])
+
     def in_e4(self, symbol: str, bars: list[Bar]) -> list[Bar]:
         """Convert bars of the instrument's tape to units of 0.0001."""
         factors = self._factors(symbol)

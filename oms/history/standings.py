@@ -8,7 +8,9 @@ it. Promises: `standing_of` restores exactly what was stored.
 from copy import copy
 from typing import Final
 
+from oms.messages.enums import TimeInForce
 from oms.messages.order import OrderState, StoredOrder, read_standing, write_standing
+from oms.messages.words import NS_PER_S
 
 _TIME: Final = "(SELECT time_ns FROM entries WHERE event_seq = {})"
 # The columns that `standing_of` takes, of order_rows AS o and kinds AS k.
@@ -40,7 +42,19 @@ def standing_of(rest: bytes, name: str, *numbers: int) -> StoredOrder:
     standing = read_standing(rest)
     _add(standing.order, standing[:2], numbers, 1)
     standing.order.client_order_id = name
+    _repair_lifetime(standing.order)
     return standing
+
+
+def _repair_lifetime(order: OrderState) -> None:
+    """Releases up to 0.34.3 stored a GTT order's time of expiry as its lifetime after a split.
+
+    Only OUCH accepts a lifetime that is longer than the time since 1970, and only in whole seconds.
+    """
+    stored_ns = order.terms.expire_ns
+    is_time = stored_ns > order.entered_ns and stored_ns % NS_PER_S
+    if is_time and order.time_in_force == TimeInForce.GTT:
+        order.terms = order.terms._replace(expire_ns=stored_ns - order.entered_ns)
 
 
 def _add(order: OrderState, scales: tuple[int, int], numbers: tuple[int, ...], sign: int) -> None:

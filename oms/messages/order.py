@@ -488,7 +488,7 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
     if event.flags & _HAS_TERMS and event.kind in _SAYS_AGAIN:
         before = offset - EVENT_BYTES
         kept = KeptTerms(unpack_terms(data, before), bool(data[before + _HIDES_AT]))
-        if order.is_trailing and kept.terms.stop_price:  # the present one
+        if order.ord_type in _TRAILING and kept.terms.stop_price:  # the present one
             order.terms = order.terms._replace(stop_price=kept.terms.stop_price)
     if kept is None:
         return
@@ -497,6 +497,6 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
         order.terms, order.is_hidden = kept.terms, kept.is_hidden
         order.has_terms = True
         if order.time_in_force == _GTT:  # Repeated terms have the time of expiry, not a duration.
-            order.entered_ns = 0
+            order.terms = order.terms._replace(expire_ns=order.terms.expire_ns - order.entered_ns)
     elif order.ord_type not in _ELECTED_AS:
         order.terms = keeping(order.terms, kept.terms)

@@ -18,9 +18,11 @@ UNKNOWN_TAKER = "BUY or SELL"
 
 
 class AlpacaMarket(MarketReader):
-    def __init__(self, gateway, truth, public, name="Alpaca market data", **options):
+    def __init__(self, gateway, truth, public):
         self._streamed_busts = defaultdict(list)
-        super().__init__(BotGateway(name, ALPACA, gateway), truth, public, gateway.run, **options)
+        super().__init__(
+            BotGateway("Alpaca market data", ALPACA, gateway), truth, public, gateway.run
+        )
 
     async def _get(self, symbol, path, **parameters):
         key = {"apca-api-key-id": KEY, "apca-api-secret-key": SECRET}
@@ -45,6 +47,14 @@ class AlpacaMarket(MarketReader):
             elif row["T"] == "error":
                 raise Disagreement(self.name, "an error on the stream", str(row))
 
+    async def responses(self):
+        queries = {"snapshot": {}, "trades": {}, "bars": {"timeframe": "1Min"}}
+        return {
+            (path, symbol): await self._get(symbol, path, **parameters)
+            for symbol in world.SYMBOLS
+            for path, parameters in queries.items()
+        }
+
     async def quote(self, symbol):
         return _quote((await self._get(symbol, "quotes/latest"))["quote"])
 
@@ -62,10 +72,9 @@ class AlpacaMarket(MarketReader):
         bars = [snapshot[one] for one in ("prevDailyBar", "dailyBar") if one in snapshot]
         expected = figures_of([(one.price, one.qty) for one in trades])
         agree(self.name, "the daily bars", _joined(bars), expected, symbol)
-        if self.socket:
-            busts = [(one.match_id, one.price, one.qty) for one in self.public.busts[of]]
-            agree(self.name, "the streamed busts", self._streamed_busts[symbol], busts, symbol)
-        elif trades:  # The splits are in the reporting database, which exists only at the end.
+        busts = [(one.match_id, one.price, one.qty) for one in self.public.busts[of]]
+        agree(self.name, "the streamed busts", self._streamed_busts[symbol], busts, symbol)
+        if trades and self.is_database_current:  # Only the reporting database has the splits.
             await self._check_adjusted_bars(symbol, self.public.adjusted(of), self._unit(of))
 
     def _unit(self, of):

@@ -21,11 +21,11 @@ PAGE_SIZE = 100
 
 
 class AlpacaReader(BotReader):
-    def __init__(self, gateway, truth, name="Alpaca", **options):
+    def __init__(self, gateway, truth):
         self._own_replaces = set()  # The numbers of the events of replaces that give a new ID.
         self._latest_ids = {}  # By `Life`, the ID of the last replacement that was queried.
         self._positions = {}  # By account ID and symbol, after this step's last fill on the stream.
-        super().__init__(BotGateway(name, ALPACA, gateway), truth, gateway.run, **options)
+        super().__init__(BotGateway("Alpaca", ALPACA, gateway), truth, gateway.run)
 
     async def _ask(self, account_id, method, path, query="", body=None):
         key = {"apca-api-key-id": TRADERS[account_id], "apca-api-secret-key": SECRET}
@@ -128,11 +128,18 @@ class AlpacaReader(BotReader):
             self._latest_ids[life] = order["id"]
         return order
 
-    def restarted(self, gateway):
-        """The gateway no longer keeps the former IDs of an order that was replaced days ago."""
-        reader = super().restarted(gateway)
-        reader._latest_ids = self._latest_ids
-        return reader
+    async def responses(self):
+        queries = {
+            "orders": {"status": "all", "limit": 500, "nested": "true"},
+            "account": {},
+            "account/activities": {},
+            "positions": {},
+        }
+        return {
+            (path, name): await self._get(account_id, path, **parameters)
+            for account_id, name in TRADERS.items()
+            for path, parameters in queries.items()
+        }
 
     async def check_account(self, account_id):
         account = await self._get(account_id, "account")

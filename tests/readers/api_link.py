@@ -40,6 +40,9 @@ class MemoryLink(Member):
         self._read = read
         self._stage.listeners.append(self._hear)
 
+    def close(self):
+        self._stage.listeners.remove(self._hear)
+
     def _hear(self, data, events):
         if any(event.kind == EventKind.DIRECTORY_CHANGED for event in events):
             self.gateway.directory_changed(self.directory)

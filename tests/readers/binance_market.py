@@ -33,9 +33,11 @@ class LocalBook:
 
 
 class BinanceMarket(MarketReader):
-    def __init__(self, gateway, truth, public, name="Binance market data", **options):
+    def __init__(self, gateway, truth, public):
         self._books = {}
-        super().__init__(BotGateway(name, BINANCE, gateway), truth, public, gateway.run, **options)
+        super().__init__(
+            BotGateway("Binance market data", BINANCE, gateway), truth, public, gateway.run
+        )
 
     async def _get(self, path, symbol, **parameters):
         query = urlencode({"symbol": symbol} | parameters)
@@ -59,6 +61,15 @@ class BinanceMarket(MarketReader):
             agree(self.name, "the first ID of a depth update", message["U"], book.update_id + 1)
             book.apply(message)
 
+    async def responses(self):
+        paths = "depth", "trades", "aggTrades", "avgPrice", "ticker/24hr", "ticker/bookTicker"
+        queries = {path: {} for path in paths} | {"klines": {"interval": "1m"}}
+        return {
+            (path, symbol): await self._get(path, symbol, **parameters)
+            for symbol in world.SYMBOLS
+            for path, parameters in queries.items()
+        }
+
     async def quote(self, symbol):
         found = await self._get("ticker/bookTicker", symbol)
         return _quote(*(found[one] for one in ("bidPrice", "bidQty", "askPrice", "askQty")))
@@ -67,10 +78,9 @@ class BinanceMarket(MarketReader):
         snapshot = await self._get("depth", symbol, limit=DEPTH)
         shown = _levels(snapshot["bids"]), _levels(snapshot["asks"])
         agree(self.name, "the depth", shown, levels, symbol)
-        if self.socket:
-            book = self._books[symbol]
-            agree(self.name, "the depth from the stream", book.levels, levels, symbol)
-            agree(self.name, "the update ID", snapshot["lastUpdateId"], book.update_id, symbol)
+        book = self._books[symbol]
+        agree(self.name, "the depth from the stream", book.levels, levels, symbol)
+        agree(self.name, "the update ID", snapshot["lastUpdateId"], book.update_id, symbol)
 
     def as_shown(self, trade):
         """The buyer of an auction counts as the maker."""

@@ -54,9 +54,9 @@ def _in_list(prefix, parameter):
 
 
 class BinanceReader(BotReader):
-    def __init__(self, gateway, truth, name="Binance", **options):
+    def __init__(self, gateway, truth):
         self._balances = {}  # By account ID and asset, as the stream has reported them.
-        super().__init__(BotGateway(name, BINANCE, gateway), truth, gateway.run, **options)
+        super().__init__(BotGateway("Binance", BINANCE, gateway), truth, gateway.run)
 
     def _signed(self, parameters):
         parameters = parameters | {"timestamp": self.truth.stage.now_ns // NS_PER_MS}
@@ -280,6 +280,16 @@ class BinanceReader(BotReader):
         symbol = world.SYMBOLS[life.first.instrument_id - 1]
         found = await self._get(account_id, "order", symbol=symbol, orderId=life.last.order_id)
         return self._shown(found)
+
+    async def responses(self):
+        found = {}
+        for account_id, name in TRADERS.items():
+            for path in ("account", "openOrders", "openOrderList", "allOrderList"):
+                found[path, name] = await self._get(account_id, path)
+            for path in ("allOrders", "myTrades"):
+                for symbol in world.SYMBOLS:
+                    found[path, name, symbol] = await self._get(account_id, path, symbol=symbol)
+        return found
 
     async def check_account(self, account_id):
         rows = (await self._get(account_id, "account"))["balances"]

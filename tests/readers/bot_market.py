@@ -16,14 +16,15 @@ NO_LEVEL = (0, 0)
 
 
 class MarketReader(abc.ABC):
-    """Compares the instruments that have changed. `has_streams` is false after a restart."""
+    """Compares the instruments that have changed."""
 
-    def __init__(self, api, truth, public, run, *, has_streams=True):
+    def __init__(self, api, truth, public, run):
         self.name, self.api, self.truth, self.public, self._run = api.name, api, truth, public, run
         self.streamed_trades = defaultdict(list)  # The keys are symbols, here and below.
         self.streamed_quotes = {}
         self._compared = {}
-        self.socket = run(self.connect()) if has_streams else None
+        self.is_database_current = False
+        self.socket = run(self.connect())
 
     @abc.abstractmethod
     async def connect(self):
@@ -32,6 +33,10 @@ class MarketReader(abc.ABC):
     @abc.abstractmethod
     def read_stream(self, message):
         """Update `streamed_trades` and `streamed_quotes`."""
+
+    @abc.abstractmethod
+    async def responses(self):
+        """The complete responses to the API's queries about the instruments, by query."""
 
     @abc.abstractmethod
     async def quote(self, symbol):
@@ -52,8 +57,20 @@ class MarketReader(abc.ABC):
     async def check_book(self, symbol, levels):  # noqa: B027 - Only Binance has more than a quote.
         """Compare the API's other views of an instrument's book."""
 
+    def reconnect(self, gateway):
+        """Continue at a gateway that has just started."""
+        self.api = self.api.at(gateway)
+        self.socket = self._run(self.connect())
+
+    def check_history(self):
+        """Compare everything again, at a time when the reporting database has the whole log."""
+        self._compared.clear()
+        self.is_database_current = True
+        self.check()
+        self.is_database_current = False
+
     def check(self):
-        for message in self.socket.take() if self.socket else ():
+        for message in self.socket.take():
             self.read_stream(message)
         for of, symbol in enumerate(world.SYMBOLS, 1):
             view, levels = self.truth.instruments[of], self.public.levels(of)
@@ -72,19 +89,18 @@ class MarketReader(abc.ABC):
     async def _check_quote(self, view, levels):
         best = tuple(side[0] if side else NO_LEVEL for side in levels)
         agree(self.name, "the best prices", await self.quote(view.symbol), best, view.symbol)
-        if self.socket and view.phase == Phase.CONTINUOUS:  # An auction has no such events.
+        if view.phase == Phase.CONTINUOUS:  # An auction has no such events.
             streamed = self.streamed_quotes.get(view.symbol, (NO_LEVEL, NO_LEVEL))
             agree(self.name, "the best prices on the stream", streamed, best, view.symbol)
 
     async def _check_trades(self, of, symbol):
-        if self.socket:
-            published = [self.as_shown(one) for one in self.public.published(of)]
-            agree(self.name, "the streamed trades", self.streamed_trades[symbol], published, symbol)
+        published = [self.as_shown(one) for one in self.public.published(of)]
+        agree(self.name, "the streamed trades", self.streamed_trades[symbol], published, symbol)
         if self.public.has_new_scales(of):
             return  # The API shows such trades in the new scales (README.md here, Known gaps).
         kept = [self.as_shown(one) for one in self.public.trades(of)]
         shown = await self.trades(symbol)
-        if self.socket:  # Older trades need the reporting database, which exists only at the end.
+        if not self.is_database_current:  # Older trades need the reporting database.
             kept = kept[::-1][: max(len(shown), self.public.recent_count(of))][::-1]
         agree(self.name, "the public trades", shown, kept, symbol)
         await self.check_trading(of, symbol, kept)

@@ -48,12 +48,12 @@ class Fill(NamedTuple):
 
 
 class BotReader(abc.ABC):
-    """Compares the accounts that have changed. `has_streams` is false after a restart."""
+    """Compares the accounts that have changed."""
 
-    def __init__(self, api, truth, run, *, has_streams=True):
+    def __init__(self, api, truth, run):
         self.name, self.api, self.truth, self._run = api.name, api, truth, run
         self._event_count = 0
-        self._sockets = {one: run(self.connect(one)) for one in TRADERS if has_streams}
+        self._sockets = {one: run(self.connect(one)) for one in TRADERS}
         self._streamed = {}  # The latest order on the stream, by `Life`.
         self._streamed_fills = set()
         self._outdated = set()  # These lives have changed since, without an event of the service.
@@ -85,12 +85,17 @@ class BotReader(abc.ABC):
         """A list of `Fill`."""
 
     @abc.abstractmethod
+    async def responses(self):
+        """The complete responses to the API's queries about the accounts, by query."""
+
+    @abc.abstractmethod
     async def send(self, request, name, order_id):
         """Send one of carol's commands. `order_id` is that of the order to replace or cancel."""
 
-    def restarted(self, gateway):
-        """A reader of the same API at a gateway that has just started."""
-        return type(self)(gateway, self.truth, f"{self.name} after a restart", has_streams=False)
+    def reconnect(self, gateway):
+        """Continue at a gateway that has just started."""
+        self.api = self.api.at(gateway)
+        self._sockets = {one: self._run(self.connect(one)) for one in TRADERS}
 
     def say(self, line):
         """Send a line that `generator.py` has chosen for this API, unless its order is unknown."""
@@ -164,6 +169,13 @@ class BotReader(abc.ABC):
         if is_moving or (not fields["price"] and entered_as in ENTERED_WITHOUT_LIMIT):
             del fields["price"]
 
+    def check_history(self):
+        """Compare every order and fill again, once the reporting database has the whole log."""
+        self._event_count = 0
+        self._compared.clear()
+        self.check()
+        self.check_fills()
+
     def check(self):
         events, self._event_count = self.truth.events[self._event_count :], len(self.truth.events)
         for account_id, socket in self._sockets.items():
@@ -213,8 +225,7 @@ class BotReader(abc.ABC):
             if not self.has_new_scales(life):
                 self._filled[life] = filled = shown.fields["cum_qty"]
                 truth.check_average(self.name, shown.order_id, filled, shown.average)
-            if self._sockets:
-                self._check_streamed(life, shown)
+            self._check_streamed(life, shown)
 
     def has_new_scales(self, life):
         """The API shows such an order in the new scales (README.md here, Known gaps)."""

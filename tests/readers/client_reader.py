@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from oms.client.blocking import Client
 from oms.client.links import OrderRequest
 from oms.client.prices import PriceUnits
+from oms.client.retrying import Retrying
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.lab.wire import Latency, Wire
 from oms.messages import commands as c
@@ -137,18 +138,23 @@ class ClientReader:
         filled = {life: qty for life, (_, qty) in self._filled.items()}
         truth.check_positions(NAME, filled, {ACCOUNT_ID})
 
-    def check_restarted(self):
-        """Replace the client with a new one, which must find the same open orders."""
+    def restart(self):
+        """A new client must find the same open orders. Afterwards, the first client reconnects."""
         before = {order.order_id: order for order in self._client.open_orders()}
-        self._client.close()
-        self._client = Client.connect(("memory", 1), "alice", "", outside=self._network)
+        self._client._retrying = Retrying()  # It would give up after a few takeovers.
+        network = InMemory(self._truth.stage)
+        with Client.connect(("memory", 1), "alice", "", outside=network) as client:
+            name, orders = f"{NAME} after a restart", client.open_orders()
         self._truth.look()
-        name, orders = f"{NAME} after a restart", self._client.open_orders()
         shown = {order.order_id: self._fields(order) for order in orders}
         for order in orders:
             life, fields = self._truth.lives[order.order_id], shown[order.order_id]
             fields["symbol"] = order.symbol
             agree(name, "the state", order.state, before[order.order_id].state)
+            terms = order.terms, before[order.order_id].terms
+            if order.is_from_earlier_day:
+                terms = [_listed(one, self._truth.live[order.order_id]) for one in terms]
+            agree(name, "the terms", *terms)
             if order.unpriced_qty and (life.busted or life.prevented):
                 # The engine's view counts these quantities as filled (README.md here, Known gaps).
                 del fields["cum_qty"], fields["cum_qty_with_busts"]
@@ -194,6 +200,17 @@ class ClientReader:
 
     def close(self):
         self._client.close()
+
+
+def _listed(terms, view):
+    """Remove what docs/client.md does not promise for an order of an earlier day."""
+    if view.ord_type in {OrdType.LIMIT, OrdType.MARKET}:  # It may be a triggered stop order.
+        terms = Terms(
+            display_qty=terms.display_qty, is_hidden=terms.is_hidden, lives_s=terms.lives_s
+        )
+    if not view.display_qty:  # It may be an iceberg without a reserve.
+        terms = replace(terms, display_qty=0)
+    return replace(terms, min_qty=0, is_post_only=False, self_trade="", lives_s=bool(terms.lives_s))
 
 
 def _role(order):

@@ -10,6 +10,7 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.reports import Reporter
 from oms.messages import words
 from oms.messages.enums import FixVersion, Side
+from tests.readers.truth import agree
 
 LIVE = {b"0", b"1", b"5"}  # values of OrdStatus (39)
 PEGS = {b"R": "PEG_PRIMARY", b"P": "PEG_MARKET", b"M": "PEG_MIDPOINT"}
@@ -23,12 +24,19 @@ class FixReader:
     def __init__(self, stage, truth, *, is_42):
         self._name = "FIX 4.2" if is_42 else "FIX 4.4"
         self._stage, self._truth, self._is_42 = stage, truth, is_42
-        version = FixVersion.FIX42 if is_42 else FixVersion.FIX44
-        self._reporter = Reporter(
-            stage.directory, session_id=COPY_SESSION_ID, version=version, time_digits=9
-        )
+        self._reporter, self._restarted = self._new_reporter(), None
         self._reports = {}  # by `Life`
         stage.listeners.append(self._hear)
+
+    def _new_reporter(self):
+        version = FixVersion.FIX42 if self._is_42 else FixVersion.FIX44
+        return Reporter(
+            self._stage.directory, session_id=COPY_SESSION_ID, version=version, time_digits=9
+        )
+
+    def restart(self):
+        """From now on, a new session must send the same reports as the first one."""
+        self._restarted = self._new_reporter()
 
     def _hear(self, data, events):
         self._reporter.use_names(self._stage.directory)
@@ -36,6 +44,10 @@ class FixReader:
             if event.kind not in words.ORDER_EVENTS:
                 continue
             kind, fields = self._reporter.report(data, place * EVENT_BYTES) or (b"", ())
+            if self._restarted is not None:
+                self._restarted.use_names(self._stage.directory)
+                again = self._restarted.report(data, place * EVENT_BYTES) or (b"", ())
+                agree(f"{self._name} after a restart", "a report", again, (kind, fields))
             report = dict(fields)
             if kind == b"8" and report[b"39"] != b"8":
                 self._reports[self._truth.lives[int(report[b"37"])]] = report

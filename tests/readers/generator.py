@@ -44,11 +44,34 @@ class Generator(random.Random):
         self._later = []
         self._acts = random.Random(f"acts {seed}")
         self._bots = random.Random(f"bots {seed}")
+        self._restarts = random.Random(f"restarts {seed}")
         self._second_share = self.choice((0, 0, 0.3))
         self._weights = [weight * self.choice((0, 1, 1, 3)) for weight in KINDS.values()]
 
     def lines(self, count):
         """Yield lines. Each one must be played before the next one is requested."""
+        dice = self._restarts
+        for line in self._routed_lines(count):
+            yield line
+            if dice.random() < (0.3 if "splits" in line else 0.005):
+                yield "restart"
+
+    def _old_age(self, dice):
+        """Restart after more days than a gateway keeps, some of which end with a split."""
+        for _ in range(dice.randint(2, 3)):
+            date = self.truth.stage.directory.trading_date
+            yield "admin ends day"
+            if dice.random() < 0.3:
+                self.instrument = self.truth.instruments[1]
+                yield f"admin splits {self.symbol} {'2:1' if self.market > 70_000 else '1:2'}"
+            yield f"admin starts day {date + 1}"
+        yield "admin phase all CONTINUOUS"
+        if dice.random() < 0.5:
+            yield "restart"
+        else:
+            self._later.append((self._step + dice.randint(2, 12), "restart"))
+
+    def _routed_lines(self, count):
         acts = self._acts
         for line in self._plain_lines(count):
             if not line.startswith("admin ") or line.startswith("admin makes room"):
@@ -97,6 +120,8 @@ class Generator(random.Random):
             due = [one for one in self._later if one[0] <= self._step]
             self._later = [one for one in self._later if one[0] > self._step]
             yield from (line for _, line in due)
+            if self._restarts.random() < 0.012:
+                yield from self._old_age(self._restarts)
             self.instrument = self.truth.instruments[1 + self.chance(self._second_share)]
             if self._bots.random() < 0.06:
                 yield from self._bots.choice(binance_lines.KINDS)(self, self._bots)

@@ -15,6 +15,18 @@ class ItchReader:
         self._truth = truth
         self._market = MarketData(ItchFeed(stage, 0), world.SYMBOLS)
 
+    def restart(self):
+        """A new publisher and client must arrive at the same books and trades."""
+        before, self._market = (
+            self._market,
+            MarketData(ItchFeed(self._truth.stage, 0), world.SYMBOLS),
+        )
+        self.check()
+        for symbol in world.SYMBOLS if self._truth.is_day_open else ():
+            for name in ("orders", "bids", "asks", "trades"):
+                new, old = (getattr(one[symbol], name).tolist() for one in (self._market, before))
+                agree(f"{NAME} after a restart", name, new, old, symbol)
+
     def check(self):
         truth = self._truth
         while self._market.next(0) is not None:

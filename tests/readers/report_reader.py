@@ -19,15 +19,21 @@ FIELDS = {
 }  # fmt: skip
 
 
-def check(stage, truth, path):
-    """Write the log to the tables at `path`, and compare the reports with the engine."""
+def write(stage, path):
+    """Start a projector, which adds the log's new entries to the tables at `path`."""
     with closing(Store(path)) as store:
         projector = open_projector(store, "1", stage.entries)
-        for log_index, entry in stage.entries():
+        for log_index, entry in stage.entries(projector.engine.applied_index + 1):
             projector.apply(log_index, entry)
             if log_index % ENTRIES_PER_COMMIT == 0:
                 projector.commit()
         projector.commit(is_whole=True)
+
+
+def check(stage, truth, path):
+    """Write the log to the tables at `path`, and compare the reports with the engine."""
+    write(stage, path)
+    with closing(Store(path)) as store:
         for name in checks.CHECKS:
             agree("oms report check", name, checks.faults(store.db, name, 3), [])
         agree("oms report check", checks.AS_WRITTEN, checks.damaged(store.db), [])

@@ -11,7 +11,10 @@ import msgspec
 
 from oms.gateways.api import contract, link_members, links, markets
 from oms.gateways.api.bars import statistics
+from oms.gateways.api.calls import Call, NoParameters, RequestParts, carry_out
+from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.api.venue import Venue
 from oms.link.directory import DirectoryIndex
@@ -35,6 +38,7 @@ AMOUNTS = (
     "peg_offset", "trail_percent",
 )  # fmt: skip
 DEPTH = 100
+QUERIES = {route.path: route for route in ROUTES if route.method == "GET"}
 MONEY = 10**words.MONEY_DIGITS
 
 
@@ -66,6 +70,32 @@ class RestReader:
         self._seen = {}  # by order ID, the last event of an ended order that was compared
         self._filled = {}
         self._limits_seen = set()
+
+    def reconnect(self, gateway):
+        """Continue at a gateway that has just started."""
+        self._gateway, self._venue = gateway, gateway.venue
+
+    async def responses(self):
+        """The complete responses to the queries about all accounts and instruments, by query."""
+        found = {}
+        for account in ACCOUNTS.values():
+            for path in ("orders", "executions"):
+                found[path, account] = await self._get(path, {}, account=account, limit=1_000)
+            found["account", account] = await self._get("accounts/{account}", {"account": account})
+            orders = found["orders", account]["orders"]
+            for link_id in filter(None, dict.fromkeys(one.get("link_id") for one in orders)):
+                found["link", link_id] = await self._get("links/{link_id}", {"link_id": link_id})
+        for symbol in world.SYMBOLS:
+            for view in ("", "/book", "/trades", "/bars", "/statistics"):
+                path = "instruments/{symbol}" + view
+                found[f"instrument{view}", symbol] = await self._get(path, {"symbol": symbol})
+        return found
+
+    async def _get(self, path, variables, **query):
+        who = Login(self._gateway.asker, b"")
+        call = Call(self._venue, None, who, {}, NoParameters(), None, b"", "127.0.0.1")
+        answer = await carry_out(call, RequestParts(QUERIES[f"/v1/{path}"], variables, query, {}))
+        return msgspec.to_builtins(answer.said)
 
     def carry_request(self, kind, fields):
         """Return the request as the gateway receives it."""

@@ -6,7 +6,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.readers import report_reader, why_reader
+from tests.readers import report_reader, restarts, why_reader
 from tests.readers.alpaca_market import AlpacaMarket
 from tests.readers.alpaca_reader import AlpacaReader
 from tests.readers.binance_market import BinanceMarket
@@ -51,23 +51,25 @@ class Readers:
         for line in OPENING:
             stage.say(line)
         self.client = stack.enter_context(closing(ClientReader(stage, truth)))
-        gateway = Gateway(stage, self._tables, self._run)
+        self._gateway = gateway = Gateway(stage, self._tables, self._run)
         self._routes = {"rest": RestReader(gateway, truth), "grpc": GrpcReader(gateway, truth)}
         self._bots = [BinanceReader(gateway, truth), AlpacaReader(gateway, truth)]
         self._markets = [kind(gateway, truth, public) for kind in (BinanceMarket, AlpacaMarket)]
-        self._readers = [
-            self.client,
-            *self._routes.values(),
+        self._feeds = [
             FixReader(stage, truth, is_42=False),
             FixReader(stage, truth, is_42=True),
             ItchReader(stage, truth),
-            *self._bots,
-            *self._markets,
         ]
+        self._readers = [
+            self.client, *self._routes.values(), *self._feeds, *self._bots, *self._markets,
+        ]  # fmt: skip
         self._routes |= {bot.name.lower(): bot for bot in self._bots}
         self._compare()
 
     def play(self, line):
+        if line == "restart":
+            self._restart()
+            return
         request, _, route = line.partition(" by=")
         if route:
             self._routes[route].say(request)
@@ -75,6 +77,8 @@ class Readers:
             self.client.say(line)
         else:
             self.stage.say(line)
+        if "starts day" in line and self._tables.exists():
+            report_reader.write(self.stage, self._tables)
         self.stage.wait(world.STEP_NS)
         self._compare()
 
@@ -85,26 +89,41 @@ class Readers:
         for reader in self._readers:
             reader.check()
 
-    def finish(self):
-        """Compare the readers that begin with the finished log."""
+    def _restart(self):
+        """Replace the readers with new ones, which must show what the old ones have shown."""
         # Their queries advance the log's time a little, and orders expire at whole steps.
         self.stage.wait(world.STEP_NS // 2)
         self._compare()
+        report_reader.write(self.stage, self._tables)
+        before = self._responses()
+        self._loop.cancel_tasks()
+        self._gateway.link.close()
+        self._gateway = Gateway(self.stage, self._tables, self._run)
+        for reader in (*self._routes.values(), *self._markets):
+            reader.reconnect(self._gateway)
+        rescaled = [
+            one for of, one in enumerate(world.SYMBOLS, 1) if self._public.has_new_scales(of)
+        ]
+        restarts.compare(before, self._responses(), rescaled)
+        for reader in (*self._feeds, self.client):
+            reader.restart()
+        self.stage.wait(world.STEP_NS // 2)
+        self._compare()
+
+    def _responses(self):
+        readers = self._routes["rest"], *self._bots, *self._markets
+        return {one.name: self._run(one.responses()) for one in readers}
+
+    def finish(self):
+        """Compare the readers that begin with the finished log."""
         report_reader.check(self.stage, self.truth, self._tables)
         why_reader.check(self.stage, self.truth)
-        gateway = Gateway(self.stage, self._tables, self._run)
-        restarted = RestReader(gateway, self.truth)
-        restarted.name = "REST after a restart"
-        restarted.check()
-        self.client.check_restarted()
         for bot in self._bots:
             bot.check_fills()
-            restarted = bot.restarted(gateway)
-            restarted.check()
-            restarted.check_fills()
-        for market in self._markets:
-            name = f"{market.name} after a restart"
-            type(market)(gateway, self.truth, self._public, name, has_streams=False).check()
+        self._restart()
+        report_reader.write(self.stage, self._tables)
+        for reader in (*self._bots, *self._markets):
+            reader.check_history()
 
 
 def play_seed(seed):

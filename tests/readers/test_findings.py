@@ -4,7 +4,37 @@ import pytest
 
 from tests.readers.run import play_lines
 
+THREE_DAYS = "\n".join(f"admin ends day\nadmin starts day {20260106 + day}" for day in range(3))
 FINDINGS = {
+    "an old order keeps its expiry after a split and a restart, even one in a century": f"""
+        bob buy 10 AAPL @ 9.90 #1 gtt for=900000
+        alice buy 10 AAPL @ 9.90 #2 gtt for=4000000000000
+        {THREE_DAYS}
+        admin ends day
+        admin splits AAPL 2:1
+    """,
+    "an old stop order keeps its times after a restart": f"""
+        bob sell 2 AAPL @ market #1 gtc stop=9.96
+        {THREE_DAYS}
+    """,
+    "the statistics keep the trades of several short days after a restart": f"""
+        bob buy 10 AAPL @ 10.00 #1
+        alice sell 10 AAPL @ 10.00 #2
+        {THREE_DAYS}
+    """,
+    "an ended trailing stop does not depend on when it was queried": """
+        bob sell 5 AAPL @ market #1 trail=0.05
+        bob buy 10 AAPL @ 10.10 #2
+        alice sell 10 AAPL @ 10.10 #3
+        bob cancel #1
+    """,
+    "a leg that a trade has ended stays EXPIRED at Binance after a bust and a cancel": """
+        bob links sell 3 AAPL @ 10.04 #1 or sell 3 AAPL @ market #2 stop=9.90
+        alice buy 1 AAPL @ 10.04 #3
+        admin busts 1
+        bob cancel #1
+    """,
+    "an estimate of Binance's updateTime gives way to the reporting database": "restart",
     "a bust restores the last price": """
         alice buy 3 AAPL @ 9.97 #1
         bob sell 3 AAPL @ 9.97 #2

@@ -23,6 +23,7 @@ from oms.lab.why.explain import Why
 from oms.messages.enums import EventKind
 from tests.readers.minimize import minimize
 from tests.readers.run import play_lines
+from tests.readers.test_findings import THREE_DAYS
 
 LINES = [
     "alice sell 100 AAPL @ 10.05 #1",
@@ -161,6 +162,12 @@ def test_the_lines_pass_without_a_fault():
 def test_a_planted_fault_is_found(kind, monkeypatch):
     monkeypatch.setattr(*FAULTS[kind])
     assert play_lines(LINES).kind == kind
+
+
+def test_a_field_that_a_restart_loses_is_found(monkeypatch):
+    monkeypatch.setattr(OrderStates, "recall", never)
+    lines = ["bob buy 10 AAPL @ 9.90 #1 gtc", *THREE_DAYS.splitlines()]
+    assert play_lines(lines).kind == "REST after a restart: orders.orders.created_at"
 
 
 def test_a_failure_is_minimized(monkeypatch):

@@ -180,15 +180,21 @@ def _status(order: c.Order, link: c.Link | None) -> str:
         return "EXPIRED_IN_MATCH"
     if was_rejected(order):
         return "REJECTED"
-    is_by_owner = order.reason == "LINKED" and link is not None and _is_canceled_by_owner(link)
+    is_by_owner = (
+        order.reason == "LINKED" and link is not None and _is_canceled_by_owner(order, link)
+    )
     return "CANCELED" if is_by_owner else "EXPIRED"
 
 
-def _is_canceled_by_owner(link: c.Link) -> bool:
-    """A leg that has traded or was triggered had ended the other leg before its owner acted."""
+def _is_canceled_by_owner(order: c.Order, link: c.Link) -> bool:
+    """A leg that has traded or was triggered had ended the other leg before its owner acted.
+
+    After a bust of that trade, only the times show which came first.
+    """
     return any(
         one.reason == "USER"
         and (one.link_role == "ENTRY" or not (one.is_triggered or Decimal(one.cum_qty)))
+        and (one.link_role == "ENTRY" or one.updated_at <= order.updated_at)
         for one in linked.orders_of(link)
     )
 
