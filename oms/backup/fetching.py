@@ -18,7 +18,7 @@ from oms.admin.requests import NodeRequests
 from oms.backup.filling import IncompleteDay, fill_entries, fill_events, fill_snapshots
 from oms.backup.missing import missing_in
 from oms.backup.remote_files import NotServed, RemoteFiles
-from oms.config import SettingsError
+from oms.config import NodeAddress, SettingsError
 from oms.node.archive_fetch import EXIT_UNSUPPORTED, MARKER, Task
 from oms.replication.stored_log import SegmentDamaged, days_of
 from oms.runtime.process_log import Log
@@ -41,7 +41,7 @@ def fetch(task: Task, sources: Sequence[RemoteFiles], log: Log) -> int:
         if not any(missing_in(node).counts):
             break
     missing = missing_in(node).texts()
-    if missing and failures:
+    if missing and (failures or len(sources) < len(task.settings.nodes) - 1):
         return EXIT_UNSUPPORTED if all(isinstance(one, NotServed) for one in failures) else 1
     (node / MARKER).unlink()
     (log.warning if missing else log.info)("archive_fetched", missing="; ".join(missing))
@@ -63,16 +63,32 @@ def _fetch_from(source: RemoteFiles, task: Task, log: Log) -> None:
     fill_entries(node, source, from_day)
 
 
+def peers_of(task: Task, log: Log) -> list[NodeAddress]:
+    """Return the other members whose keys this host has, the leader last. Raises: SettingsError."""
+    nodes = {one.node_id: one for one in task.settings.nodes}
+    for by in task.status.replaced or ():
+        if nodes.pop(by.old, None) is not None:
+            nodes[by.node_id] = NodeAddress(
+                by.node_id, by.raft, by.pull, by.pub, by.feed, by.router
+            )
+    known, peers = keys.KeyFolder(Path(task.settings.keys)), []
+    for name, address in nodes.items():
+        if not known.public_or(keys.node_name(name), ""):
+            reason = "the node's key is missing; copy the operator's cluster.toml to this host"
+            log.warning("archive_not_fetched", peer=name, reason=reason)
+        elif name != task.settings.node_id:
+            peers.append(address)
+    return sorted(peers, key=lambda one: one.node_id == task.status.leader_id)
+
+
 def main() -> int:
     os.nice(_NICE)
     task = msgspec.json.decode(sys.stdin.buffer.readline(), type=Task)
     threading.Thread(target=_exit_with_the_node, daemon=True).start()
-    settings, status = task.settings, task.status
+    settings = task.settings
     log = Log(settings.node_id, sys.stderr)
-    excluded = {settings.node_id, *(one.old for one in status.replaced or ())}
-    peers = [one for one in settings.nodes if one.node_id not in excluded]
-    peers.sort(key=lambda one: one.node_id == status.leader_id)
     try:
+        peers = peers_of(task, log)
         with NodeRequests(peers, Path(settings.keys), keys.node_name(settings.node_id)) as requests:
             return fetch(task, [RemoteFiles(requests, one.node_id) for one in peers], log)
     except (OSError, SettingsError) as error:

@@ -21,7 +21,7 @@ from oms.runtime import children
 from oms.runtime.process_log import Log
 
 MARKER: Final = "fetch-archive"
-EXIT_UNSUPPORTED: Final = 3  # Only nodes of an older release could have the rest.
+EXIT_UNSUPPORTED: Final = 3  # Only older releases, or nodes with unknown keys, may have the rest.
 _MODULE: Final = "oms.backup.fetching"
 _POLL_S: Final = 0.1
 _RETRY_MAX_S: Final = 30.0

@@ -1,0 +1,58 @@
+"""The fetch of an archive ends only when no other node can supply the missing history."""
+
+import io
+import shutil
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.backup.fetching import fetch, peers_of
+from oms.backup.remote_files import RemoteFiles
+from oms.datadir.folder import load_node
+from oms.messages.link import Replaced
+from oms.node import stored_files
+from oms.node.archive_fetch import EXIT_UNSUPPORTED, MARKER, Task
+from oms.runtime.process_log import Log
+from oms.transport import keys
+from tests.support.backups import archive_a_day, entries_of
+
+LOG = Log("n1", io.StringIO())
+
+
+@pytest.fixture
+def task(stopped, out):
+    shutil.rmtree(archive_a_day(stopped, out))
+    (stopped.node().path / MARKER).touch()
+    status = SimpleNamespace(events_base=0, replaced=None, leader_id="n1")
+    return Task(load_node(stopped.folder, "n1"), status)
+
+
+@pytest.mark.parametrize(
+    ("error", "exit_code"),
+    [(NoAnswer("n2"), 1), (RequestRefused("invalid request"), EXIT_UNSUPPORTED)],
+)
+def test_the_work_remains_until_the_other_node_responds(stopped, task, error, exit_code):
+    errors, marker = [error], stopped.node().path / MARKER
+
+    def ask(name, request, *_):
+        if errors:
+            raise errors.pop()
+        return stored_files.answer(stopped.node(name).path, request)
+
+    sources = [RemoteFiles(SimpleNamespace(ask=ask), "n2")]
+    assert (fetch(task, sources, LOG), marker.exists()) == (exit_code, True)
+    assert (fetch(task, sources, LOG), marker.exists()) == (0, False)
+    batches = [one.batch for one in entries_of(stopped.node())]
+    assert batches == [one.batch for one in stopped.entries]
+
+
+def test_a_successor_is_a_source_once_its_key_is_known(stopped, task):
+    public = keys.generate_apart(["n3"])["n3"].public
+    address = msgspec.structs.astuple(task.settings.nodes[1])[1:]
+    task.status.replaced = (Replaced("n2", "n3", *address, public.decode()),)
+    assert peers_of(task, LOG) == []
+    assert fetch(task, [], LOG) == EXIT_UNSUPPORTED
+    (stopped.folder.keys / keys.public_file(keys.node_name("n3"))).write_bytes(public)
+    assert [one.node_id for one in peers_of(task, LOG)] == ["n3"]
