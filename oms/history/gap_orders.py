@@ -42,7 +42,8 @@ def carry_orders(
         order, (price, quantity) = row.order, row.factors
         is_new = order.first_seq > stored_seq
         # The report `order` merges the events of a link, so they need different numbers.
-        seq = order.first_seq if is_new else min(entry_seq + order.link.place, engine.event_seq)
+        nth = order.link.place if order.link_bits else 0
+        seq = order.first_seq if is_new else min(entry_seq + nth, engine.event_seq)
         order.event_seq, order.updated_ns, row.last_place = seq, time_ns, seq - entry_seq
         rows[EVENT].append((
             order.first_seq, seq, row.last_place, order.order_id, GAP, "", e4(order.limit, price),

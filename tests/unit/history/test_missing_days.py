@@ -19,7 +19,7 @@ from oms.history.store import FILE, Store
 from oms.lab.why.explain import explain
 from oms.messages import admin_commands as ac
 from oms.messages.enums import TimeInForce
-from tests.properties.test_history_gaps import log_without, update
+from tests.properties.test_history_gaps import engine_after, log_without, update
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 CLUSTER_ID = f"{1:016x}"
@@ -89,6 +89,8 @@ def test_reports_continue_after_a_gap(days: ThreeDays) -> None:
     assert days.rows("orders --date 2026-03-02", "client_order_id status filled canceled") == [
         "STAYS,PARTIALLY_FILLED,5,0", "ENDS,UNKNOWN,0,",
     ]  # fmt: skip
+    last_stored = engine_after(days.entries[: days.first_end]).event_seq
+    assert days.rows("order ENDS", "what event")[-1] == f"GAP,{last_stored + 1}"
     assert "GAP,-39" in days.rows("statement --account NRTH --date 2026-03-03", "what amount")
     assert "missing" not in days.run("fills --date 2026-03-02").stderr
     assert "day 2026-03-03 is missing" in days.run("fills --from 2026-03-02").stderr
