@@ -3,7 +3,7 @@
     python perf/bench_reports.py --keep DIR
 
 Each page of 1,000 rows is read on a new connection and encoded as JSON, as in the HTTP gateway. A
-figure is that of the slowest of the first, the middle and the last page, each the best of five
+figure is that of the slowest of the first, the middle and the last page, each the best of three
 runs. The databases and the positions of their pages are stored in DIR, and later runs reuse them.
 """
 
@@ -25,7 +25,8 @@ from oms.history.reports import REPORTS, Report, Selection
 from perf.report_workload import SELECTIONS, build, page_starts
 
 PAGE_ROWS: Final = 1_000
-RUNS: Final = 5
+PAGE_MS_MAX: Final = 50
+RUNS: Final = 3
 Starts = dict[str, dict[str, dict[str, Key]]]  # By report, selection and page.
 
 
@@ -37,6 +38,7 @@ def main() -> None:
     options.keep.mkdir(parents=True, exist_ok=True)
     paths = {fills: options.keep / f"{fills}.sqlite" for fills in options.fills}
     starts = {path: prepare(path, fills) for fills, path in paths.items()}
+    is_missed = False
     print(f"{'fills':>58}", *(f"{fills:>20,}" for fills in paths))
     for name, report in REPORTS.items():
         for label, wanted in SELECTIONS[name].items():
@@ -45,6 +47,8 @@ def main() -> None:
                 for path, keys in starts.items()
             ]
             print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
+            is_missed = is_missed or max(slowest)[0] > PAGE_MS_MAX
+    sys.exit(int(is_missed))
 
 
 def prepare(path: Path, fills: int) -> Starts:

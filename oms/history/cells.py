@@ -5,6 +5,7 @@
 
 from collections.abc import Callable, Iterable
 from enum import Enum
+from functools import lru_cache
 from typing import Final
 
 from oms.history.safe_text import date_text, utc_text
@@ -12,6 +13,7 @@ from oms.messages import decimals
 
 Value = int | str | None
 _DIGITS: Final = 4
+_REPEATED_MAX: Final = 256  # Dates, prices and quantities repeat, so a column keeps so many texts.
 _STRICT: Final = "the tables have no other type there"
 
 
@@ -32,7 +34,6 @@ def decimal_text(units: int, digits: int = _DIGITS) -> str:
 
 
 _OF_INTEGERS: Final[dict[Holds, Callable[[int], str]]] = {
-    Holds.NUMBER: str,
     Holds.AMOUNT: decimal_text,
     Holds.TIME: utc_text,
     Holds.DATE: date_text,
@@ -49,10 +50,13 @@ def formatter(
     """
 
     def converter(kind: Holds) -> Callable[[Value], str]:
+        if kind is Holds.NUMBER:
+            return str
         of_integer = _OF_INTEGERS.get(kind)
         if of_integer is None:
             return lambda value: escape(str(value))
 
+        @lru_cache(maxsize=_REPEATED_MAX)
         def convert(value: Value) -> str:
             assert isinstance(value, int), _STRICT
             return of_integer(value)

@@ -27,10 +27,10 @@ def add_functions(db: sqlite3.Connection) -> None:
 
 def orders_of_link(db: sqlite3.Connection, first_seq: int) -> list[int]:
     """The first_seq of each order of this order's link, or only its own if it is not linked."""
-    rows = db.execute(_FROM, (first_seq, LINK_ORDERS_MAX)).fetchall()
-    own = _link(rows[0][1])
+    own = _link(db.execute(f"{_ROWS} = ?", (first_seq,)).fetchone()[1])
     if not own.bits:
         return [first_seq]
+    rows = db.execute(_FROM, (first_seq, LINK_ORDERS_MAX)).fetchall()
     before = db.execute(_BEFORE, (first_seq, own.place)).fetchall()
     if link_id := _link_id(*rows[0][1:]):  # Some of its orders can be missing after a gap.
         return [seq for seq, *order in (*reversed(before), *rows) if _link_id(*order) == link_id]

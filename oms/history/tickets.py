@@ -7,7 +7,7 @@ and the line's event. The lines are those of the view `order_events`, read in or
 
 import heapq
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import compress, groupby
 from operator import itemgetter
 from typing import Final
 
@@ -29,9 +29,13 @@ SELECT first_seq FROM order_rows AS o INDEXED BY order_names
 WHERE first_seq >> {BLOCK_BITS} = :block AND client_order_id = :client_order_id
   AND client_order_id <> '' AND first_seq >= :first AND {_MAY_READ} ORDER BY 1
 """
-_LAST_EVENT: Final = (
-    f"SELECT last_seq FROM order_rows AS o WHERE first_seq = :order AND {_MAY_READ}"
-)
+# The last event of a readable order, whether it has fills, and which of `_SOURCES` have lines.
+_CONTENTS: Final = f"""
+SELECT last_seq, filled_e4 OR value_e4, has_entry,
+  EXISTS (SELECT 1 FROM event_rows WHERE first_seq = :order), has_end,
+  EXISTS (SELECT 1 FROM fill_rows WHERE first_seq = :order AND busted_seq IS NOT NULL)
+FROM order_rows AS o CROSS JOIN kinds USING (kind) WHERE first_seq = :order AND {_MAY_READ}
+"""
 # The report's columns. The source of the lines is joined to the order `o`, whose kind is `k`.
 _LINES: Final = """
 SELECT e.time_ns, {what}, {reason}, iif({is_asked_for}, s.user_name, ''), a.account, i.symbol,
@@ -88,6 +92,7 @@ _BUSTS: Final = _LINES.format(
     entry_seq="(SELECT max(event_seq) FROM entries WHERE event_seq <= f.busted_seq)",
     condition="f.first_seq = :order",
 )  # fmt: skip
+_SOURCES: Final = (_ENTRY, _OTHERS, _END, _BUSTS)
 
 
 def read(search: Search) -> Found:
@@ -113,10 +118,11 @@ def _named_orders(search: Search) -> Iterator[int]:
 
 def _sources(search: Search, link: int, order: int, after: int) -> list[Found]:
     """An order's lines by their kind. The orders of a rejected link can have different readers."""
-    search = search._replace(values=search.values | {"link": link, "order": order, "after": after})
-    readable = search.run(_LAST_EVENT).fetchone()
-    if readable is None:
+    db, values = search.db, search.values | {"link": link, "order": order, "after": after}
+    contents = db.execute(_CONTENTS, values).fetchone()
+    if contents is None:
         return []
-    lifetime = blocks(max(order, after), readable[0])
-    fills = (line for block in lifetime for line in search.run(_FILLS, block=block))
-    return [fills, *map(search.run, (_ENTRY, _OTHERS, _END, _BUSTS))]
+    last_seq, has_fills, *has_lines = contents
+    lifetime = blocks(max(order, after), last_seq) if has_fills else ()
+    fills = (line for block in lifetime for line in db.execute(_FILLS, values | {"block": block}))
+    return [fills, *(db.execute(query, values) for query in compress(_SOURCES, has_lines))]
