@@ -75,6 +75,8 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     venue.follow("Recover from the surviving disk", PAGE)
     venue.follow("Restore onto three hosts", PAGE)
 
+    first.type("oms log export --raw --out /srv/log.raw")
+    shutil.copy(first.root / "srv/log.raw", venue.last.root / "srv/log.raw")
     verdict = json.loads(venue.last.type("oms check traded log.raw --json"))
     assert verdict["acknowledged"] >= seen["acknowledged"] > 0
     followed = verify(venue.last.root / "srv/backup.earlier", no_progress)
