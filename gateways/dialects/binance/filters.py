@@ -15,12 +15,13 @@ from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages import trails
 from oms.messages.commands import NewOrder
-from oms.messages.enums import OrdType, Side, Trigger
+from oms.messages.enums import OrdType, Phase, Side, Trigger
 from oms.messages.event_records import Figures
-from oms.messages.link import GetAccount
+from oms.messages.link import GetAccount, GetBook
 from oms.messages.reasons import RejectReason
+from oms.messages.records import RULES_OF_GUARANTEES
 from oms.messages.refusals import refusal_of
-from oms.messages.views import AccountView, InstrumentView
+from oms.messages.views import AccountView, BookView, InstrumentView
 from oms.messages.words import REFUSALS
 
 _BASIS_POINTS: Final = 10_000
@@ -36,15 +37,24 @@ async def check_order(request: DialectRequest, body: JsonObject) -> None:
     if problem := await venue.check_steps(order, account_id, instrument):
         raise problem
     account, _ = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
+    best_bid = await _best_bid(venue, instrument) if order.side != Side.BUY else 0
     breach = (
         _invalid_quantity(order, instrument)
         or _invalid_price(venue, order, instrument)
-        or _exceeded_limit(venue, order, instrument, account)
+        or _exceeded_limit(venue, order, instrument, account, best_bid)
     )
     if breach:
         reason, figures = breach
         measured = refusal_of(reason, figures, (instrument.price_scale, instrument.quantity_scale))
         raise Refusal(REFUSALS[reason], measured.text, measured=measured)
+
+
+async def _best_bid(venue: Venue, instrument: InstrumentView) -> int:
+    """The best displayed bid in continuous trading, or 0."""
+    if venue.reader.phases.get(instrument.instrument_id, instrument.phase) != Phase.CONTINUOUS:
+        return 0
+    book, _ = await venue.questions.ask(GetBook(instrument.instrument_id, 1), BookView, venue.seq)
+    return book.bids[0].price if book.bids else 0
 
 
 def _invalid_quantity(order: NewOrder, instrument: InstrumentView) -> _Breach | None:
@@ -76,7 +86,7 @@ def _invalid_price(venue: Venue, order: NewOrder, instrument: InstrumentView) ->
 
 
 def _exceeded_limit(
-    venue: Venue, order: NewOrder, instrument: InstrumentView, account: AccountView
+    venue: Venue, order: NewOrder, instrument: InstrumentView, account: AccountView, best_bid: int
 ) -> _Breach | None:
     """The first limit of the account or the instrument that the order exceeds."""
     most_qty = instrument.in_shares(account.max_order_qty)
@@ -95,7 +105,10 @@ def _exceeded_limit(
             limit = to_tick(instrument, venue.names, reference + direction * distance)
             measured_from = -reference if order.stop_price else reference  # As the engine marks it.
             return RejectReason.PRICE_COLLAR, Figures(order.price, measured_from, limit)
-    value = (order.price or _worst_price(venue, order, instrument, reference)) * order.order_qty
+    price = order.price or _worst_price(venue, order, instrument, reference)
+    if order.side != Side.BUY and venue.names.directory.rule_version >= RULES_OF_GUARANTEES:
+        price = max(price, reference, 0 if order.stop_price or order.trail else best_bid)
+    value = price * order.order_qty
     if value > account.max_order_value:
         return RejectReason.VALUE_ABOVE_MAX, Figures(value, 0, account.max_order_value)
     return None

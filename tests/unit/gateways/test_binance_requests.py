@@ -16,7 +16,7 @@ from tests.unit.gateways.test_order_changes import OAK, administer
 
 STOP = SALE | {"type": "STOP_LOSS", "stopPrice": 98}
 STOP_LIMIT = STOP | {"type": "STOP_LOSS_LIMIT", "price": 97, "timeInForce": "GTC"}
-TRAILING = SALE | {"type": "STOP_LOSS", "quantity": 50, "trailingDelta": 1_534}
+TRAILING = SALE | {"type": "STOP_LOSS", "quantity": 40, "trailingDelta": 475}
 INSUFFICIENT = "Account has insufficient balance for requested action."
 
 
@@ -57,9 +57,9 @@ def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
             (STOP_LIMIT | {"stopPrice": "98.05", "price": 88}, "PERCENT_PRICE", {"price": "88.25"}),
             (LIMIT | {"quantity": 40, "price": "100.01"}, "NOTIONAL", {"price": 100}),
             (MARKET | {"quantity": 35}, "NOTIONAL", {"quantity": 34}),
-            (MARKET | {"side": "SELL", "quantity": 43}, "NOTIONAL", {"quantity": 42}),
-            (STOP | {"quantity": 50, "stopPrice": "88.89"}, "NOTIONAL", {"stopPrice": "88.88"}),
-            (TRAILING, "NOTIONAL", {"trailingDelta": 1_535}),
+            (MARKET | {"side": "SELL", "quantity": 39}, "NOTIONAL", {"quantity": 38}),
+            (STOP | {"quantity": 50, "stopPrice": "80.01"}, "NOTIONAL", {"stopPrice": "80.00"}),
+            (TRAILING, "NOTIONAL", {"trailingDelta": 476}),
             (TRAILING | {"side": "BUY", "quantity": 31}, "NOTIONAL", {"quantity": 30}),
             (STOP | {"stopPrice": "96.005"}, "PRICE_FILTER", {"stopPrice": 96}),
             (STOP | {"stopPrice": "0"}, "PRICE_FILTER", {"stopPrice": 96}),
