@@ -30,7 +30,7 @@ def _apply_to_venue(record, command):
             record.market.static_bps = command.static_bps
             record.market.dynamic_bps = command.dynamic_bps
         case ac.SetLastPrice():
-            record.market.set_last(command.last_price)
+            correct_last_price(record, command.last_price)
             record.market.static_center = record.market.reference
         case ac.SplitShares():
             _split(record, Fraction(command.new_shares, command.old_shares))
@@ -148,3 +148,10 @@ def _split(record, ratio):
         link.busted_of_entry = link.unclosed - kept
         link.busted_of_legs = ceil(link.busted_of_legs * ratio)
         link.entry_price //= ratio
+
+
+def correct_last_price(record, price):
+    """A price that is withdrawn before trading resumes triggers no stop order."""
+    record.market.set_last(price)
+    for order in record.orders.values():
+        order.is_reached = False

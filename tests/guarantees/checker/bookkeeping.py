@@ -178,7 +178,7 @@ def _fill_busted(record, _order, event):
 def _trade_busted(record, _order, event):
     market = record.market
     if event.last_price is not None:
-        market.set_last(event.last_price)
+        administration.correct_last_price(record, event.last_price)
     if market.auction_matches == {event.match_id}:
         market.static_center = market.reference
     market.auction_matches.discard(event.match_id)
