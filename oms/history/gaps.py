@@ -17,11 +17,12 @@ READ: Final = "docs/reports.md, Missing days"
 _WITHIN: Final = """
 SELECT DISTINCT from_date, to_date FROM gaps WHERE to_date >= ? AND from_date <= ? ORDER BY 1, 2
 """
+# A later restore can have a lower history number.
 _HISTORY: Final = """
-SELECT coalesce(max(history), 0) FROM (
-  SELECT json_extract(fields, '$.history') AS history FROM admin WHERE command = 'RESTORE'
-  UNION ALL SELECT history FROM gaps
-)
+SELECT json_extract(fields, '$.history'), log_index FROM admin WHERE command = 'RESTORE'
+UNION ALL SELECT history, log_index FROM gaps
+UNION ALL SELECT 0, 0
+ORDER BY 2 DESC LIMIT 1
 """
 
 
