@@ -1,9 +1,10 @@
 """Plans a life from its seed, and compares the venue with the record after each step."""
 
 import contextlib
+from unittest.mock import patch
 
 from tests.life.comparison import compare
-from tests.life.steps import Life
+from tests.life.steps import SEGMENT_BYTES, Life
 
 # The number of each kind of step in 30 days. A shorter life has each kind at least once.
 _IN_30_DAYS = {
@@ -23,7 +24,12 @@ def live(root, seed, days):
     """Live until the venue has ended `days` trading days that no restore has undone."""
     print(f"python -m tests.life --seed {seed} --days {days}", flush=True)
     life = Life(root, seed)
-    with contextlib.closing(life.site):
+    with (
+        contextlib.closing(life.site),
+        # Formatting and restoring create segments too, and they run in this process.
+        patch("oms.replication.journal_folder.FIRST_SEGMENT_BYTES", SEGMENT_BYTES),
+        patch("oms.bounds.JOURNAL_SEGMENT_BYTES", SEGMENT_BYTES),
+    ):
         life.begin()
         for step in _steps(life, days):
             print(f"day {len(life.record.days)}: {step.__name__}", flush=True)
@@ -31,6 +37,7 @@ def live(root, seed, days):
             compare(life)
         life.site.operate("report", "check")
         life.site.on_host("h1", "report", "check")
+    assert any("log_archived" in log.read_text() for log in root.glob("n*.log"))
     print(f"reports have named {len(life.named_missing)} expired days as missing")
     return life.record
 

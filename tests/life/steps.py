@@ -15,7 +15,11 @@ from tests.life.clients import ADMINISTRATOR, PASSWORD, RestClient, write_config
 from tests.life.record import ACCOUNTS, PRICES, TICK, Order, Record
 from tests.support.certificates import make_certificate
 
-_SMALL_SEGMENTS = {"PYTHONPATH": str(Path(__file__).with_name("small_segments"))}
+SEGMENT_BYTES = 16 << 10
+_SMALL_SEGMENTS = {
+    "PYTHONPATH": str(Path(__file__).with_name("small_segments")),
+    "OMS_TEST_SEGMENT_BYTES": str(SEGMENT_BYTES),
+}
 
 
 class Life:

@@ -4,6 +4,8 @@ A node archives only full segments. At their real size, no entry of a life would
 journal, and neither the archive nor its expiry would be tested.
 """
 
+import os
+
 from oms import bounds
 
-bounds.JOURNAL_SEGMENT_BYTES = 16 << 10
+bounds.JOURNAL_SEGMENT_BYTES = int(os.environ["OMS_TEST_SEGMENT_BYTES"])
