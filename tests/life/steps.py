@@ -172,7 +172,9 @@ class Life:
         self.site.run_printed(self.site.operate("cluster", "keys", "--api-keys"))
 
     def back_up(self):
-        if self._backup is None or self.random.random() < 0.3:
+        """A backup can be continued only while the nodes have the day on which it ends."""
+        can_continue = self._backup and self._backed_up[1].days[-1] not in self.record.expired
+        if not can_continue or self.random.random() < 0.3:
             self._backup = self.site.root / f"backup-{next(self._numbers)}"
         self.site.on_host(self.random.choice(self.site.nodes), "backup", self._backup)
         for secret in self.site.operator.glob("keys/api-keys.*"):
