@@ -143,7 +143,8 @@ class Life:
         for _ in range(2):
             self._trade_by_ouch(100)
             self.end_day()
-        self.may_be_missing |= self.record.expired.intersection(self.record.days[first:])
+        if self.record.days[first] in self.record.expired:
+            self.may_be_missing |= self.record.unreplayable_days() & set(self.record.days[first:])
         self.site.start("h1")
         self.site.wait_until_healthy()
 
@@ -196,4 +197,4 @@ class Life:
         site.operate("admin", "phase", "all", "CONTINUOUS")
         self.record, self._backup = copy.deepcopy(record), None
         self._note_expired_days()
-        self.may_be_missing = set(self.record.expired)
+        self.may_be_missing = self.record.unreplayable_days()
