@@ -67,6 +67,7 @@ class TradingDays:
         self.trading_date = engine.directory().trading_date if engine.has_genesis else 0
         self._ended: Path | None = None  # folder of the day that ended last, in this process
         self._is_archived = False
+        self._kept_index = 0  # The last day-end snapshot that was put in the archive.
         self._fault = ""  # why the log could not be archived
         self._recall_day_before(data)
 
@@ -127,13 +128,19 @@ class TradingDays:
     def archive_log(self, log: Archiving) -> None:
         """Move the log before the day to the archive, once two snapshots make up for it."""
         day_end_index = self._snapshots.day_end_index
-        if self._is_archived or not day_end_index or not self._snapshots.has_spare(day_end_index):
+        if self._is_archived or not day_end_index:
             return
         folder = self._ended
         if folder is None:  # this process has begun since: the newest day is the one that ended
             folder = max(archived_days(self._archive), default=None)
             if folder is None:
                 return
+        # The next day may start before the log has moved, so the snapshot does not wait for that.
+        if self._kept_index != day_end_index and folder.is_dir():
+            self._old_days.keep_snapshot(path_of(self._snapshot_folder, day_end_index), folder)
+            self._kept_index = day_end_index
+        if not self._snapshots.has_spare(day_end_index):
+            return
         try:
             moved = log.archive(folder, day_end_index)
         except OSError as error:
@@ -146,5 +153,4 @@ class TradingDays:
         if moved:
             self._say.info("log_archived", day=folder.name, segments=len(moved))
         if self._is_archived:
-            self._old_days.keep_snapshot(path_of(self._snapshot_folder, day_end_index), folder)
             self._old_days.tidy()
