@@ -223,6 +223,15 @@ def test_the_log_goes_to_the_archive_once_two_snapshots_are_behind_it(venue: Ven
     assert office.asked == [(venue.folder / "archive" / str(first_day), day_end_index)]
 
 
+def test_a_days_snapshot_is_archived_before_its_log(venue: Venue) -> None:
+    day = venue.folder / "archive" / str(venue.one.days.trading_date)
+    venue.trade()
+    day_end_index, _ = venue.roll(20261124)
+    venue.write_one()
+    venue.one.days.archive_log(Office())
+    assert snapshot_file.newest_first(day) == [snapshot_file.path_of(day, day_end_index)]
+
+
 def test_a_log_behind_a_single_snapshot_gets_a_second_one(venue: Venue) -> None:
     """So it is after a snapshot that came from the leader: nothing here can make it again."""
     venue.trade()
