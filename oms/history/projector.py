@@ -424,6 +424,8 @@ class Projector:
         """
         self._holdings.check()
         is_whole = is_whole or self.engine.event_seq - self._state_seq >= STATE_EVERY_EVENTS
+        # A restart must not need the entries of an earlier day, which may have expired by then.
+        is_whole |= self.progress is not None and self.progress.trading_date != self._trading_date
         if is_whole:
             state = self.engine.snapshot()
             self._state_bytes, self._state_date = len(state), self._trading_date
