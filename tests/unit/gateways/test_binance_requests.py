@@ -60,7 +60,7 @@ def test_a_test_order_and_a_cancel_replace_fail_the_same_filters_as_an_order():
             (MARKET | {"side": "SELL", "quantity": 39}, "NOTIONAL", {"quantity": 38}),
             (STOP | {"quantity": 50, "stopPrice": "80.01"}, "NOTIONAL", {"stopPrice": "80.00"}),
             (TRAILING, "NOTIONAL", {"trailingDelta": 476}),
-            (TRAILING | {"side": "BUY", "quantity": 31}, "NOTIONAL", {"quantity": 30}),
+            (TRAILING | {"side": "BUY", "quantity": 34}, "NOTIONAL", {"quantity": 33}),
             (STOP | {"stopPrice": "96.005"}, "PRICE_FILTER", {"stopPrice": 96}),
             (STOP | {"stopPrice": "0"}, "PRICE_FILTER", {"stopPrice": 96}),
             (STOP_LIMIT | {"stopPrice": "98.005"}, "PRICE_FILTER", {"stopPrice": 98}),
