@@ -75,7 +75,7 @@ async def new_order(me, cases, msg_type="D"):
         if legs and PEG in fields:  # A list cannot contain a pegged order.
             continue
         if cases.begin(tags):
-            leg = "38=200" if "38=" in fields else "1=A2" if tags == "1" else ""
+            leg = "38=200" if "|38=" in f"|{fields}" else "1=A2" if tags == "1" else ""
             await me.ask(msg_type, fields, f"{ACCEPTED} {report}", *legs, leg=leg)
     for right, wrong, text in cases.compared():
         assert text in await me.rejection(msg_type, f"11=x#|{wrong}")

@@ -7,7 +7,7 @@ from oms.bounds import TRAIL_RATIO_BASE
 from oms.gateways.binary.translate import Translator
 from oms.gateways.fix.order_terms import TermsWriter
 from oms.messages import trails
-from oms.messages.enums import OrdType, Side
+from oms.messages.enums import FixVersion, OrdType, Side
 from oms.messages.event_records import OrderName
 from oms.messages.kept_terms import KeptTerms
 from oms.messages.reasons import RejectReason
@@ -173,8 +173,14 @@ def test_fix_42_omits_a_ratio_and_older_rejections_keep_their_distance(is_42, ha
     order = OrderName._make(0 for _ in OrderName._fields)._replace(ord_type=OrdType.TRAILING_STOP)
     kept = KeptTerms(NO_TERMS._replace(trail=RATIO), is_hidden=False)
     fields = dict(
-        TermsWriter(is_42=is_42, time=bytes).fields(
-            order, Side.BUY, kept, price_scale=4, quantity_scale=0, has_ratios=has_ratios
+        TermsWriter(version=FixVersion.FIX42 if is_42 else FixVersion.FIX44, time=bytes).fields(
+            order,
+            Side.BUY,
+            kept,
+            price_scale=4,
+            quantity_scale=0,
+            has_ratios=has_ratios,
+            has_triggers=False,
         )
     )
     assert (fields.get(b"211"), fields.get(b"836")) == (offset and offset.encode(), None)
