@@ -55,10 +55,15 @@ class _Order(msgspec.Struct, gc=False):
     done: int = 0  # executed (or decremented) in the whole chain of replaces
     last_match: int = 0
     is_for_the_open: bool = False  # It may wait for the opening auction of a later day.
+    may_lack_fills: bool = False  # It was open at a time whose messages the client may have missed.
 
     @property
     def ends_with_the_day(self) -> bool:
         return self.tif == m.TIF_DAY and not self.is_for_the_open
+
+    def can_have(self, leaves: int, *, expected: int) -> bool:
+        """Whether an open quantity is possible. Fills that the client has missed can lower it."""
+        return leaves <= expected if self.may_lack_fills else leaves == expected
 
 
 _Match = tuple[str, int, int, int, bool]  # user, UserRefNum, quantity, price, is a buy
@@ -142,6 +147,8 @@ class _UserRules:
         """
         known = self._earlier | self._orders
         self._earlier = {urn: order for urn, order in known.items() if not order.is_over}
+        for order in self._earlier.values():
+            order.may_lack_fills = True
         self._orders.clear()
         self._refused.clear()
         self._fills.clear()
@@ -152,6 +159,9 @@ class _UserRules:
         for number, (message, now_ns) in enumerate(zip(day.messages, day.times, strict=True), 1):
             if not message:
                 self._is_whole = False
+                if number > 1 and day.messages[number - 2]:
+                    for order in self._orders.values():
+                        order.may_lack_fills = True
                 continue
             timestamp = message[_TIMESTAMP]
             if timestamp < last:
@@ -216,14 +226,17 @@ class _UserRules:
                 self._note(Kind.CONTRADICTED, f"order {urn} changed its side")
             old.is_over = True
         done = 0 if old is None else old.done
-        self._check_replace(urn, old_urn, now_ns, qty=qty, done=-1 if old is None else done)
+        self._check_replace(urn, old_urn, now_ns, qty=qty, old=old)
         self._rules.note_order_id(self._evidence.user, order_id)
         order = self._orders[urn] = _Order(side, qty, price, tif, state == _DEAD or qty == 0, done)
+        order.may_lack_fills = old is None or old.may_lack_fills
         said = self._optional_fields(data[_REPLACED.size + _LENGTH_BYTES :], urn, "replaced")
         order.is_for_the_open = said.get(Tag.CROSS_TYPE) == m.CROSS_OPENING
 
-    def _check_replace(self, urn: int, old_urn: int, now_ns: int, *, qty: int, done: int) -> None:
-        """Check a replace. `done`: executed before; -1: unknown."""
+    def _check_replace(
+        self, urn: int, old_urn: int, now_ns: int, *, qty: int, old: _Order | None
+    ) -> None:
+        """Check a replace. `old` is the replaced order, if its acceptance was received."""
         sent = self._day.sent_as(urn)
         if sent is not None and sent.first_ns > now_ns > 0:
             self._note(Kind.REORDERED, f"replace {urn} was applied before it was requested")
@@ -235,7 +248,8 @@ class _UserRules:
             if now_ns:
                 self._note(Kind.INVENTED, f"order {urn} replaced {old_urn} without a request")
         elif not any(
-            wanted_old == old_urn and (done < 0 or qty == max(wanted_qty - done, 0))
+            wanted_old == old_urn
+            and (old is None or old.can_have(qty, expected=max(wanted_qty - old.done, 0)))
             for wanted_old, _, wanted_qty in asked
         ):
             self._note(
@@ -304,7 +318,9 @@ class _UserRules:
         leaves = said.get(Tag.DISPLAY_QUANTITY, 0)
         if is_split:
             order.leaves, order.done = leaves, said[Tag.EXECUTED_QUANTITY]
-        elif reason == RestatedReason.PROTECTED and leaves != order.leaves:
+        elif reason == RestatedReason.PROTECTED and not order.can_have(
+            leaves, expected=order.leaves
+        ):
             text = f"order {urn} was restated with {leaves} open instead of {order.leaves}"
             self._note(Kind.CONTRADICTED, text)
 
