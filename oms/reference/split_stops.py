@@ -5,6 +5,8 @@ nothing. Rounding each price by itself would lose the relations between them, so
 
 * A trailing stop starts again from its present stop price and the limit that belongs to it.
 * A stop price that rounding would put at the market price moves one more tick away, with its limit.
+* From rule version 10 on, a stop price that the market has reached is rounded the other way, so
+  that it stays reached.
 * A limit that rounding would put on the wrong side of the stop price becomes equal to it.
 """
 
@@ -38,6 +40,8 @@ def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
     stop = its.price_of(order.stop_price, is_down=not is_rise)
     market = _market_price(venue, its, order)
     was_reached = market >= order.stop_price if is_rise else market <= order.stop_price
+    if venue.has_rules_10 and market and was_reached and not order.is_elected:
+        stop = its.price_of(order.stop_price, is_down=is_rise)
     is_waiting = market and not was_reached and not order.is_elected
     if is_waiting and its.price_of(market, is_down=not is_rise) == stop:
         moved = (ticks.price_up if is_rise else ticks.price_down)(instrument, stop)

@@ -40,10 +40,12 @@ cdef inline StopPrices stop_prices_in(
     limit = valid_in(state, its, limit, is_buy)
     if stop.trigger != TRIGGER_BEST_PRICE:
         market = market_at(state, instrument, its.instrument_id, is_buy, stop.trigger)
-    if (
-        market and (market < stop.price if is_rise else market > stop.price) and not stop.is_elected
-        and valid_in(state, its, market, not is_rise) == rounded
-    ):
+    if market == 0 or stop.is_elected:
+        pass
+    elif market >= stop.price if is_rise else market <= stop.price:
+        if state.numbers.rule_version >= RULES_GUARANTEES:
+            prices.stop = valid_in(state, its, stop.price, is_rise)
+    elif valid_in(state, its, market, not is_rise) == rounded:
         if is_rise:
             prices.stop = price_ceil(state, instrument, rounded + 1)
         else:

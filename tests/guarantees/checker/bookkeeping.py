@@ -123,10 +123,21 @@ def _executed(record, order, event):
             order.other_leg.owed += event.qty
     elif order.link:
         order.link.unclosed += event.qty
-        reduced = event.qty - order.sign * account.position
+        reduced = event.qty - order.sign * account.position + _open_against(record, order)
         order.link.restorable = max(order.link.restorable, reduced)
         order.link.entry_price = event.price
     _set_leaves(record, order, event)
+
+
+def _open_against(record, entry):
+    """What the account's other orders can add to the position that an entry reduces."""
+    quantities = {}
+    for other in record.orders_of(entry.account_id):
+        if other.sign != entry.sign and other.link is not entry.link:
+            key = other.link if other.is_leg else other
+            not_opened = other.entry.leaves if other.closes_entry else 0
+            quantities[key] = max(quantities.get(key, 0), other.leaves - not_opened)
+    return sum(quantities.values())
 
 
 def _restated(record, order, event):

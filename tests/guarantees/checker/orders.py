@@ -98,7 +98,7 @@ class Link:
     legs: list[Order] = field(default_factory=list)
     entry_price: int = 0  # The price of the entry's last fill.
     unclosed: int = 0  # The entry's fills minus the legs' fills, including busted ones.
-    restorable: int = 0  # The largest position that a fill of the entry has reduced.
+    restorable: int = 0  # The largest position, with open orders, that its entry has reduced.
     busted_of_entry: int = 0
     busted_of_legs: int = 0
     has_unrecorded_fills: bool = False  # Its entry has ended or was busted under rule version 9.
