@@ -4,6 +4,7 @@
                                [--links 10000] [--rounds 9]
     python perf/worst_entry.py --fill 1000000 [--instruments 5000] [--depth 20] [--rounds 9]
     python perf/worst_entry.py --call 200000 [--depth 50000] [--rounds 9]
+    python perf/worst_entry.py --positions 65536 [--rounds 9]
 
 `--links`: one sale fills the entries of so many brackets, which releases their legs. Then one
 purchase fills all limit legs, or one trade triggers all stop legs. Both cancel the other legs.
@@ -19,7 +20,8 @@ no fault of the engine's). Accounts, holds, limits and digest are on, every even
 `--fill`: of the entries that bring so many orders into an empty venue, where everything grows; at
 up to `--depth` prices on either side of each book. `--call`: so many orders are collected in one
 instrument and all overlap, what would trade is sent after each entry; then orders and cancels one
-by one; then the uncross.
+by one; then the uncross. `--positions` changes the default daily limits of a venue with so many
+positions.
 """
 
 import argparse
@@ -39,11 +41,20 @@ from oms.admin.samples import demo_config
 from oms.bounds import BATCH_COMMANDS_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Restriction, Side, TimeInForce
+from oms.messages.enums import (
+    OUCH_POLICY,
+    DayLimit,
+    DaySetting,
+    OrdType,
+    Phase,
+    Restriction,
+    Side,
+    TimeInForce,
+)
 from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
-from perf.live_venue import DEPTH, LiveVenue, entries_of
+from perf.live_venue import DEPTH, PARTIES, LiveVenue, entries_of
 
 ADMIN, SESSION = 1, 2
 FIRST_NS = 1_800_000_000_000_000_000
@@ -254,6 +265,23 @@ def call(orders: int, depth: int, rounds: int) -> None:
     print(f"longest step of the uncross {min(uncross) * 1e3:.2f} ms")
 
 
+def daily_limits(positions: int, rounds: int) -> None:
+    """Time the changes of the default daily limits."""
+    change = partial(ac.SetDayLimits, ADMIN, 1, 0, NEVER, 0)
+    commands = {
+        "the first default limit": change(DayLimit.LOSS, max_day_loss=2_000),
+        "a tighter default limit": change(DayLimit.LOSS, max_day_loss=1_000),
+        "losses from the close": change(DaySetting.LOSS_FROM_CLOSE, day_loss_from_close=1),
+    }
+    seconds: dict[str, list[float]] = {what: [] for what in commands}
+    for _ in range(rounds):
+        venue = LiveVenue(instruments=positions // PARTIES, orders=1_000)
+        for what, command in commands.items():
+            seconds[what].append(timed(venue, pack_batch(0, [venue.signed(command)])))
+    for what, times in seconds.items():
+        print(f"{what}, with {positions:,} positions: {min(times) * 1e3:.2f} ms")
+
+
 def timed(venue: LiveVenue, entry: bytes) -> float:
     """Thread CPU seconds of one entry."""
     started = time.thread_time()
@@ -272,11 +300,15 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--fill", type=int, metavar="ORDERS")
     parser.add_argument("--call", type=int, metavar="ORDERS")
+    parser.add_argument("--positions", type=int)
     parser.add_argument("--instruments", type=int, default=5_000)
     parser.add_argument("--depth", type=int, default=DEPTH)
     asked = parser.parse_args()
     if asked.fill:
         fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
+        return
+    if asked.positions:
+        daily_limits(asked.positions, asked.rounds)
         return
     if asked.call:
         call(asked.call, asked.depth, asked.rounds)

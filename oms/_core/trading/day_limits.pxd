@@ -61,10 +61,25 @@ cdef inline uint8_t apply_set_day_limits(
         count_account_from_now(state, id)
     else:
         copy_day_limits(limits, record.fields, values)
-        for i in range(1, state.numbers.account_count + 1):
-            follow_day_defaults(state, i, record.fields & ~state.day_usage.limits[i].own)
-        count_from_now(state)
+        pass_on_defaults(state, record.fields)
     return REJECT_NONE
+
+
+cdef inline void pass_on_defaults(State* state, uint64_t fields) noexcept nogil:
+    """Apply changed defaults. The positions are visited only if an account begins to count."""
+    cdef bint has_begun = False
+    cdef bint had_limit, was_active
+    cdef uint32_t i
+    for i in range(1, state.numbers.account_count + 1):
+        had_limit = has_day_limit(&state.day_usage.limits[i])
+        was_active = state.day_basis.accounts[i].is_active
+        follow_day_defaults(state, i, fields & ~state.day_usage.limits[i].own)
+        if not had_limit and has_day_limit(&state.day_usage.limits[i]):
+            has_begun = True
+        if was_active != state.day_basis.accounts[i].is_active:
+            has_begun = True
+    if has_begun:
+        count_from_now(state)
 
 
 cdef inline uint32_t known_day_fields(const State* state) noexcept nogil:
