@@ -15,8 +15,9 @@ from oms.messages.enums import DayLimit, DaySetting, EventKind, LaterKind
 from oms.messages.reasons import RejectReason
 from oms.reference import breach, day_basis, mass_cancel, officer_limits
 from oms.reference.draft import Draft
+from oms.reference.limit_state import DayLimits
 from oms.reference.order_events import Events
-from oms.reference.state import I64_MAX, Answer, DayLimits, Venue
+from oms.reference.state import I64_MAX, Answer, Venue
 
 _FIELDS = records.pick(
     LaterKind.SET_DAY_LIMITS, "account_id", "fields", "defaults", "max_day_loss", "max_day_value",

@@ -15,9 +15,10 @@ from oms.reference import officer_limits
 from oms.reference.client_order_ids import ClientOrderIds
 from oms.reference.hashing import finish, mix, words_of
 from oms.reference.instrument import Instrument, Pegs, Stops
+from oms.reference.limit_state import Limits
 from oms.reference.money import KeyedPosting, Position
 from oms.reference.order import Order
-from oms.reference.state import Account, Limits, Session, Venue
+from oms.reference.state import Account, Session, Venue
 from oms.reference.stop_terms import waits_for_rise
 from oms.reference.users import Participant, User
 

@@ -13,10 +13,11 @@ from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import RejectReason
 from oms.reference import hashing
 from oms.reference.codes import HIDES
+from oms.reference.limit_state import Recent
 from oms.reference.order import TYPES_WITH_LIMIT
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
-from oms.reference.state import Recent, Venue
+from oms.reference.state import Venue
 
 
 def check(venue: Venue, request: Sequence[OrderRecord]) -> Refusal | None:

@@ -15,9 +15,10 @@ from oms.messages.enums import Side
 from oms.messages.reasons import RejectReason
 from oms.reference import currencies, duplicates
 from oms.reference.codes import SHORT_FORBIDDEN
+from oms.reference.limit_state import Limits
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
-from oms.reference.state import I64_MAX, Limits, Session, Venue
+from oms.reference.state import I64_MAX, Session, Venue
 
 _SHORT = (Side.SELL_SHORT, Side.SELL_SHORT_EXEMPT)
 

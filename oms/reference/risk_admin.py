@@ -13,8 +13,9 @@ from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
 from oms.reference import breach, day_basis, limits, mass_cancel, officer_limits
+from oms.reference.limit_state import Limits
 from oms.reference.money import Position
-from oms.reference.state import Answer, CancelTask, Limits, Session, Venue
+from oms.reference.state import Answer, CancelTask, Session, Venue
 
 _RESTRICTION = records.pick(
     CommandKind.SET_RESTRICTION, "instrument_id", "account_id", "restriction", "options"

@@ -23,7 +23,8 @@ from oms.messages.enums import (
 from oms.messages.reasons import RejectReason
 from oms.reference import mass_cancel, risk_admin
 from oms.reference.codes import ASKS_FOR_OTHERS
-from oms.reference.state import Account, Limits, Venue
+from oms.reference.limit_state import Limits
+from oms.reference.state import Account, Venue
 
 _K: Final = CommandKind
 ROLES: Final = Entitlement.ADMIN | Entitlement.RISK
