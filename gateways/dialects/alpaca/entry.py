@@ -9,9 +9,10 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import amounts, classes, parameters, reports
-from oms.gateways.dialects.alpaca.notes import INTENTS, SECOND_ATTEMPT, OrderNote, read_note
+from oms.gateways.dialects.alpaca.notes import INTENTS, OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.client_order_ids import SECOND_ATTEMPT
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.messages.words import REFUSALS
 

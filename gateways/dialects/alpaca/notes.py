@@ -8,9 +8,6 @@ import re
 from typing import Final, NamedTuple
 
 INTENTS: Final = ("buy_to_open", "buy_to_close", "sell_to_open", "sell_to_close")
-# A market order that the account cannot pay at its collar is entered again as a limit order. The
-# first attempt has used up the client order ID, so the second one appends this text.
-SECOND_ATTEMPT: Final = "~m"
 _NOTE: Final = re.compile(r"A(?:r(\d+))?(?:n([\d.]+))?(?:p([\d.]+))?(?:i([0-3]))?(x?)(m?)(g?)")
 
 

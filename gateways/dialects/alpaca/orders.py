@@ -15,10 +15,11 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import amounts, entry, parameters, reports, trailing
 from oms.gateways.dialects.alpaca.errors import translate_error
-from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
+from oms.gateways.dialects.alpaca.notes import OrderNote, read_note
 from oms.gateways.dialects.alpaca.reports import Revision
 from oms.gateways.dialects.alpaca.words import WORDS, is_between, order_uuid, read_order_uuid
 from oms.gateways.dialects.table import DialectRequest, Operation, Response, number
+from oms.messages.client_order_ids import SECOND_ATTEMPT
 from oms.messages.enums import OrdStatus
 
 _ROWS: Final = 50

@@ -17,9 +17,10 @@ from oms.gateways.api.text import write_time
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes, trailing
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
-from oms.gateways.dialects.alpaca.notes import SECOND_ATTEMPT, OrderNote, read_note
+from oms.gateways.dialects.alpaca.notes import OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.client_order_ids import SECOND_ATTEMPT
 
 _END_TIMES: Final = (*WORDS.events.values(), "replaced_at")
 _WITHOUT_LIMIT: Final = frozenset(("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP"))

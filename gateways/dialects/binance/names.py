@@ -17,9 +17,9 @@ from zlib import crc32
 from oms.gateways.api import contract as c
 from oms.gateways.api.idempotency import generated_id
 from oms.gateways.api.problems import wrong_field
+from oms.messages.client_order_ids import LIST_MARK, REUSE_MARK
 
-_LIST_MARK: Final = "~list~"
-_TAG: Final = re.compile(r"~r=[0-9a-f]{5}$")
+_TAG: Final = re.compile(REUSE_MARK + "[0-9a-f]{5}$")
 _TAGS: Final = 16**5
 _VALID: Final = re.compile(r"[A-Za-z0-9._:/-]{1,36}")
 _LENGTH_MAX: Final = 64  # This is the limit of `fields.ClientOrderId`.
@@ -33,7 +33,7 @@ def check(parameter: str, name: str) -> None:
 
 def tagged(name: str, seed: bytes) -> str:
     """Another ID at the venue for the same ID at Binance. Equal seeds give equal results."""
-    return f"{name}~r={crc32(seed) % _TAGS:05x}"
+    return f"{name}{REUSE_MARK}{crc32(seed) % _TAGS:05x}"
 
 
 def untagged(name: str) -> str:
@@ -47,9 +47,9 @@ def stored_names(list_name: str, own_names: Sequence[str]) -> list[str]:
     rest = "" if list_name == untagged(names[0]) else list_name
     for place in reversed(range(len(names))):
         own = names[place] or generated_id(f"{place} {own_names[0]}".encode())
-        room = _LENGTH_MAX - len(own) - len(_LIST_MARK)
+        room = _LENGTH_MAX - len(own) - len(LIST_MARK)
         if rest and room > 0:
-            names[place], rest = own + _LIST_MARK + rest[-room:], rest[:-room]
+            names[place], rest = own + LIST_MARK + rest[-room:], rest[:-room]
     if rest:
         raise wrong_field("listClientOrderId", "is too long for the IDs of these orders")
     return names
@@ -57,7 +57,7 @@ def stored_names(list_name: str, own_names: Sequence[str]) -> list[str]:
 
 def shown(stored_name: str | None) -> str:
     """An ID as the client sent it."""
-    return untagged((stored_name or "").partition(_LIST_MARK)[0])
+    return untagged((stored_name or "").partition(LIST_MARK)[0])
 
 
 def own_name(order: c.Order) -> str:
@@ -67,5 +67,5 @@ def own_name(order: c.Order) -> str:
 
 def list_name(orders: Sequence[c.Order]) -> str:
     """The ID of the list with these orders."""
-    pieces = ((one.client_order_id or "").partition(_LIST_MARK)[2] for one in orders)
+    pieces = ((one.client_order_id or "").partition(LIST_MARK)[2] for one in orders)
     return "".join(pieces) or own_name(orders[0])
