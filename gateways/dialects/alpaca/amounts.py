@@ -5,7 +5,7 @@ from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.table import DialectRequest
 
 _SMALLEST: Final = Decimal("0.0001")
@@ -92,11 +92,14 @@ def _quantity_within(money: Decimal, levels: list[c.Level], price: Decimal) -> D
 
 
 async def affordable_price(request: DialectRequest, symbol: str, quantity: Decimal) -> str | None:
-    """The highest price at which the free cash buys the quantity, if anybody sells at it."""
+    """The highest price that the free cash pays, with the fee, if anybody sells at that price."""
     listing = await instrument(request, symbol)
-    balances = (await queries.held(request)).balances
-    balance = next(one for one in balances if one.currency == listing.currency)
-    price = max(Decimal(balance.cash) - Decimal(balance.hold), Decimal(0)) / quantity
+    view, account = await fees.read_account(request)
+    rates = await fees.read_rates(request, view, account.seq)
+    balance = next(one for one in account.balances if one.currency == listing.currency)
+    free_cash = max(Decimal(balance.cash) - Decimal(balance.hold), Decimal(0))
+    # The engine rounds the fee up to a unit of cash, which never takes the total above `free_cash`.
+    price = free_cash / (quantity * (1 + rates.reserved))
     price -= price % _tick_at(listing, price)
     return (
         queries.plain(price) if listing.ask_price and price >= Decimal(listing.ask_price) else None

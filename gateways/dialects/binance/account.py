@@ -7,21 +7,18 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.binance import paging, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import assets, refuse_combination
 from oms.gateways.dialects.queries import ms, plain
 from oms.gateways.dialects.table import DialectRequest, Operation, number
 from oms.messages.enums import Entitlement
-from oms.messages.link import GetAccount
 from oms.messages.views import AccountView
 from oms.messages.words import NS_PER_MS
 
-_RATE_DIGITS: Final = 7  # The venue's fee rates have so many decimals.
 _BASIS_POINTS: Final = 10_000
 _NO_RATES: Final = {"maker": ZERO, "taker": ZERO}
 _NO_SIDE_RATES: Final = {"buyer": ZERO, "seller": ZERO}  # Fees do not depend on the side.
@@ -86,7 +83,7 @@ async def update_time(request: DialectRequest, account: c.Account) -> int:
 
 async def _account(request: DialectRequest) -> object:
     omits_zero, asker = flag(request, "omitZeroBalances"), request.call.asker
-    view, account = await _read_account(request)
+    view, account = await fees.read_account(request)
     rates = await _rates(request, view, account.seq)
     is_stopped = await queries.is_entry_stopped(request, view)
     return {
@@ -117,32 +114,17 @@ async def _account(request: DialectRequest) -> object:
     }
 
 
-async def _read_account(request: DialectRequest) -> tuple[AccountView, c.Account]:
-    """The node's own answer is needed for the fee schedule. Raises: Refusal."""
-    venue = request.call.venue
-    account_id = venue.account_id(request.call.asker, queries.own_account(request))
-    view, seq = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
-    return view, describe.account(view, venue.names, seq)
-
-
 # ---- commission rates
 
 
 async def _rates(request: DialectRequest, view: AccountView, seq: str) -> dict[str, str]:
     """The account's rates for makers and takers, as fractions of a fill's value."""
-    if not view.fee_schedule:
-        return _NO_RATES
-    recent = request.call.venue.recent_directory
-    schedules = {one.schedule_id: one for one in (await recent.read()).fees}
-    if view.fee_schedule not in schedules:  # The gateway has not yet seen its creation.
-        schedules = {one.schedule_id: one for one in (await recent.read(int(seq))).fees}
-    schedule = schedules[view.fee_schedule]
-    rates = {"maker": schedule.maker_rate, "taker": schedule.taker_rate}
-    return {role: write_amount(Decimal(rate).scaleb(-_RATE_DIGITS)) for role, rate in rates.items()}
+    rates = await fees.read_rates(request, view, seq)
+    return {"maker": write_amount(rates.maker), "taker": write_amount(rates.taker)}
 
 
 async def _own_rates(request: DialectRequest) -> dict[str, str]:
-    view, account = await _read_account(request)
+    view, account = await fees.read_account(request)
     return await _rates(request, view, account.seq)
 
 

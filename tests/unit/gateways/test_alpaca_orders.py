@@ -3,6 +3,8 @@
 from datetime import datetime
 from decimal import Decimal
 
+import pytest
+
 from oms.gateways.dialects.alpaca.dialect import ALPACA, TRADING
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.notes import PLAIN, OrderNote, read_note
@@ -201,5 +203,31 @@ def test_a_sale_of_more_than_is_free_is_forbidden():
         short = await bot.enter("sell", 1, 101, expect=403)
         assert short["message"].startswith("account is not allowed to short")
         assert too_many["code"] == short["code"] == 40310000
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(
+    ("maker", "taker", "required"),
+    [
+        (0, 10_000, 10_110_100),
+        (20_000, 10_000, 10_120_200),  # The higher rate is reserved, although the order takes.
+        (-10_000, -5_000, 10_100_000),  # A rebate is not available before the fill.
+        (0, 1, 10_100_002),  # The fee is rounded up.
+    ],
+)
+def test_a_market_order_is_limited_to_what_the_cash_pays_with_the_fee(maker, taker, required):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        cash = int((await bot.get("/account"))["cash"]) * 10_000
+        bot.market.administer(ac.SetFees, 1, 0, maker, taker, 1)
+        bot.market.administer(ac.SetFees, 1, ACCOUNT_ID)
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, required - 1 - cash)
+        await bot.other_enters("SELL", 50, 101)
+        assert (await bot.enter(expect=403))["message"].startswith("insufficient buying power")
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, 1)
+        order = await bot.enter()
+        assert values(order, "type status filled_qty") == ("market", "filled", "10")
+        assert Decimal(order["filled_avg_price"]) == 101
 
     play(scenario)
