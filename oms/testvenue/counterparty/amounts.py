@@ -81,7 +81,7 @@ def snapshot_of(order: Tracked, directory: Directory) -> OrderSnapshot:
     instrument = directory.instruments[state.instrument_id - 1]
     return OrderSnapshot(
         order_id=state.order_id,
-        client_order_id=state.client_order_id,
+        client_order_id=order.sent_id,
         user=user_of(state.session_id, directory),
         symbol=instrument.symbol,
         side=words.SIDES[state.side],

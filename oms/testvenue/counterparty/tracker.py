@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
+from oms.messages.client_order_ids import sent_id
 from oms.messages.enums import EventKind, LaterKind
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.order import Orders, OrderState
@@ -44,6 +45,12 @@ class Tracked:
     client_order_ids: dict[str, int] = field(default_factory=dict)  # With the first event of each.
     fills: list[Execution] = field(default_factory=list)
     has_rejected_request: bool = False
+    sent_ids: list[str] = field(default_factory=list)  # `client_order_ids` without the suffixes.
+
+    @property
+    def sent_id(self) -> str:
+        """The present client order ID as the client sent it."""
+        return sent_id(self.state.client_order_id, note=self.state.note)
 
 
 class Tracker:
@@ -110,13 +117,20 @@ class Tracker:
         return found[::-1]
 
     def named(self, client_order_id: str) -> list[Tracked]:
-        """Return the orders that have or had this ID, unless the venue has forgotten it."""
-        return [
+        """Return the orders that have or had this ID, unless the venue has forgotten it.
+
+        The ID can be in the form that the client sent, or in the form that the venue stores. A
+        former ID does not count while another open order of the same session has that ID.
+        """
+        found = [
             order
             for order in self._tracked.values()
-            if client_order_id in order.client_order_ids
+            if (client_order_id in order.sent_ids or client_order_id in order.client_order_ids)
             and (not order.state.is_over or order.state.event_seq > self.names_seq)
         ]
+        holders = [one for one in found if not one.state.is_over and one.sent_id == client_order_id]
+        sessions = {one.state.session_id for one in holders}
+        return [one for one in found if one in holders or one.state.session_id not in sessions]
 
     def _apply(self, data: bytes, offset: int) -> None:
         event, state, has_ended, _ = self._orders.apply(data, offset)
@@ -153,6 +167,7 @@ class Tracker:
             self.by_order_id[state.order_id] = order
         if state.client_order_id and state.client_order_id not in order.client_order_ids:
             order.client_order_ids[state.client_order_id] = self.event_seq
+            order.sent_ids.append(order.sent_id)
         return order
 
     def _forget(self, order: Tracked) -> None:

@@ -78,6 +78,26 @@ def test_a_client_order_id_of_two_users_requires_the_user(desk):
             desk.counterparty.order(unknown, timeout=0)
 
 
+def test_a_suffix_that_the_client_wrote_is_part_of_its_id(desk):
+    for name in ("X", "X~m"):
+        desk.enter("BUY", 1, "50.00", cl_ord_id=name)
+    for name in ("X", "X~m"):
+        assert desk.counterparty.order(name).state().client_order_id == name
+
+
+def test_only_the_creation_of_the_account_uses_the_administrator_session(desk):
+    first, second = (desk.enter(*terms) for terms in (("BUY", 9, "50.00"), ("SELL", 9, "51.00")))
+    before = desk.admin.directory().sessions[0]
+    first.fill(1)
+    created = desk.admin.directory().sessions[0]
+    assert created.conn_epoch > before.conn_epoch
+    for order in (first, second):
+        order.fill(1)
+        order.bust()
+        order.cancel()
+    assert desk.admin.directory().sessions[0] == created
+
+
 def test_only_a_bounded_number_of_done_orders_is_kept(desk, monkeypatch):
     monkeypatch.setattr(tracker, "DONE_MAX", 2)
     for _ in range(3):
