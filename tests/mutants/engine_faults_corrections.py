@@ -62,7 +62,8 @@ CORRECTIONS: Final = [
     ),
     Change(
         "split triggers a stop", "a stop price is rounded onto the market price", "split_stops.pxd",
-        "not stop.is_elected", "0", "market > stop.price) and not stop.is_elected",
+        "valid_in(state, its, market, not is_rise) == rounded", "0",
+        "valid_in(state, its, market, not is_rise) == rounded",
     ),
     Change(
         "collar in old ticks", "a split converts a collar without regard to the tick table",

@@ -12,6 +12,10 @@ GUARANTEES: Final = [
         "state.numbers.rule_version < RULES_GUARANTEES",
     ),
     Change(
+        "split spares a reached stop", "a reached stop price is rounded past the market",
+        "split_stops.pxd", "prices.stop = valid_in(state, its, stop.price, is_rise)", "pass",
+    ),
+    Change(
         "one edge of the band", "an order trades outside the band if the price favors it",
         "risk.pxd", "not band.low <= first <= band.high", "0", "not band.low <= first <= band.high",
     ),
