@@ -187,9 +187,10 @@ class Keeper:
         self._more: Iterator[Entry] | None = None  # entries that the last turn has left
         self._balanced_index = 0  # The next entry when all balances were last written.
         self._whole_due = 0.0  # monotonic
+        self._returned: Progress | None = None  # The latest result of `turn`.
 
     def turn(self, now_s: Callable[[], float]) -> Progress | None:
-        """Apply one piece. Return the progress if all balances were written.
+        """Apply one piece. At the end of the log, return the progress once it has all balances.
 
         Raises: SettingsError.
         """
@@ -208,8 +209,9 @@ class Keeper:
             except LogGapError as gap:
                 self._projector = _after_gap(projector, gap)
                 return None
-            if projector.is_whole:
-                return None
+            if projector.is_whole:  # A change of day, a gap or another process may have done that.
+                is_new, self._returned = projector.progress != self._returned, projector.progress
+                return self._returned if is_new else None
             began_s = now_s()
             is_due = began_s >= self._whole_due
             if not is_due:
@@ -220,7 +222,8 @@ class Keeper:
             projector.commit(is_whole=is_quiet or projector.is_state_due, has_balances=True)
             self._balanced_index = projector.next_index
             self._whole_due = now_s() + max(WHOLE_S, WHOLE_SHARE * (now_s() - began_s))
-            return projector.progress
+            self._returned = projector.progress
+            return self._returned
 
     def take_lines(self, folder: Path) -> None:
         """Copy new lines of the processes' log files in the folder."""

@@ -84,6 +84,13 @@ def test_what_a_node_has_told_is_asked_for_once(tmp_path: Path, days: DaysByHand
     keeper.close()
 
 
+def test_a_log_that_ends_with_a_change_of_day_returns_its_progress_once(tmp_path, days):
+    days.end_day()
+    with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
+        turns = [keeper.turn(itertools.count().__next__) for _ in range(len(days.entries) + 3)]
+    assert [one.log_index for one in turns if one] == [len(days.entries)]
+
+
 def test_what_one_program_has_left_undone_another_one_does(
     tmp_path: Path, days: DaysByHand
 ) -> None:
