@@ -85,7 +85,7 @@ def fill_events(node: Path, source: RemoteFiles, day: str, events_base: int) -> 
 
 
 def fill_snapshots(node: Path, source: RemoteFiles, day: str) -> None:
-    """Store the state at the end of a day that the node has archived. Raises: OSError."""
+    """Store the snapshots of a day that the node has archived. Raises: OSError."""
     directory = f"{ARCHIVE}/{day}"
     for name in filter(SNAPSHOT.fullmatch, source.names(directory)):
         if (node / directory).is_dir() and not (node / directory / name).exists():

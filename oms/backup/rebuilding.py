@@ -67,7 +67,9 @@ class Rebuilder:
         events = engine.events()
         if day_end is not None and EventKind.DAY_STARTED in events[::EVENT_BYTES]:
             if self._events.event_seq > self._events.base:
-                self._events.roll(self._node.path / ARCHIVE / str(ended_date) / EVENTS)
+                day = self._node.path / ARCHIVE / str(ended_date)
+                self._events.roll(day / EVENTS)
+                snapshot_file.write(day, day_end)
             self._events.day_crc, self._events_base = 0, day_end.event_seq
             self._day_end = day_end
         self._events.append(events)

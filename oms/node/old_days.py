@@ -10,15 +10,17 @@ import os
 import threading
 import time
 from collections.abc import Generator, Iterator
+from itertools import pairwise
 from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import EVENTS
-from oms.node.stored_files import FILE_OF_A_DAY
+from oms.node.stored_files import FILE_OF_A_DAY, SNAPSHOT
 from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
-from oms.replication.stored_log import DAY
+from oms.replication.segment_maker import sync_folder
+from oms.replication.stored_log import DAY, EXCERPT
 from oms.runtime import system
 from oms.runtime.process_log import Log
 
@@ -72,6 +74,8 @@ class OldDays:
         """Remove and compress the old days, and yield after each operation on the disk."""
         days = archived_days(self._archive)
         gone = days[: -self._kept] if self._kept else []
+        for before, day in pairwise(days):
+            yield from self._link_start(day, before=before)
         try:
             for day in gone:
                 yield from self._remove(day)
@@ -79,6 +83,19 @@ class OldDays:
                 yield from self._pack(day)
         except OSError as error:
             self._say.warning("archive_not_tidied", reason=str(error))
+
+    def _link_start(self, day: Path, *, before: Path) -> Iterator[None]:
+        """Make a day replayable without the day before it, which may expire or be moved away."""
+        if day.is_symlink() or before.is_symlink():  # A hard link cannot reach another disk.
+            return
+        try:
+            for name in _needed_by_next_day(before):
+                if not (day / name).exists():
+                    os.link(before / name, day / name)
+                    sync_folder(day)
+                    yield
+        except OSError as error:  # Expired days must still be removed from a full disk.
+            self._say.warning("snapshot_not_archived", reason=str(error))
 
     def _remove(self, day: Path) -> Iterator[None]:
         """Remove a day, one file in each step. Files that the node has not written remain."""
@@ -109,3 +126,14 @@ class OldDays:
             yield from pack_in_steps(path, width=width)
         if plain:
             self._say.info("day_packed", day=day.name, files=len(plain))
+
+
+def _needed_by_next_day(day: Path) -> list[str]:
+    """Name the day's last snapshot, and the excerpts that contain entries after that snapshot."""
+    names = sorted(path.name for path in day.iterdir())
+    snapshot = max(filter(SNAPSHOT.fullmatch, names), default=None)
+    if snapshot is None:
+        return []
+    end_index = int(Path(snapshot).stem, 16)
+    excerpts = filter(None, map(EXCERPT.fullmatch, names))
+    return [snapshot, *(match[0] for match in excerpts if int(match[2]) > end_index)]

@@ -231,7 +231,7 @@ def _list(files: Files) -> tuple[dict[int, str], list[Extent]]:
             segments[int(match[1])] = name
         elif match := EXCERPT.fullmatch(Path(name).name):
             excerpts.append(Extent(name, *map(int, match.groups())))
-    return segments, excerpts
+    return segments, excerpts[::-1]  # If two days have an excerpt, the later day keeps it longer.
 
 
 class LocalFiles:

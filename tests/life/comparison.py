@@ -1,7 +1,7 @@
 """Compares balances, open orders and reports with the record of a life's clients.
 
 Reports come from two databases: the gateway's by REST, and the operator's by `oms report`. They
-must be exact for every day that they do not name as missing, and only expiry may cause a gap.
+must be exact for every day that they do not name as missing, and only an expired day may be so.
 """
 
 import json

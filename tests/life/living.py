@@ -38,7 +38,7 @@ def live(root, seed, days):
         life.site.operate("report", "check")
         life.site.on_host("h1", "report", "check")
     assert any("log_archived" in log.read_text() for log in root.glob("n*.log"))
-    print(f"reports have named {len(life.named_missing)} days as missing")
+    print(f"reports have named {len(life.named_missing)} expired days as missing")
     return life.record
 
 

@@ -5,7 +5,6 @@ It imports nothing from the venue, and takes only order IDs from its responses.
 
 from dataclasses import dataclass, field
 from decimal import ROUND_DOWN, ROUND_UP, Decimal
-from itertools import pairwise
 from typing import NamedTuple
 
 ACCOUNTS = ("ANNA", "BERT", "CLEO")  # Each has a user of the same name.
@@ -57,11 +56,6 @@ class Record:
     )
     closings: dict = field(default_factory=dict)  # The holdings at the end of each past day.
     expired: set = field(default_factory=set)  # The days that nodes were allowed to delete.
-
-    def unreplayable_days(self):
-        """A day is replayed from the snapshot that is archived with the day before it."""
-        following = {day for before, day in pairwise(self.days) if before in self.expired}
-        return self.expired | following
 
     def open_orders(self):
         """Return the open orders. Those of one side and symbol are in order of priority."""

@@ -37,8 +37,9 @@ class Life:
         self._backed_up = None  # The latest backup, and the record at its time.
         self._numbers = itertools.count(4)
 
-    def begin(self):
-        self.site.create(write_config(self.site.root / "venue.toml"))
+    def begin(self, run=oms):
+        """`run` can be the `oms` of another release."""
+        self.site.create(write_config(self.site.root / "venue.toml"), run=run)
         make_certificate(self._certificate)
         self._start_all_hosts()
         today = self.clients[ADMINISTRATOR].get("/v1/clock")["trading_date"]
@@ -143,8 +144,7 @@ class Life:
         for _ in range(2):
             self._trade_by_ouch(100)
             self.end_day()
-        if self.record.days[first] in self.record.expired:
-            self.may_be_missing |= self.record.unreplayable_days() & set(self.record.days[first:])
+        self.may_be_missing |= self.record.expired.intersection(self.record.days[first:])
         self.site.start("h1")
         self.site.wait_until_healthy()
 
@@ -172,12 +172,13 @@ class Life:
                 self.site.restart(name)
         self.site.run_printed(self.site.operate("cluster", "keys", "--api-keys"))
 
-    def back_up(self):
+    def back_up(self, run=oms):
         """A backup can be continued only while the nodes have the day on which it ends."""
         can_continue = self._backup and self._backed_up[1].days[-1] not in self.record.expired
         if not can_continue or self.random.random() < 0.3:
             self._backup = self.site.root / f"backup-{next(self._numbers)}"
-        self.site.on_host(self.random.choice(self.site.nodes), "backup", self._backup)
+        host = self.site.directory(self.random.choice(self.site.nodes))
+        run("backup", self._backup, "--data", host)
         for secret in self.site.operator.glob("keys/api-keys.*"):
             shutil.copy(secret, self._backup / "venue")
         oms("backup", "--verify", self._backup)
@@ -197,4 +198,4 @@ class Life:
         site.operate("admin", "phase", "all", "CONTINUOUS")
         self.record, self._backup = copy.deepcopy(record), None
         self._note_expired_days()
-        self.may_be_missing = self.record.unreplayable_days()
+        self.may_be_missing = set(self.record.expired)

@@ -116,3 +116,17 @@ def test_other_files_in_an_expired_day_remain(tmp_path: Path) -> None:
     assert "notes.txt" in tidied(tmp_path, kept=2)
     assert [path.name for path in day.iterdir()] == ["notes.txt"]
     assert not (tmp_path / "archive" / "20261202").exists()
+
+
+@pytest.mark.parametrize("kept", [0, 1, 2])
+def test_a_day_has_the_snapshot_and_the_entries_of_its_start(tmp_path, kept):
+    a_node(tmp_path, 3)
+    days = archived_days(tmp_path / "archive")
+    for day, end_index in zip(days, (100, 200, 300), strict=True):
+        (day / f"{end_index:016x}.snapshot").write_text(f"state {end_index}")
+    for name in ("entries-150-200-1-1.packed", "entries-190-201-1-1.packed"):
+        (days[1] / name).touch()
+    tidied(tmp_path, kept)
+    assert {path.read_text() for path in days[2].glob("*.snapshot")} == {"state 200", "state 300"}
+    assert [path.name for path in days[2].glob("entries-*")] == ["entries-190-201-1-1.packed"]
+    assert archived_days(tmp_path / "archive") == days[-kept:]
