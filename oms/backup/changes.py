@@ -8,6 +8,7 @@ from pathlib import Path
 
 from oms.backup.checking import Verified
 from oms.backup.kept import SETTINGS, VENUE
+from oms.backup.node_settings import warnings_for
 from oms.backup.selection import ADMINISTERS, tls_files
 from oms.config import METRICS_ANYWHERE, GatewaySettings, NodeSettings, load
 from oms.datadir.folder import load_gateway, open_folder
@@ -24,6 +25,7 @@ def changes_on_one_host(backup: Verified, data: Path) -> Iterator[str]:
                 " its TLS settings are kept"
             )
     gateways = [load_gateway(folder, one.name) for one in folder.venue.gateways]
+    yield from warnings_for(backup, backup.kept.nodes)
     yield from _of_each_layout(backup, [one.name for one in gateways])
     for path in dict.fromkeys(tls_files(data, gateways)):
         if not path.is_file():
@@ -33,9 +35,12 @@ def changes_on_one_host(backup: Verified, data: Path) -> Iterator[str]:
         yield f"remote administration at {name} is restored as {state}"
 
 
-def changes_on_hosts(backup: Verified, gateways: Sequence[str]) -> Iterator[str]:
-    """`gateways` are the names in the restored venue. Raises: SettingsError."""
+def changes_on_hosts(
+    backup: Verified, *, nodes: Sequence[str], gateways: Sequence[str]
+) -> Iterator[str]:
+    """`nodes` and `gateways` are the names in the restored venue. Raises: SettingsError."""
     content = backup.kept.content(backup.path)
+    yield from warnings_for(backup, nodes)
     yield from _of_each_layout(backup, gateways)
     files = [content / SETTINGS / f"{name}.toml" for name in gateways]
     known = [load(file, GatewaySettings) for file in files if file.exists()]

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
-from oms.backup.selection import ADMINISTERS, shared_files
+from oms.backup.selection import ADMINISTERS, ROBOTS_FILE, ROBOTS_OMITTED, shared_files
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.datadir.folder import DataFolder
 from oms.local import administering
@@ -89,6 +89,8 @@ class Generation:
                 gateways.append(load(file, GatewaySettings))
                 if administering.is_on(folder, name):
                     (self._content / SETTINGS / f"{name}{ADMINISTERS}").touch(mode=0o600)
+        if (folder.path / ROBOTS_FILE).exists():
+            (self._content / SETTINGS / ROBOTS_OMITTED).touch(mode=0o600)
         for file in shared_files(folder, gateways):
             _copy(file, self._content / VENUE / file.name)
 

@@ -13,8 +13,9 @@ import msgspec
 from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
+from oms.backup.node_settings import settings_for
 from oms.backup.selection import ADMINISTERS, LOGINS_FILE, SUSPENSION_FILE, TIMETABLE_FILE
-from oms.config import GatewaySettings, NodeSettings, load, plain_path
+from oms.config import GatewaySettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
     HOST,
@@ -67,9 +68,8 @@ def open_backup(
         first, *others = (NodeFolder(data / name, name, cluster_id, "core") for name in kept.nodes)
         for node in (first, *others):
             shutil.rmtree(node.journal)  # `lay_out` has just created it, empty.
-            take_settings(
-                folder.node_settings(node.node_id), settings, NodeSettings, except_for=NODE_PLACES
-            )
+            if (former := settings_for(backup, node.node_id)) is not None:
+                take_settings(folder.node_settings(node.node_id), former, except_for=NODE_PLACES)
         restored = restore_node(backup, first, options, on_progress)
         for node in others:
             copy_node(first, node, restored.term)
@@ -91,8 +91,8 @@ def _restore_gateway(folder: DataFolder, name: str, settings: Path, *, is_moved:
     if not former.exists():
         return
     places = (*GATEWAY_PLACES, "listen") if is_moved else GATEWAY_PLACES
-    take_settings(file, settings, GatewaySettings, except_for=places)
     old, moved = load(former, GatewaySettings), {}
+    take_settings(file, old, except_for=places)
     for field in ("tls_certificate", "tls_key"):
         path = Path(getattr(old, field))
         if path.parent == Path(old.keys).parent and (folder.path / path.name).is_file():

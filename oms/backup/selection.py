@@ -21,6 +21,7 @@ ROBOTS_FILE: Final = f"{ROBOTS}.toml"
 TIMETABLE_FILE: Final = f"{TIMETABLE}.toml"
 SUSPENSION_FILE: Final = f"{TIMETABLE}.suspended"
 ADMINISTERS: Final = ".administers"  # An empty file in `settings/` marks such a gateway.
+ROBOTS_OMITTED: Final = f"{ROBOTS}.omitted"  # This empty file in `settings/` replaces ROBOTS_FILE.
 _NEEDED: Final = (
     "genesis.bin",
     FIX_FILE,

@@ -12,9 +12,10 @@ import msgspec
 from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
+from oms.backup.node_settings import settings_for
 from oms.backup.opening import venue_files
 from oms.datadir.cluster_file import ClusterFile, HostedGateway
-from oms.datadir.folder import write_whole
+from oms.datadir.folder import to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS
 from oms.errors import InvalidArgument
 from oms.local import restored as restored_files
@@ -64,7 +65,7 @@ def restore_to_hosts(
             cluster, gateways=gateways, retired=retired_names(restored, names), restored=names
         )
         site.write_folders(making, NewVenue(cluster, files, secrets), api_keys)
-        _write_settings(making, cluster, kept.content(backup.path) / SETTINGS)
+        _write_settings(making, cluster, backup)
     return cluster, restored
 
 
@@ -92,12 +93,16 @@ def _keep_only_node_files(node: NodeFolder) -> None:
         path.unlink()
 
 
-def _write_settings(making: Path, cluster: ClusterFile, settings: Path) -> None:
-    """Give each process the settings that the process of the same name has in the backup."""
-    homes = {node.node_id: node.node_id for node in cluster.nodes}
+def _write_settings(making: Path, cluster: ClusterFile, backup: Verified) -> None:
+    """Give each host the former settings of its processes."""
+    for node in cluster.nodes:
+        if (former := settings_for(backup, node.node_id)) is not None:
+            target = making / node.node_id / restored_files.RESTORED
+            write_whole(target / f"{node.node_id}.toml", to_toml(former))
+    settings = backup.kept.content(backup.path) / SETTINGS
     for home, names in site.gateways_by_folder(cluster).items():
-        homes |= dict.fromkeys(names, home)
-    for name, home in homes.items():
-        if (source := settings / f"{name}.toml").exists():
-            make_folder(making / home / restored_files.RESTORED)
-            write_whole(making / home / restored_files.RESTORED / source.name, source.read_bytes())
+        target = making / home / restored_files.RESTORED
+        for name in names:
+            if (source := settings / f"{name}.toml").exists():
+                make_folder(target)
+                write_whole(target / source.name, source.read_bytes())

@@ -13,9 +13,9 @@ from oms.backup.copying import Agreed, copy_venue
 from oms.backup.destination import SET_ASIDE, held_for_reading
 from oms.backup.followed import End, read_end
 from oms.backup.generation import archived_days
-from oms.backup.kept import FILE, VENUE, Backup, read_backup
+from oms.backup.kept import FILE, SETTINGS, VENUE, Backup, read_backup
 from oms.backup.missing import missing_in
-from oms.backup.selection import LOGINS_FILE, ROBOTS_FILE
+from oms.backup.selection import LOGINS_FILE, ROBOTS_FILE, ROBOTS_OMITTED
 from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
@@ -114,11 +114,6 @@ def backup(
         describe(out, made, read_end(out, made))
         if (aside := out / SET_ASIDE / str(made.generation - 1)).exists():
             print(f"files that were not part of the earlier backup were moved to {aside}")
-        if (data / ROBOTS_FILE).exists():
-            print(
-                f"warning: {ROBOTS_FILE} is left out, because it contains passwords; a restored"
-                " venue has no simulated traders until you copy that file into its directory"
-            )
         print(f"to restore it: oms up --from {shlex.quote(str(out))} --data NEW")
 
 
@@ -196,6 +191,11 @@ def print_warnings(out: Path, kept: Backup) -> bool:
     for path in kept.files_in(out, VENUE):
         if path.name in {LOGINS_FILE, ROBOTS_FILE}:
             print(f"warning: {path.relative_to(out)} has clear passwords; the next backup omits it")
+    if (kept.content(out) / SETTINGS / ROBOTS_OMITTED).exists():
+        print(
+            f"warning: the backup omits {ROBOTS_FILE}, which contains passwords; a restored venue"
+            " has no simulated traders until you copy that file into its directory and run `oms up`"
+        )
     if kept.is_offline:
         print(OFFLINE_WARNING)
     return not missing

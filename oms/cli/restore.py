@@ -68,7 +68,8 @@ def restore_on_hosts(
         names = {one.name for one in gateways}
         if left_out := [one.name for one in verified.kept.gateways if one.name not in names]:
             print(f"warning: no --gateway names {', '.join(left_out)}, which the backup has")
-        for line in changes_on_hosts(verified, sorted(names)):
+        node_ids = [one.node_id for one in cluster.nodes]
+        for line in changes_on_hosts(verified, nodes=node_ids, gateways=sorted(names)):
             print(line)
     return cluster
 

@@ -16,7 +16,7 @@ from typing import Final
 
 import msgspec
 
-from oms.config import GatewaySettings, NodeAddress, is_name, plain_path
+from oms.config import GatewaySettings, NodeAddress, is_name, load, plain_path
 from oms.datadir import listening
 from oms.datadir.cluster_file import (
     PORTS_OF_NODE,
@@ -229,12 +229,12 @@ class Host:
         if former is None:
             keys.load(self.folder.keys, keys.Role.GATEWAY)
             add_gateway(self.folder, address, self.cluster.addresses)
-            restored.take_settings(
-                self.folder.gateway_settings(gateway.name),
-                self.path / restored.RESTORED,
-                GatewaySettings,
-                except_for=(*restored.GATEWAY_PLACES, "listen"),
-            )
+            if (kept := self.path / restored.RESTORED / f"{gateway.name}.toml").exists():
+                restored.take_settings(
+                    self.folder.gateway_settings(gateway.name),
+                    load(kept, GatewaySettings),
+                    except_for=(*restored.GATEWAY_PLACES, "listen"),
+                )
             return True
         settings = load_gateway(self.folder, gateway.name)
         moved = msgspec.structs.replace(

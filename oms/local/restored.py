@@ -13,7 +13,7 @@ import os
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 
@@ -30,6 +30,7 @@ GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")
 NODE_PLACES: Final = (*GATEWAY_PLACES, "data", "genesis")
 _LIST: Final = "files.toml"
 _READ: Final = "docs/backup.md, Restore onto three hosts"
+_Settings = TypeVar("_Settings", NodeSettings, GatewaySettings)
 
 
 class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -95,29 +96,22 @@ def install_node(host: Path, settings: NodeSettings, *, is_joining: bool) -> Non
     with closing(VoteFile(vote_path, cluster_id)) as vote:
         vote.store(listed.term, None)
     kept = host / RESTORED / f"{settings.node_id}.toml"
-    write_whole(node / "node.toml", to_toml(_merged(settings, kept, NODE_PLACES)))
+    if kept.exists():
+        settings = _merged(settings, load(kept, NodeSettings), NODE_PLACES)
+    write_whole(node / "node.toml", to_toml(settings))
     for directory in (path for path in node.rglob("*") if path.is_dir()):
         sync_folder(directory)
     node.rename(home)
     sync_folder(host)
 
 
-def take_settings(
-    file: Path, kept: Path, kind: type[NodeSettings | GatewaySettings], *, except_for: Sequence[str]
-) -> None:
-    """Give a new settings file the values that the same process has in the directory `kept`."""
-    former = kept / f"{file.parent.name}.toml"
-    if former.exists():
-        write_whole(file, to_toml(_merged(load(file, kind), former, except_for)))
+def take_settings(file: Path, former: _Settings, *, except_for: Sequence[str]) -> None:
+    """Give a new settings file the values that its process had before the restore."""
+    write_whole(file, to_toml(_merged(load(file, type(former)), former, except_for)))
 
 
-def _merged(
-    new: NodeSettings | GatewaySettings, former: Path, except_for: Sequence[str]
-) -> NodeSettings | GatewaySettings:
-    if not former.exists():
-        return new
+def _merged(new: _Settings, old: _Settings, except_for: Sequence[str]) -> _Settings:
     own = {name: getattr(new, name) for name in except_for}
-    old = load(former, type(new))
     if not old.metrics:  # A port that the operator has closed stays closed.
         own["metrics"] = ""
     return msgspec.structs.replace(old, **own)

@@ -77,6 +77,16 @@ def test_only_the_files_that_a_restore_needs_are_copied(stopped, out):
     assert [path for path in files if b"a clear password" in path.read_bytes()] == []
 
 
+@pytest.mark.parametrize("has_robots", [False, True])
+def test_omitted_simulated_traders_are_named(stopped, out, tmp_path, capsys, has_robots):
+    if has_robots:
+        (stopped.folder.path / "robots.toml").touch()
+    stopped.back_up(out)
+    restore_here(out, tmp_path / "new", None, halts=False, node_count=None)
+    for text in (capsys.readouterr().out, verdict(out)):
+        assert ("no simulated traders until you copy" in text) == has_robots
+
+
 def test_stray_files_are_named_and_not_restored_onto_a_new_disk(stopped, out, tmp_path):
     content, new = stopped.back_up(out).content(out), tmp_path / "new"
     named = ["node/Thumbs.db", "venue/@eaDir/genesis.bin", "node/archive/.DAV/events.log"]

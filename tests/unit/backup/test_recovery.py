@@ -3,6 +3,7 @@
 import random
 import shutil
 
+import msgspec
 import pytest
 
 from oms.backup.checking import verify
@@ -10,7 +11,7 @@ from oms.backup.new_history import restore_command
 from oms.backup.source import most_advanced
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.folder import load_node, open_folder
+from oms.datadir.folder import load_node, open_folder, to_toml
 from oms.datadir.ports import free_ports
 from oms.messages.enums import Phase
 from oms.messages.link import Replaced
@@ -97,6 +98,23 @@ def test_each_host_receives_the_log_the_archive_and_its_settings(stopped, out, t
         assert {one.phase for one in engine.directory().instruments} == {Phase.HALTED}
         assert load_node(open_folder(site / name), name).archive_days == (7 if name == "n2" else 0)
         assert ": intact;" in run("log", "verify", "--data", site / name)
+
+
+def test_a_node_without_settings_in_the_backup_is_named(stopped, out, tmp_path):
+    path = stopped.folder.node_settings("n1")
+    changed = {"archive_days": 7, "core": 0, "election_timeout_ms": 900, "metrics": ""}
+    path.write_text(to_toml(msgspec.structs.replace(load_node(stopped.folder, "n1"), **changed)))
+    stopped.back_up(out)
+    site = tmp_path / "site"
+    printed = init_from(out, site, names=("n1", "m2", "m3"))
+    assert "no node settings for m2, m3; those of n1 apply" in printed
+    assert "`archive_days = 7` of n1 is not applied to m2, m3" in printed
+    assert "`core = 0` of n1 is not applied to m2, m3" in printed
+    for name, expected in (("n1", changed), ("m2", changed | {"archive_days": 0, "core": None})):
+        run("node", "format", "--data", site / name)
+        settings = load_node(open_folder(site / name), name)
+        assert {key: getattr(settings, key) for key in changed} == expected
+        assert settings.node_id == name
 
 
 @pytest.mark.parametrize("damage", ["a changed file", "no restored directory"])
