@@ -41,6 +41,7 @@ class HostMachine(Machine):
         self._side = f"router{number}"
         self._network = router.make(number)[1].partition("=")[2]
         self._exports = ""
+        self.typed_after: dict[str, str] = {}  # A test's additions to the commands of the manual.
         self._is_on = False
         super().__init__(self.root)
         system = self.root / "etc/systemd/system"

@@ -24,7 +24,7 @@ PAGE = "backup.md"
 
 def start_traders(venue):
     venue.traded.mkdir()
-    venue.last.call(
+    venue.operator.call(
         f"cd /srv; setsid {PYTHON} -m tests.hosts.traders venue.toml traded host4"
         " >traders.log 2>&1 </dev/null &"
     )
@@ -44,7 +44,7 @@ def lose_disk(host):
 
 
 def followed_index(venue):
-    metrics = venue.last.call("curl -sf http://127.0.0.1:9200/metrics")
+    metrics = venue.operator.call("curl -sf http://127.0.0.1:9200/metrics")
     found = re.search(r"(?m)^quorate_backup_log_index (\d+)", metrics)
     return int(found[1]) if found else 0
 
@@ -53,22 +53,22 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     """Once the first disk is lost, every commit needs the node that will survive."""
     venue, _ = machines
     first, second, _survivor = venue.nodes
-    write_config(venue.last.root / "srv/venue.toml", chaos_config(1))
+    write_config(venue.operator.root / "srv/venue.toml", chaos_config(1))
     venue.follow("Set up three hosts")
     start_traders(venue)
-    program = venue.last.root / "opt/quorate/bin/oms"  # An installation has this file.
+    program = venue.operator.root / "opt/quorate/bin/oms"  # An installation has this file.
     program.write_text(f'#!/bin/sh\nexec {PYTHON} -m oms.cli.main "$@"\n')
     program.chmod(0o755)
     venue.follow("Continuous backup", PAGE)
     venue.until_traded("a continuous backup")
-    venue.last.type("oms cluster transfer n1")
+    venue.operator.type("oms cluster transfer n1")
     lose_disk(first)
     venue.until_traded("one disk lost")
     committed = max(node.get("applied_index") or 0 for node in venue.status()["nodes"])
     venue.until(lambda: followed_index(venue) >= committed, "the backup after a failover")
     lose_disk(second)
     seen = stop_traders(venue, "abandon")
-    venue.last.type("systemctl stop quorate-backup")
+    venue.operator.type("systemctl stop quorate-backup")
 
     first.has_power()
     second.has_power()
@@ -76,10 +76,10 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     venue.follow("Restore onto three hosts", PAGE)
 
     first.type("oms log export --raw --out /srv/log.raw")
-    shutil.copy(first.root / "srv/log.raw", venue.last.root / "srv/log.raw")
-    verdict = json.loads(venue.last.type("oms check traded log.raw --json"))
+    shutil.copy(first.root / "srv/log.raw", venue.operator.root / "srv/log.raw")
+    verdict = json.loads(venue.operator.type("oms check traded log.raw --json"))
     assert verdict["acknowledged"] >= seen["acknowledged"] > 0
-    followed = verify(venue.last.root / "srv/backup.earlier", no_progress)
+    followed = verify(venue.operator.root / "srv/backup.earlier", no_progress)
     later = [(one.log_index, one.batch) for one in read_entries(*followed[:3])]
     assert later[-1][0] >= committed
     restored = dict(entries(first.root / "var/lib/quorate/n1"))
@@ -87,7 +87,7 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
 
     venue.traded.rename(venue.traded.with_name("traded-before"))
     start_traders(venue)
-    venue.last.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
+    venue.operator.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
     first.lose_power()
     venue.until_traded("the restored venue without its leader")
     seen = stop_traders(venue, "stop")

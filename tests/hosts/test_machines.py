@@ -1,4 +1,4 @@
-"""Three machines and a fourth one, set up word for word by docs/machines.md, then broken.
+"""Four machines and the operator's, set up word for word by docs/machines.md, then broken.
 
 Each has a real systemd and a network of its own. Clients trade by OUCH and FIX while a process is
 killed, a machine is parted from the others, another one loses its power and the name server falls
@@ -33,24 +33,26 @@ from tests.support.procedures import ROOT, console_blocks, is_as_shown
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 ORDERS: Final = 100  # that have to be accepted while something is broken
 NAME_MIN: Final = 5  # characters; shorter ones stand in any megabyte of ciphertext
-_LINE: Final = re.compile(r"^(host\d[$#]|nodes#) (.+)$", re.MULTILINE)
+_LINE: Final = re.compile(r"^(host\d[$#]|operator[$#]|nodes#) (.+)$", re.MULTILINE)
 _COPY: Final = re.compile(r"scp (?:-r )?(?:root@(host\d):)?(\S+) (?:root@(host\d):)?(\S+)")
 
 
 class Machines:
-    """All four, and what an operator types there."""
+    """All five, and what an operator types there."""
 
     def __init__(self, machines: list[HostMachine]) -> None:
-        *self.nodes, self.last = machines
-        self.by_name = {machine.name: machine for machine in machines}
-        self.traded = self.last.root / "srv/traded"
+        *self.nodes, self.gateways, self.operator = machines
+        self.by_name = {machine.name: machine for machine in machines[:-1]}
+        self.by_name["operator"] = self.operator
+        self.nodes[0].typed_after["oms node format"] = "oms gateway format g2 f2"
+        self.traded = self.operator.root / "srv/traded"
 
-    def follow(self, title: str, page: str = "machines.md") -> None:
+    def follow(self, title: str, page: str = "machines.md", options: str = "") -> None:
         """Type the lines under a heading of the page, each on the machines that it names."""
         chapter = re.split(
             r"\n##+ ", (ROOT / "docs" / page).read_text("utf-8").partition(f"# {title}\n")[2]
         )[0]
-        chapter = chapter.replace(" --out site", f"{MORE_GATEWAYS} --out site")
+        chapter = chapter.replace(" --out site", f"{MORE_GATEWAYS} {options} --out site")
         for block in console_blocks(chapter):
             _, *pieces = _LINE.split(block)
             lines = list(zip(pieces[::3], pieces[1::3], pieces[2::3], strict=True))
@@ -64,14 +66,16 @@ class Machines:
                     copy(self._place(found[1], found[2]), self._place(found[3], found[4]))
                 else:
                     type_lines(self.by_name[prompt[:-1]], [(prompt, command, printed)])
+        for host in (*self.nodes, self.gateways):
+            assert not [*host.root.rglob("admin.secret")], f"{host.name} has the owner's key"
 
     def _place(self, host: str | None, path: str) -> Path:
         """A file as this machine has it; without a host it is the operator's."""
-        return (self.by_name[host].root if host else self.last.root / "srv") / path.lstrip("/")
+        return (self.by_name[host].root if host else self.operator.root / "srv") / path.lstrip("/")
 
     def status(self) -> dict[str, object]:
         """As the operator's folder has it."""
-        found = json.loads(self.last.call(f"cd /srv; oms status --json {OPERATOR}"))
+        found = json.loads(self.operator.call(f"cd /srv; oms status --json {OPERATOR}"))
         assert isinstance(found, dict)
         return found
 
@@ -84,11 +88,11 @@ class Machines:
 
     def words(self) -> str:
         """What processes and clients wrote last, for the reader of a failure; the essence last."""
-        clients = [self.last.root / "srv" / name for name in ("traders.log", "traded/now.json")]
+        clients = [self.operator.root / "srv" / name for name in ("traders.log", "traded/now.json")]
         return "\n".join([
             *(machine.words() for machine in self.by_name.values()),
             *(file.read_text() for file in clients if file.exists()),
-            self.last.call(f"cd /srv; oms status {OPERATOR}; oms cluster health {OPERATOR}"),
+            self.operator.call(f"cd /srv; oms status {OPERATOR}; oms cluster health {OPERATOR}"),
         ])  # fmt: skip
 
     def leader(self) -> HostMachine:
@@ -128,7 +132,7 @@ class Machines:
         (self.traded / "begin").touch()
         yield
         healthy = f"cd /srv; oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
-        self.until(lambda: self.last.call(healthy) == "healthy\n", f"health after {what}")
+        self.until(lambda: self.operator.call(healthy) == "healthy\n", f"health after {what}")
 
 
 MORE_GATEWAYS: Final = " --gateway g2=host1 --gateway f2=host1"  # the page has those of host4
@@ -139,8 +143,8 @@ def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
     """One after the other; what is printed is compared where the page shows it."""
     for _, command, printed in lines:
         said = machine.type(command)
-        if command == "oms node format" and machine.name == "host1":
-            machine.type("oms gateway format g2 f2")
+        if command in machine.typed_after:
+            machine.type(machine.typed_after[command])
         if printed.strip():
             assert is_as_shown(printed, said), (machine.name, command, said)
 
@@ -165,7 +169,7 @@ def _fields(item: msgspec.Struct) -> list[str]:
 
 @pytest.fixture
 def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
-    """All four, up and bare. Skips where there can be none."""
+    """All five, up and bare. Skips where there can be none."""
     if os.getuid() != 0:
         pytest.skip("only root can boot containers: three machines are not tried")
     if shutil.which("systemd-nspawn") is None:
@@ -176,7 +180,7 @@ def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
         compileall.compile_dir(SOURCE / room, quiet=2)
     with contextlib.ExitStack() as ends:
         router = ends.enter_context(contextlib.closing(networks.Router()))
-        made = [HostMachine(tmp_path, router, number) for number in (1, 2, 3, 4)]
+        made = [HostMachine(tmp_path, router, number) for number in (1, 2, 3, 4, 5)]
         names = NameServer(made)
         ends.callback(names.close)
         for machine in made:
@@ -193,12 +197,12 @@ def test_three_machines_trade_whatever_breaks(
     venue, names = machines
     begun_s = time.monotonic()
     config = chaos_config(1)
-    write_config(venue.last.root / "srv/venue.toml", config)
+    write_config(venue.operator.root / "srv/venue.toml", config)
     with contextlib.closing(Wiretap({OUCH_PORT, FIX_PORT})) as wire:
         venue.follow("Set up three hosts")
         print(f"set up and healthy after {time.monotonic() - begun_s:.0f} s")
         venue.traded.mkdir()
-        venue.last.call(
+        venue.operator.call(
             f"cd /srv; setsid {PYTHON} -m tests.hosts.traders venue.toml traded host1 host4"
             " >traders.log 2>&1 </dev/null &"
         )
@@ -218,11 +222,11 @@ def test_three_machines_trade_whatever_breaks(
         venue.until_traded("the leader's machine off the network")
         leader.join()
     with venue.broken("gateways killed"):
-        venue.last.call("systemctl kill --signal=KILL 'quorate-gateway@*'")
+        venue.gateways.call("systemctl kill --signal=KILL 'quorate-gateway@*'")
         venue.until_traded("the processes of two gateways killed")
     with venue.broken("a machine off"):
         first = venue.nodes[0]  # everybody's gateways are there now
-        venue.last.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
+        venue.operator.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
         first.lose_power()
         venue.until_traded("the machine of the leader and two gateways without power")
         first.has_power()
@@ -238,7 +242,7 @@ def test_three_machines_trade_whatever_breaks(
         lost.call("systemctl stop quorate.target; rm -r /var/lib/quorate")
         venue.follow("Replace a lost host")
         venue.until_traded("another node in the place of a lost one")
-        venue.last.call(f"cd /srv; oms cluster transfer n4 {OPERATOR}")
+        venue.operator.call(f"cd /srv; oms cluster transfer n4 {OPERATOR}")
         assert venue.leader() is lost
         venue.until_traded("the new node as the leader")
 

@@ -29,9 +29,9 @@ def test_another_address_and_a_boot_stop_nobody(
 ) -> None:
     """The files of a service stay its own, and the day goes on by itself."""
     venue, _ = machines
-    write_config(venue.last.root / "srv/venue.toml", chaos_config(1))
+    write_config(venue.operator.root / "srv/venue.toml", chaos_config(1))
     venue.follow("Set up three hosts")
-    for number, machine in enumerate([*venue.nodes, venue.last], 1):
+    for number, machine in enumerate([*venue.nodes, venue.gateways], 1):
         cluster = machine.root / "var/lib/quorate/cluster.toml"
         moved = cluster.read_text().replace('"host1"', '"10.77.1.2"')
         assert moved != cluster.read_text()
@@ -48,41 +48,41 @@ def test_another_address_and_a_boot_stop_nobody(
     assert [one.type(strangers) for one in venue.nodes] == [""] * 3
     seen = [
         target
-        for machine in venue.by_name.values()
+        for machine in (*venue.nodes, venue.gateways)
         for one in json.loads((machine.root / "var/lib/quorate/metrics.json").read_text())
         for target in one["targets"]
     ]
     assert sorted(seen)[:3] == [f"10.77.1.2:{port}" for port in (9100, 9101, 9102)]
     assert len(seen) == 7
     for target in seen:
-        assert "_ready 1" in venue.last.type(f"curl -sf http://{target}/metrics")
+        assert "_ready 1" in venue.operator.type(f"curl -sf http://{target}/metrics")
 
     begin = datetime.now(UTC) + timedelta(minutes=3)
     days = '["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]'
     plan = f'"00:00" = "CONTINUOUS"\n"{begin:%H:%M}" = "HALTED"\n"24:00" = "END"\n'
-    (venue.last.root / "srv/day.toml").write_text(f"weekdays = {days}\n[day]\n{plan}")
-    said = venue.last.type(f"oms admin timetable set day.toml {OPERATOR}")
+    (venue.operator.root / "srv/day.toml").write_text(f"weekdays = {days}\n[day]\n{plan}")
+    said = venue.operator.type(f"oms admin timetable set day.toml {OPERATOR}")
     assert "oms install-systemd --data /srv/site/operator" in said
     venue.follow("Run the trading schedule and the reporting process")
     healthy(venue)
     timetables = "grep -ls 'oms[.]timetable[.]main' /proc/[0-9]*/cmdline | wc -l"
-    assert venue.last.type(timetables) == "1\n", "the unit replaces the command's process"
-    places = json.loads((venue.last.root / SITE / "metrics.json").read_text())
+    assert venue.operator.type(timetables) == "1\n", "the unit replaces the command's process"
+    places = json.loads((venue.operator.root / SITE / "metrics.json").read_text())
     assert {one["labels"]["process"] for one in places} >= {"timetable"}
-    venue.last.type("systemctl kill --signal=KILL quorate-timetable quorate-history")
+    venue.operator.type("systemctl kill --signal=KILL quorate-timetable quorate-history")
     healthy(venue)
-    tables = venue.last.root / SITE / "history/history.sqlite"
+    tables = venue.operator.root / SITE / "history/history.sqlite"
     venue.until(tables.exists, "tables beside the operator's folder")
-    assert "yes  the accounts hold exactly" in venue.last.type(f"oms report check {OPERATOR}")
-    venue.last.lose_power()
-    venue.last.has_power()
+    assert "yes  the accounts hold exactly" in venue.operator.type(f"oms report check {OPERATOR}")
+    venue.operator.lose_power()
+    venue.operator.has_power()
     healthy(venue)
     line = f"cd /srv; oms cluster status {OPERATOR}"
-    venue.until(lambda: " HALTED" in venue.last.call(line), "the phase that was due")
+    venue.until(lambda: " HALTED" in venue.operator.call(line), "the phase that was due")
     healthy(venue)
 
 
 def healthy(venue: Machines) -> None:
     """Wait until `oms cluster health` prints that the venue is healthy."""
     words = f"cd /srv; oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
-    venue.until(lambda: venue.last.call(words) == "healthy\n", "health")
+    venue.until(lambda: venue.operator.call(words) == "healthy\n", "health")

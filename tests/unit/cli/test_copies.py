@@ -19,7 +19,7 @@ def made(*hosts: str) -> NewFolder:
 def test_the_lines_are_those_of_the_page() -> None:
     page = (ROOT / "docs/machines.md").read_text("utf-8").partition("# Replace a lost host\n")[2]
     block = page.partition("oms cluster replace n3 n4\n")[2].partition("\n## ")[0]
-    wanted = re.findall(r"^ *host4\$ (.+)$", block, re.MULTILINE)
+    wanted = re.findall(r"^ *operator\$ (.+)$", block, re.MULTILINE)
     said = copies(Path("site/operator"), made("host1", "host3")._replace(told=[]))
     assert [line for line in wanted if not line.startswith("oms")] == said
 
