@@ -90,12 +90,24 @@ def fill_snapshots(node: Path, source: RemoteFiles, day: str) -> None:
     for name in filter(SNAPSHOT.fullmatch, source.names(directory)):
         if (node / directory).is_dir() and not (node / directory / name).exists():
             with _staging(node) as staging:
-                _write(staging / name, source.pieces(f"{directory}/{name}"))
+                if not _link_snapshot(node, staging / name):
+                    _write(staging / name, source.pieces(f"{directory}/{name}"))
                 try:
                     snapshot_file.check(staging / name)
                 except snapshot_file.SnapshotDamaged as error:
                     raise IncompleteDay(f"{source}/{directory}: {error}") from error
                 _publish(staging / name, node / directory / name)
+
+
+def _link_snapshot(node: Path, target: Path) -> bool:
+    """Reuse an intact archived snapshot of the same name. One day's end is the next day's start."""
+    target.unlink(missing_ok=True)  # A write to an interrupted run's link would change the archive.
+    for twin in node.glob(f"{ARCHIVE}/*/{target.name}"):
+        with contextlib.suppress(OSError, snapshot_file.SnapshotDamaged):
+            snapshot_file.check(twin)
+            target.hardlink_to(twin)
+            return True
+    return False
 
 
 class IncompleteDay(OSError):

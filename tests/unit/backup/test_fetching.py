@@ -9,11 +9,13 @@ import pytest
 
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.backup.fetching import fetch, peers_of
+from oms.backup.filling import fill_snapshots
 from oms.backup.remote_files import RemoteFiles
 from oms.datadir.folder import load_node
 from oms.messages.link import Replaced
 from oms.node import stored_files
 from oms.node.archive_fetch import EXIT_UNSUPPORTED, MARKER, Task
+from oms.replication import snapshot_file
 from oms.runtime.process_log import Log
 from oms.transport import keys
 from tests.support.backups import archive_a_day, entries_of
@@ -56,3 +58,18 @@ def test_a_successor_is_a_source_once_its_key_is_known(stopped, task):
     assert fetch(task, [], LOG) == EXIT_UNSUPPORTED
     (stopped.folder.keys / keys.public_file(keys.node_name("n3"))).write_bytes(public)
     assert [one.node_id for one in peers_of(task, LOG)] == ["n3"]
+
+
+@pytest.mark.parametrize("was_interrupted", [False, True])
+def test_a_snapshot_that_two_days_share_is_not_fetched_again(tmp_path, was_interrupted):
+    earlier, later, staging = (
+        tmp_path / "archive" / name for name in ("20260105", "20260106", "fetching/incomplete")
+    )
+    for directory in (earlier, later, staging):
+        directory.mkdir(parents=True)
+    snapshot_file.write(later, snapshot_file.Snapshot(1, 7, 9, 0, b"state", 0, 9))
+    (fetched,) = later.iterdir()
+    if was_interrupted:
+        (staging / fetched.name).hardlink_to(fetched)
+    fill_snapshots(tmp_path, SimpleNamespace(names=lambda _: [fetched.name]), earlier.name)
+    assert (earlier / fetched.name).samefile(fetched)
