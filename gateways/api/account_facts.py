@@ -1,7 +1,8 @@
 """Finds when an account was created, and how many day trades it has made recently.
 
 Alpaca's dialect calls this module. The nodes do not keep these facts, so everything before the
-current trading day comes from the reporting database, and is then remembered.
+current trading day comes from the reporting database, and is then remembered. The database also
+has the position after each of today's fills, which a gateway cannot always derive.
 """
 
 import asyncio
@@ -16,6 +17,7 @@ from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stored_trades import last_event_seq
 from oms.messages.views import AccountView
 
 EARLIER_DAYS: Final = 4  # Day trades are counted on so many trading days before the current one.
@@ -25,16 +27,20 @@ SELECT time_ns FROM admin
 WHERE command = 'ADD_ACCOUNT' AND result = 'APPLIED' AND json_extract(fields, '$.account_id') = ?
 ORDER BY log_index LIMIT 1
 """
-_EARLIER_FILLS: Final = """
+_FILLS: Final = """
 SELECT f.day, f.instrument_id, iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.shares_e4,
   f.event_seq, f.busted_seq
 FROM fill_rows AS f JOIN kinds AS k USING (kind)
   JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-WHERE f.account_id = :account_id AND e.time_ns > :reset_ns AND f.day IN (
-  SELECT day FROM days WHERE last_seq < :day_seq ORDER BY day DESC LIMIT :day_count
-)
+WHERE f.account_id = :account_id AND e.time_ns > :reset_ns AND {}
 ORDER BY f.day, f.event_seq
 """
+_EARLIER_FILLS: Final = _FILLS.format(
+    "f.day IN (SELECT day FROM days WHERE last_seq < :day_seq ORDER BY day DESC LIMIT :day_count)"
+)
+_TODAYS_FILLS: Final = _FILLS.format(
+    "f.day = (SELECT min(day) FROM days WHERE last_seq >= :day_seq) AND f.event_seq <= :seq"
+)
 
 
 class Period(NamedTuple):
@@ -54,6 +60,8 @@ class AccountFacts:
         self._period: Period | None = None
         self._today = DayTrades()
         self._earlier_count: int | None = None
+        # Today's fills up to this event must be counted again. Later ones start at these positions.
+        self._recount: tuple[int, dict[int, int]] | None = None
         self._turn = asyncio.Lock()
 
     async def read(
@@ -68,12 +76,32 @@ class AccountFacts:
             is_new_period = period != self._period
             if is_new_period:
                 self._period, self._today, self._earlier_count = period, DayTrades(), None
+                self._recount = None
             positions = {one.instrument_id: one.qty for one in account.positions}
             seqs = range(period.day_seq, seq + 1)
-            self._today.add_recent(self._states.fills, positions, seqs, period.reset_ns)
+            self._count_recent(positions, seqs, period)
             if None in {self._created_ns, self._earlier_count} and database.is_offered:
                 await self._read_missing(database, period, may_wait=is_new_period)
+            if await self._count_again(database, period):
+                self._count_recent(positions, seqs, period)
             return self._created_ns, self._today.count + (self._earlier_count or 0)
+
+    def _count_recent(self, positions: dict[int, int], seqs: range, period: Period) -> None:
+        if not self._today.add_recent(self._states.fills, positions, seqs, period.reset_ns):
+            last_fill_seq = self._states.fills[-1].event.event_seq
+            self._recount = min(last_fill_seq, seqs.stop - 1), positions
+
+    async def _count_again(self, database: PastDays, period: Period) -> bool:
+        """Replace an uncertain count of today with the database's. Returns whether it has."""
+        if self._recount is None or not database.exists:
+            return False
+        seq, positions = self._recount
+        read = partial(_todays_day_trades, self._states.account_id, period, seq)
+        today = await database.try_to_read(read)
+        if today is not None:
+            today.continue_from(seq, positions)
+            self._today, self._recount = today, None
+        return today is not None
 
     async def _read_missing(self, database: PastDays, period: Period, *, may_wait: bool) -> None:
         account_id = self._states.account_id
@@ -94,16 +122,29 @@ def _created_ns(account_id: int, db: sqlite3.Connection) -> int | None:
 
 def _earlier_day_trades(account_id: int, period: Period, db: sqlite3.Connection) -> int | None:
     """Returns None if the database does not have those days completely."""
-    progress = db.execute("SELECT event_seq FROM progress").fetchone()
-    if progress is None or progress[0] < max(period.day_seq, period.bust_seq):
+    if last_event_seq(db) < max(period.day_seq, period.bust_seq):
         return None
     values = period._asdict() | {"account_id": account_id, "day_count": EARLIER_DAYS}
+    return sum(one.count for one in _count_by_day(db.execute(_EARLIER_FILLS, values)))
+
+
+def _todays_day_trades(
+    account_id: int, period: Period, seq: int, db: sqlite3.Connection
+) -> DayTrades | None:
+    """Returns None if the database has not reached the event `seq`."""
+    if last_event_seq(db) < max(seq, period.bust_seq):
+        return None
+    values = period._asdict() | {"account_id": account_id, "seq": seq}
+    return next(iter(_count_by_day(db.execute(_TODAYS_FILLS, values))), DayTrades())
+
+
+def _count_by_day(fills: sqlite3.Cursor) -> list[DayTrades]:
     days: defaultdict[int, DayTrades] = defaultdict(DayTrades)
     # A stored position includes the fills that were busted only later. This heap has, for each of
     # them, the event of the bust, the instrument and the change.
     later_busts: list[tuple[int, int, int]] = []
     excess: defaultdict[int, int] = defaultdict(int)
-    for day, instrument_id, change, position, seq, bust_seq in db.execute(_EARLIER_FILLS, values):
+    for day, instrument_id, change, position, seq, bust_seq in fills:
         while later_busts and later_busts[0][0] < seq:
             _, busted_id, busted_change = heapq.heappop(later_busts)
             excess[busted_id] -= busted_change
@@ -112,4 +153,4 @@ def _earlier_day_trades(account_id: int, period: Period, db: sqlite3.Connection)
         else:
             heapq.heappush(later_busts, (bust_seq, instrument_id, change))
             excess[instrument_id] += change
-    return sum(one.count for one in days.values())
+    return list(days.values())

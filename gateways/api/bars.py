@@ -47,17 +47,15 @@ async def bars(call: Call) -> Answer:
             lambda bar: bar.event_seq >= day_seq and bar.start_ns >= first_ns, reversed(tape.bars)
         )
         rows, seq = [*newest][::-1], tape.seq
-        if not (wanted.adjusted and rows):
-            _, price_scale, quantity_scale = venue.names.label(instrument_id)
-            return Answer(_write(rows, from_ns, length, price_scale, quantity_scale, seq))
-        day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
-        rows = await adjusted_bars(history, symbol, history.in_e4(symbol, rows), day)
-        return Answer(_write(rows, from_ns, length, _E4, _E4, seq))
+        if wanted.adjusted and rows:
+            day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
+            rows = await adjusted_bars(history, symbol, rows, day)
+        return Answer(_write(rows, from_ns, length, seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
     if wanted.adjusted and rows:
         day = await venue.past_days.trading_period(int(date), instrument_id)
         rows = await adjusted_bars(history, symbol, rows, day)
-    return Answer(_write(rows, from_ns, length, _E4, _E4, 0))
+    return Answer(_write(rows, from_ns, length, 0))
 
 
 async def statistics(call: Call) -> Answer:
@@ -84,9 +82,7 @@ async def statistics(call: Call) -> Answer:
     )
 
 
-def _write(
-    rows: Iterable[Bar], from_ns: int, minutes: int, price_scale: int, quantity_scale: int, seq: int
-) -> c.Bars:
+def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c.Bars:
     """Join each so many `minutes` to a bar; leave out bars that begin before `from_ns`."""
     joined: dict[int, Bar] = {}
     for row in rows:
@@ -98,7 +94,7 @@ def _write(
     for start_ns, bar in joined.items():
         if start_ns < from_ns:
             continue
-        open_, high, low, close = (write_decimal(price, price_scale) for price in bar[1:5])
-        quantity = write_decimal(bar.qty, quantity_scale)
+        open_, high, low, close = (write_decimal(price, _E4) for price in bar[1:5])
+        quantity = write_decimal(bar.qty, _E4)
         said.append(c.Bar(write_time(start_ns), open_, high, low, close, quantity))
     return c.Bars(said, str(seq))

@@ -138,6 +138,11 @@ class Route(msgspec.Struct, frozen=True):
     extensions: Mapping[str, object] | None = None  # further fields of OpenAPI's operation object
 
     @property
+    def is_query(self) -> bool:
+        """Whether it reads a user's view of the venue. Health checks do not."""
+        return self.method == "GET" and not self.is_open
+
+    @property
     def summary(self) -> str:
         """The first line of the docstring."""
         return (self.handle.__doc__ or "").partition("\n")[0]

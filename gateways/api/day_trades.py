@@ -17,6 +17,7 @@ class DayTrades:
         self.count = 0
         self._increased: set[int] = set()  # The instruments whose next reduction is a day trade.
         self._counted_seq = 0
+        self._positions: Mapping[int, int] | None = None  # As of `_counted_seq`.
 
     def add(self, instrument_id: int, change: int, position: int) -> None:
         """Count a fill. `change` is negative for a sale, and `position` is the one after it."""
@@ -27,13 +28,21 @@ class DayTrades:
         if position * change > 0:  # A fill that reverses the position does both.
             self._increased.add(instrument_id)
 
+    def continue_from(self, seq: int, positions: Mapping[int, int]) -> None:
+        """Record that all fills up to this event are counted, and the positions after it."""
+        self._counted_seq, self._positions = seq, positions
+
     def add_recent(
         self, fills: Reversible[Fill], positions: Mapping[int, int], seqs: range, after_ns: int
-    ) -> None:
+    ) -> bool:
         """Count those fills in `seqs` and after that time that were not counted before.
 
-        `positions` has the positions at the end of `seqs`, by instrument ID.
+        `positions` has the positions at the end of `seqs`, by instrument ID. Returns whether the
+        fills are certain to be counted correctly. They are not if a position may have changed in
+        another way since the last call, such as by a split, a deposit or a change of scales.
         """
+        if seqs.stop <= self._counted_seq:
+            return True
         first_seq, remaining = max(seqs.start, self._counted_seq + 1), dict(positions)
         newest_first = []
         for fill in reversed(fills):
@@ -47,4 +56,8 @@ class DayTrades:
                 remaining[event.instrument_id] = position - change
         for instrument_id, change, position in reversed(newest_first):
             self.add(instrument_id, change, position)
-        self._counted_seq = max(self._counted_seq, seqs.stop - 1)
+        before = self._positions
+        self.continue_from(seqs.stop - 1, positions)
+        return all(
+            before is not None and before.get(one, 0) == remaining[one] for one, *_ in newest_first
+        )

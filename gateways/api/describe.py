@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from oms.gateways.api import contract as c
 from oms.gateways.api import fields, ticks
 from oms.gateways.api import stream_messages as m
+from oms.gateways.api.minutes import FOREVER
 from oms.gateways.api.names import Label, Names
 from oms.gateways.api.order_states import Fill
 from oms.gateways.api.text import write_decimal, write_time
@@ -65,8 +66,8 @@ def past_order(standing: StoredOrder, names: Names) -> c.Order:
 
 
 def order(state: OrderState, names: Names, label: Label | None = None) -> c.Order:
-    """An order; `label`: its units, if they are not the instrument's of today."""
-    label = label or names.label(state.instrument_id)
+    """An order; `label`: its units, if they are stored with it."""
+    label = label or names.label_at(state.instrument_id, _lived_ns(state))
     symbol, price_scale, quantity_scale = label
     has_value = state.traded and state.value  # The value of an old order's fills can be unknown.
     found = c.Order(
@@ -90,6 +91,13 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
     )  # fmt: skip
     return replace(found, **_terms(state, label)) if any(state.terms) else found
+
+
+def _lived_ns(state: OrderState) -> int:
+    """A time at which the order was open. An instrument's scales cannot change at such a time."""
+    if state.first_seq:
+        return state.created_ns
+    return state.updated_ns - 1 if state.event_seq else FOREVER
 
 
 def _value(state: OrderState, label: Label) -> str | None:
@@ -139,7 +147,7 @@ def exec_id(match_id: int, side: int) -> str:
 
 def execution(fill: Fill, account_id: int, names: Names) -> c.Execution:
     event = fill.event
-    symbol, price_scale, quantity_scale = names.label(event.instrument_id)
+    symbol, price_scale, quantity_scale = names.label_at(event.instrument_id, event.timestamp_ns)
     return c.Execution(
         exec_id=exec_id(event.match_id, event.side), match_id=str(event.match_id),
         order_id=str(event.order_id), client_order_id=fill.client_order_id or None,
@@ -157,7 +165,7 @@ def order_event(
     """An order's event, whose record is at `offset` in `data`."""
     event, state = happened.event, happened.order
     is_trade = event.kind in {EXECUTED, BUSTED}
-    _, price_scale, quantity_scale = names.label(event.instrument_id)
+    _, price_scale, quantity_scale = names.label_at(event.instrument_id, event.timestamp_ns)
     if is_trade:
         number = exec_id(event.match_id, event.side)
     else:
@@ -191,7 +199,7 @@ def public_trade(data: bytes, offset: int, names: Names) -> c.Trade:
 
 def market_event(data: bytes, offset: int, channel: str, names: Names) -> m.MarketEvent:
     event = unpack_event(data, offset)
-    _, price_scale, quantity_scale = names.label(event.instrument_id)
+    _, price_scale, quantity_scale = names.label_at(event.instrument_id, event.timestamp_ns)
     price = partial(_unless_0, scale=price_scale)
     quantity = partial(_unless_0, scale=quantity_scale)
     head = {"channel": channel, "seq": str(event.topic_seq), "time": write_time(event.timestamp_ns)}

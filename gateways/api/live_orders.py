@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from typing import Final
 
 from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
 from oms.gateways.api.reader import EventReader
+from oms.gateways.api.recovery import Recovery
 from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
@@ -24,21 +24,15 @@ _POLL_S: Final = 0.005
 class LiveOrders:
     """See the module's header."""
 
-    def __init__(self, questions: Questions, reader: EventReader, past_days: PastDays) -> None:
+    def __init__(self, questions: Questions, reader: EventReader, recovery: Recovery) -> None:
         self._questions = questions
-        self._past_days = past_days
+        self._recovery = recovery
         self._reader = reader
         self._turn: Final = asyncio.Lock()
-        # By account_id and session_id: the gateway's last event when a node was last asked.
-        self._known_at: dict[tuple[int, int], int] = {}
 
     async def find_owners(self, states: OrderStates) -> None:
         """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
-        older = [one.order_id for one in states.by_id.values() if not one.first_seq]
-        day_seq = self._reader.day_seq
-        has_earlier_days = older and await self._past_days.has_event(day_seq)
-        for standing in await self._past_days.recall(older):
-            states.recall(standing.order, day_seq if has_earlier_days else 0)
+        await self._recovery.complete_orders(states)
         live = (one for one in states.by_id.values() if not one.is_over)
         for session_id in {one.session_id for one in live if one.session_id and not one.has_terms}:
             await self._read_live_orders(states, session_id)
@@ -90,7 +84,7 @@ class LiveOrders:
         for session_id in filter(None, dict.fromkeys(sessions)):
             seq = self._reader.event_seq
             async with self._turn:
-                if self._known_at.get((states.account_id, session_id), -1) < seq:
+                if states.seen_seqs.get(session_id, -1) < seq:
                     await self._read_live_orders(states, session_id)
 
     async def _read_live_orders(self, states: OrderStates, session_id: int) -> None:
@@ -98,7 +92,7 @@ class LiveOrders:
         found, _ = await self._questions.ask(GetOpenOrders(session_id), Orders)
         for view in found.orders:
             states.see(view)
-        self._known_at[states.account_id, session_id] = seq
+        states.seen_seqs[session_id] = seq
 
 
 def _is_owner_missing(states: OrderStates) -> bool:

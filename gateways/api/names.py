@@ -9,8 +9,10 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import wrong_field
+from oms.gateways.api.scale_history import ScaleHistory, scale_at
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.views import Directory, InstrumentView, UserView
+from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
 HINTS_MAX: Final = 10  # accounts or instruments that a refusal suggests
@@ -50,7 +52,10 @@ class Asker(NamedTuple):
 class Names:
     """An index of one state of the directory; `asking` is the name of the gateway's own session."""
 
-    def __init__(self, directory: Directory, asking: str) -> None:
+    def __init__(
+        self, directory: Directory, asking: str, scales: ScaleHistory | None = None
+    ) -> None:
+        self._scales = scales or ScaleHistory()
         self.directory = directory
         self.instruments: dict[int, InstrumentView] = {
             view.instrument_id: view for view in directory.instruments
@@ -117,6 +122,15 @@ class Names:
     def label(self, instrument_id: int) -> Label:
         """The label of an instrument; NO_INSTRUMENT if it does not exist."""
         return self._labels.get(instrument_id, NO_INSTRUMENT)
+
+    def label_at(self, instrument_id: int, time_ns: int) -> Label:
+        """The label with the scales that the instrument had at that time."""
+        label = self._labels.get(instrument_id, NO_INSTRUMENT)
+        periods = self._scales.periods(instrument_id)
+        if not periods:
+            return label
+        scale = scale_at(periods, time_ns, present=label.quantity_scale)
+        return Label(label.symbol, MONEY_DIGITS - scale, scale)
 
     def account_id(self, name: str) -> int:
         """The number of an account; 0 if it does not exist."""

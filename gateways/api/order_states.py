@@ -14,6 +14,7 @@ import msgspec
 from sortedcontainers import SortedDict
 
 from oms.bounds import LINK_ORDERS_MAX
+from oms.gateways.api.missed_entry import MissedEntry
 from oms.messages.enums import OrdStatus
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.order import (
@@ -65,8 +66,10 @@ class OrderStates(Orders):
         self._older: dict[tuple[int, str], OrderState] = {}
         # The IDs of the orders whose client order ID has a suffix, by the part before that.
         self._by_stem: dict[str, set[int]] = {}
-        # The `event_seq` of the ORDER_STATUS for each order that is known only from such an event.
-        self._listed_seqs: dict[int, int] = {}
+        # The orders that the reporting database has yet to complete, by order ID.
+        self.incomplete: dict[int, MissedEntry] = {}
+        # By session ID, the gateway's last event when a node was last asked for the open orders.
+        self.seen_seqs: dict[int, int] = {}
         # The `stop_price` and `entry_stop_price` of trailing stops according to their events.
         self._logged_stops: dict[int, tuple[int, int]] = {}
 
@@ -74,8 +77,14 @@ class OrderStates(Orders):
         """Take the next event of the account; the records that lead it stand before it."""
         if self._logged_stops and data[offset] not in REFUSALS:
             self._restore_stop(unpack_event(data, offset))
+        if self.incomplete and data[offset] == REPLACED:
+            self._follow_new_id(unpack_event(data, offset))
         happened = super().apply(data, offset)
         event, order, has_ended, is_renamed = happened
+        is_incomplete = not order.first_seq or order.order_id in self.incomplete
+        if is_incomplete and event.kind not in REFUSALS and order.order_id in self.by_id:
+            missed = self.incomplete.setdefault(order.order_id, MissedEntry())
+            missed.add(event.event_seq, data, offset)
         if event.kind == EXECUTED:
             self.fills.append(Fill(event, order.client_order_id))
         elif event.kind == BUSTED:
@@ -87,6 +96,12 @@ class OrderStates(Orders):
         if is_renamed:
             self._note_request(order)
         return happened
+
+    def _follow_new_id(self, event: Event) -> None:
+        """A replace over OUCH can give an order another ID."""
+        order = self.by_ref.get((event.session_id, event.orig_user_ref_num))
+        if order and event.order_id not in self.by_id and order.order_id in self.incomplete:
+            self.incomplete[event.order_id] = self.incomplete.pop(order.order_id)
 
     def _restore_stop(self, event: Event) -> None:
         """Undo `see`, so that an event's result does not depend on when an order was queried."""
@@ -116,7 +131,6 @@ class OrderStates(Orders):
         order = self.by_id.get(found.order_id)
         if order is None:
             self.by_id[found.order_id] = found
-            self._listed_seqs[found.order_id] = found.event_seq
             self._note_stem(found)
             if found.is_over:
                 self._note_closed(found)
@@ -146,20 +160,37 @@ class OrderStates(Orders):
         self.by_id[order.order_id] = order
         self.see(view)
 
-    def recall(self, then: OrderState, complete_seq: int = 0) -> None:
-        """Complete an old order from its row in the reporting database, if that row is current.
+    def note_incomplete(self) -> bool:
+        """Add the old orders without recent events to `incomplete`. Returns whether it has any."""
+        for order in self.by_id.values():
+            if not order.first_seq:
+                self.incomplete.setdefault(order.order_id, MissedEntry())
+        return bool(self.incomplete)
 
-        The database has every event before `complete_seq`, and this object has all later ones.
+    def abandon(self, order_ids: Iterable[int], complete_seq: int) -> None:
+        """Stop waiting for orders that a database with all their events lacks, as after a gap."""
+        for order_id in order_ids:
+            order = self.by_id.get(order_id)
+            if order is None or order.event_seq <= complete_seq:
+                self.incomplete.pop(order_id, None)
+
+    def recall(self, then: OrderState, complete_seq: int = 0) -> None:
+        """Complete an old order from its row in the reporting database, and its later events.
+
+        The database has every event up to `complete_seq`, and this object has all later ones. If
+        it is 0, events may be missing in between. A plausible row is then used until the next call.
         """
         order = self.by_id.get(then.order_id)
-        if order is None or order.first_seq:
+        if order is None or (order.first_seq and order.order_id not in self.incomplete):
             return
-        is_quiet = order.event_seq == self._listed_seqs.get(order.order_id, 0)
-        is_current = (
-            then.event_seq < complete_seq if is_quiet else then.event_seq == order.event_seq
-        )
-        if not is_current and _compared_state(order) != _compared_state(then):
+        missed = self.incomplete.setdefault(order.order_id, MissedEntry())
+        missed.bring_up_to_date(then)
+        if complete_seq and complete_seq >= missed.dropped_seq:
+            del self.incomplete[order.order_id]
+        elif _compared_state(order) != _compared_state(then):
             return
+        self._logged_stops.pop(order.order_id, None)  # The row replaces what `see` has set.
+        self.seen_seqs.pop(then.session_id, None)
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
                 setattr(order, name, getattr(then, name))
@@ -257,7 +288,7 @@ class OrderStates(Orders):
     def _drop_oldest(self) -> None:
         order = self.by_id.pop(self._closed.popleft(), None)
         if order is not None:
-            self._listed_seqs.pop(order.order_id, None)
+            self.incomplete.pop(order.order_id, None)
             self._forget_stem(order.order_id, order.client_order_id)
 
     def _note_request(self, order: OrderState) -> None:

@@ -17,6 +17,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.gaps import missing_days
 from oms.history.sqlite_library import unmet_requirement
@@ -149,18 +150,18 @@ class PastDays:
 
     async def recall(self, order_ids: list[int]) -> list[StoredOrder]:
         """Orders by their numbers, as the tables have them by now; none if there are no tables."""
-        if not order_ids or not self._tables.exists():
-            return []
-        try:
-            ids = json.encode(order_ids).decode()
-            rows = await asyncio.to_thread(self._read_some, _BY_NUMBER, ids)
-        except sqlite3.Error:
-            return []
-        return [standing_of(*row) for row in rows]
+        _, orders = await self.recall_with_progress(order_ids)
+        return orders
 
-    def _read_some(self, query: str, value: str) -> list[sqlite3.Row]:
-        with closing(self.connect()) as db:
-            return db.execute(query, (value,)).fetchall()
+    async def recall_with_progress(self, order_ids: list[int]) -> tuple[int, list[StoredOrder]]:
+        """The last event in the tables, and the orders as of that event."""
+
+        def read(db: sqlite3.Connection) -> tuple[int, list[StoredOrder]]:
+            rows = db.execute(_BY_NUMBER, (json.encode(order_ids).decode(),)).fetchall()
+            return last_event_seq(db), [standing_of(*row) for row in rows]
+
+        found = await self.try_to_read(read) if order_ids and self.exists else None
+        return found or (0, [])
 
     async def try_to_read(self, read: Callable[[sqlite3.Connection], _T | None]) -> _T | None:
         """Call `read` in a thread. Returns None if the database is only being created."""
@@ -227,9 +228,19 @@ class PastDays:
             text = f"min_seq is {min_seq}, but the reporting database is at event {seq}"
             raise Refusal("NOT_YET", text, retry_after_s=1)
 
+    async def wait_briefly(self, event_seq: int) -> None:
+        """Give the writer of existing tables FRESH_WITHIN_S to reach this event."""
+        if self.exists and not unmet_requirement() and not await self.has_event(event_seq):
+            await asyncio.to_thread(self.start_writer)
+            await self._seq_reached(event_seq, FRESH_WITHIN_S)
+
+    async def last_event(self) -> int:
+        """The last event in the tables, or 0 if they cannot be read."""
+        return await asyncio.to_thread(self._written_seq)
+
     async def has_event(self, event_seq: int) -> bool:
         """Whether the tables already contain this event. It does not wait for their writer."""
-        return self.exists and await asyncio.to_thread(self._written_seq) >= event_seq
+        return self.exists and await self.last_event() >= event_seq
 
     async def _seq_reached(self, event_seq: int, within_s: float) -> int:
         """Wait for the tables to reach this event, and return their last one."""

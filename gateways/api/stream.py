@@ -156,6 +156,8 @@ class Stream:
     async def _subscribe(self, name: str, what: str, asked: m.Subscribe) -> None:
         venue = self._shared.venue
         self.leave(name)
+        if asked.after is not None:
+            await venue.recovery.before_query()
         if asked.channel == "orders":
             channel = await venue.account_channel(self.who.asker, what)
         else:

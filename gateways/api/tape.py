@@ -2,7 +2,8 @@
 
 Called through `venue.py`, whose requests make it read new events. It keeps MINUTES_MAX minute bars,
 the newest trades, and an index with which older trades are read again from a node, a segment at a
-time. After a trade was busted, all events are read again without it.
+time. After a trade was busted, all events are read again without it. Amounts are in units of
+0.0001, whatever scales the instrument had at the time of a trade.
 """
 
 import asyncio
@@ -25,8 +26,10 @@ from oms.gateways.api.minutes import (
     bar_of,
     join,
 )
+from oms.gateways.api.scale_history import Period, scale_at
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import pick, unpack_auction
+from oms.messages.words import MONEY_DIGITS
 
 SEGMENT_TRADES: Final = 512
 SEGMENTS_MAX: Final = 8_192  # Older trades are left to the reporting database.
@@ -66,9 +69,13 @@ class _Segment:
 
 
 class Tape:
-    """The trades of one instrument. `day_seq` returns the trading day's first event."""
+    """The trades of one instrument. `day_seq` returns the trading day's first event.
 
-    def __init__(self, day_seq: Callable[[], int]) -> None:
+    `scales` has the instrument's earlier periods, and the present decimal places of quantities.
+    """
+
+    def __init__(self, day_seq: Callable[[], int], scales: tuple[tuple[Period, ...], int]) -> None:
+        self.scales = scales
         self._day_seq = day_seq
         self._busted: dict[int, tuple[int, int]] = {}  # event_seq and quantity, by match ID
         self._turn = asyncio.Lock()
@@ -196,7 +203,7 @@ class Tape:
             side, price, qty, match_id = _TERMS.unpack_from(data, offset)
             qty = 0 if match_id in self._busted else qty
             taker_side = "BUY" if side == Side.BUY else "SELL"
-            return Trade(match_id, time_ns, price, qty, price * qty, taker_side)
+            return Trade(match_id, time_ns, *self._amounts(time_ns, price, qty), taker_side)
         # An auction is published as one total, whose match ID follows those of its trades.
         qty, price, _, match_id = unpack_auction(data, offset)
         qty -= sum(
@@ -204,7 +211,13 @@ class Tape:
             for busted_id, (bust_seq, busted_qty) in self._busted.items()
             if previous_id < busted_id < match_id and bust_seq > event_seq
         )
-        return Trade(match_id, time_ns, price, qty, price * qty, None)
+        return Trade(match_id, time_ns, *self._amounts(time_ns, price, qty), None)
+
+    def _amounts(self, time_ns: int, price: int, qty: int) -> tuple[int, int, int]:
+        """A trade's price, quantity and value in units of 0.0001."""
+        periods, present = self.scales
+        scale = scale_at(periods, time_ns, present=present)
+        return price * 10**scale, qty * 10 ** (MONEY_DIGITS - scale), price * qty
 
     def _add_to_bars(self, trade: Trade, event_seq: int) -> None:
         bars, start_ns = self.bars, trade.time_ns - trade.time_ns % MINUTE_NS

@@ -11,7 +11,7 @@ import sqlite3
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import closing, suppress
 from fractions import Fraction
-from functools import lru_cache, partial
+from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
 from oms.gateways.api import stored_trades
@@ -20,6 +20,7 @@ from oms.gateways.api.minutes import DAY_NS, FOREVER, MINUTE_NS, Bar, Trade, Tra
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
+from oms.gateways.api.recovery import Recovery
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
@@ -73,11 +74,13 @@ class TradeHistory:
         self,
         reader: EventReader,
         past_days: PastDays,
+        recovery: Recovery,
         instrument: Callable[[str], InstrumentView],
         market: Callable[[str], Awaitable[Channel]],
     ) -> None:
         self._reader = reader
         self._past_days = past_days
+        self._recovery = recovery
         self._instrument = instrument
         self._market = market
         self._tapes: dict[str, Tape] = {}
@@ -86,15 +89,18 @@ class TradeHistory:
         self._short_pages: dict[_StoredPage, list[Trade]] = {}
         self._stored_bars: dict[_StoredDay, list[Bar]] = {}  # least recently used first
         self._stored_bar_count = 0
-        self._splits: dict[str, tuple[Fraction, list[Split]]] = {}  # with their product
+        self._splits: dict[str, tuple[int, list[Split]]] = {}  # with the database's last event
+        self._unobserved_seq = 0  # A split up to this event may have preceded the gateway's start.
 
     async def tape(self, symbol: str) -> Tape:
         """The instrument's tape, with all events that the gateway has read."""
         channel = await self._market(symbol)
-        if symbol not in self._tapes:
-            self._tapes[symbol] = Tape(lambda: self._reader.day_seq)
-        await self._tapes[symbol].read_on(channel)
-        return self._tapes[symbol]
+        view, tape = self._instrument(symbol), self._tapes.get(symbol)
+        scales = self._recovery.scales.periods(view.instrument_id), view.quantity_scale
+        if tape is None or tape.scales != scales:
+            tape = self._tapes[symbol] = Tape(lambda: self._reader.day_seq, scales)
+        await tape.read_on(channel)
+        return tape
 
     async def available_since(self, symbol: str) -> int:
         """The earliest start of a period that is not rejected."""
@@ -116,8 +122,7 @@ class TradeHistory:
         tape, channel = await self.tape(symbol), await self._market(symbol)
         start = self._start(symbol, tape, tape.trades_start)
         on_tape = wanted._replace(since_ns=max(wanted.since_ns, start.time_ns))
-        factors = self._factors(symbol)
-        recent = [_scale_trade(one, *factors) for one in await tape.trades(channel, on_tape, limit)]
+        recent = await tape.trades(channel, on_tape, limit)
         if tape.trades_start.time_ns > start.time_ns:
             raise EventsGoneError
         is_page_full = wanted.newest_first and len(recent) == limit
@@ -155,13 +160,13 @@ class TradeHistory:
     async def bars(self, symbol: str, query: BarQuery) -> AsyncIterator[Bar]:
         """The bars in the order of the query's period."""
         tape, wanted = await self.tape(symbol), query.period
-        start, factors = self._bars_start(symbol, tape), self._factors(symbol)
+        start = self._bars_start(symbol, tape)
         first_ns = max(wanted.since_ns, start.time_ns) // MINUTE_NS * MINUTE_NS
         recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
         bust_seq = tape.older_bust_seq
         if wanted.newest_first:
             for bar in reversed(recent):
-                yield _scale_bar(bar, *factors)
+                yield bar
             if not query.is_needed(start.time_ns - 1):
                 return
         is_required = not wanted.newest_first or wanted.since_ns > 0
@@ -172,7 +177,7 @@ class TradeHistory:
                 yield bar
         if not wanted.newest_first:
             for bar in recent:
-                yield _scale_bar(bar, *factors)
+                yield bar
 
     async def available_minutes(self, symbol: str, since_ns: int) -> list[Bar]:
         """The minutes from a time on. Those before the tape are omitted while the reporting
@@ -180,15 +185,12 @@ class TradeHistory:
         """
         tape = await self.tape(symbol)
         start = self._bars_start(symbol, tape)
-        if since_ns < start.time_ns and await self._past_days.has_event(start.event_seq):
+        if since_ns < start.time_ns and (
+            start.event_seq <= self._stored_seq or await self._past_days.has_event(start.event_seq)
+        ):
             with suppress(Refusal):
                 return [bar async for bar in self.bars(symbol, BarQuery(TradeRange(since_ns)))]
-        return self.in_e4(symbol, [bar for bar in tape.bars if bar.start_ns >= since_ns])
-
-    def in_e4(self, symbol: str, bars: list[Bar]) -> list[Bar]:
-        """Convert bars of the instrument's tape to units of 0.0001."""
-        factors = self._factors(symbol)
-        return [_scale_bar(bar, *factors) for bar in bars]
+        return [bar for bar in tape.bars if bar.start_ns >= since_ns]
 
     def _bars_start(self, symbol: str, tape: Tape) -> Start:
         """A full tape drops a bar each minute. Its start is rounded to a day, so that the stored
@@ -263,22 +265,26 @@ class TradeHistory:
         """The instrument's splits, oldest first. Only the reporting database has their times."""
         view = self._instrument(symbol)
         product = Fraction(view.new_shares, view.old_shares)
-        known_product, known = self._splits.get(symbol, (None, []))
-        if product == known_product:
-            return known
-        # The database is waited for only if the splits that it has do not explain the product.
-        read = partial(stored_trades.splits, instrument_id=view.instrument_id)
-        found = []
-        if self._past_days.exists:
+        self._unobserved_seq = self._unobserved_seq or self._reader.event_seq
+        split_seq = self._recovery.split_seqs.get(view.instrument_id, 0)
+
+        def read(db: sqlite3.Connection) -> tuple[int, list[Split]]:
+            return stored_trades.last_event_seq(db), stored_trades.splits(db, view.instrument_id)
+
+        # Splits can cancel each other, so the right product does not prove that none is missing.
+        stored_seq, found = self._splits.get(symbol, (0, []))
+        if stored_seq < max(split_seq, self._unobserved_seq) and self._past_days.exists:
             with suppress(Refusal):  # The tables are just being created.
-                found = await self._read(read, 0)
-        is_new = known_product is None or len(found) > len(known)
-        if not is_new or math.prod(one.ratio for one in found) != product:
+                stored_seq, found = await self._read(read, 0)
+        # The database is waited for only if it is known to lack a split.
+        is_behind = stored_seq < split_seq and self._past_days.is_offered
+        is_explained = math.prod(one.ratio for one in found) == product
+        if is_behind or (not is_explained and stored_seq < self._unobserved_seq):
             if not self._past_days.is_offered:
                 text = f"adjusting for the splits of {symbol} requires the reporting database"
                 raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
-            found = await self._read(read, self._reader.event_seq)
-        self._splits[symbol] = product, found
+            stored_seq, found = await self._read(read, max(split_seq, self._unobserved_seq))
+        self._splits[symbol] = stored_seq, found
         return found
 
     # ---- the two sources
@@ -323,24 +329,3 @@ class TradeHistory:
             self._stored_seq = 0
             text = f"cannot read the reporting database: {error}"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from error
-
-    def _factors(self, symbol: str) -> tuple[int, int]:
-        view = self._instrument(symbol)
-        return 10 ** (DIGITS - view.price_scale), 10 ** (DIGITS - view.quantity_scale)
-
-
-def _scale_trade(trade: Trade, price_factor: int, qty_factor: int) -> Trade:
-    """Convert to units of 0.0001, in which a value already is."""
-    return trade._replace(price=trade.price * price_factor, qty=trade.qty * qty_factor)
-
-
-@lru_cache(maxsize=32_768)  # Bots ask for the same minutes again and again.
-def _scale_bar(bar: Bar, price_factor: int, qty_factor: int) -> Bar:
-    return bar._replace(
-        open=bar.open * price_factor,
-        high=bar.high * price_factor,
-        low=bar.low * price_factor,
-        close=bar.close * price_factor,
-        qty=bar.qty * qty_factor,
-        taker_buy_qty=bar.taker_buy_qty * qty_factor,
-    )

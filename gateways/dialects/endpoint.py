@@ -102,6 +102,8 @@ class DialectEndpoint:
         check_parameters(operation, dialect.takes, parameters)
         if not callable(operation.answer):
             return Response(200, operation.answer)
+        if kind == "reads":
+            await self.shared.venue.recovery.before_query()
         result = await operation.answer(self.request(who, parameters, http_request.peer, signed))
         if isinstance(result, StreamedResponse):
             return Response(200, OpenedResponse(result, who))

@@ -34,7 +34,7 @@ class PositionTracker:
         for fill in takewhile(lambda one: one.event.event_seq > seq, reversed(states.fills)):
             later = fill.event
             if later.event_seq <= int(account.seq) and not fill.is_busted:
-                symbol, _, scale = venue.names.label(later.instrument_id)
+                symbol, _, scale = venue.names.label_at(later.instrument_id, later.timestamp_ns)
                 self._by_seq[later.event_seq] = position = positions.get(symbol, Decimal())
                 quantity = later.qty if later.side == Side.BUY else -later.qty
                 positions[symbol] = position - Decimal(quantity).scaleb(-scale)

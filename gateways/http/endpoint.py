@@ -101,6 +101,8 @@ class Endpoint:
         )  # fmt: skip
         if parameters.min_seq > shared.venue.seq:
             await shared.venue.wait_for_seq(parameters.min_seq)
+        if route.is_query:
+            await shared.venue.recovery.before_query()
         return await route.handle(call)
 
     def _read_body(self, asked: HttpRequest) -> msgspec.Struct | None:

@@ -28,6 +28,10 @@ SECRET = "secret"
 POLL_S = 0.3  # A gateway looks at the balances of a stream's account within this time.
 
 
+class DatabaseBehind(Disagreement):
+    """A query was rejected because the reporting database has not caught up."""
+
+
 class SkippingLoop(asyncio.SelectorEventLoop):
     """An event loop whose clock can be advanced, so that streams need no real waiting."""
 
@@ -102,7 +106,8 @@ class BotGateway:
         if response.status >= (300 if method == "GET" else 500):
             faults = [one for one in self._log.getvalue().splitlines() if "fault" in one]
             what = f"{method} has the status {response.status}"
-            raise Disagreement(self.name, what, f"{path}?{query}: {found} {faults}")
+            kind = DatabaseBehind if "the requested trades yet" in str(found) else Disagreement
+            raise kind(self.name, what, f"{path}?{query}: {found} {faults}")
         return found
 
     async def order_id_of(self, name):

@@ -96,8 +96,6 @@ class MarketReader(abc.ABC):
     async def _check_trades(self, of, symbol):
         published = [self.as_shown(one) for one in self.public.published(of)]
         agree(self.name, "the streamed trades", self.streamed_trades[symbol], published, symbol)
-        if self.public.has_new_scales(of):
-            return  # The API shows such trades in the new scales (README.md here, Known gaps).
         kept = [self.as_shown(one) for one in self.public.trades(of)]
         shown = await self.trades(symbol)
         if not self.is_database_current:  # Older trades need the reporting database.

@@ -222,15 +222,9 @@ class BotReader(abc.ABC):
             about = f"order {shown.order_id} ({shown.status})"
             agree(self.name, "whether an order is open", shown.is_open, life in found, about)
             agree(self.name, "the side", shown.is_buy, life.first.side == Side.BUY, about)
-            if not self.has_new_scales(life):
-                self._filled[life] = filled = shown.fields["cum_qty"]
-                truth.check_average(self.name, shown.order_id, filled, shown.average)
+            self._filled[life] = filled = shown.fields["cum_qty"]
+            truth.check_average(self.name, shown.order_id, filled, shown.average)
             self._check_streamed(life, shown)
-
-    def has_new_scales(self, life):
-        """The API shows such an order in the new scales (README.md here, Known gaps)."""
-        scaled_seq = self.truth.scales_changed_seq.get(life.first.instrument_id, 0)
-        return life.first.event_seq < scaled_seq
 
     def _check_streamed(self, life, queried):
         about, streamed = f"order {queried.order_id}", self._streamed.get(life)
@@ -238,7 +232,7 @@ class BotReader(abc.ABC):
         agree(self.name, "a fill that the stream lacks", self.next_match_id(life), None, about)
         what = "whether an order is open on the stream"
         agree(self.name, what, streamed.is_open, queried.is_open, about)
-        if life in self._outdated or self.has_new_scales(life):
+        if life in self._outdated:
             return
         agree(self.name, "the status on the stream", streamed.status, queried.status, about)
         names = streamed.fields.keys() & queried.fields.keys()
@@ -256,7 +250,7 @@ class BotReader(abc.ABC):
         for account_id in TRADERS:
             listed = self._run(self.fills(account_id))
             for life in {*truth.lives.values()}:
-                if life.first.account_id != account_id or self.has_new_scales(life):
+                if life.first.account_id != account_id:
                     continue
                 shown = sorted((one.price, one.qty) for one in listed if one.life is life)
                 kept = sorted(fill for one, fill in life.fills.items() if one not in life.busts)

@@ -11,6 +11,7 @@ from tests.readers import binance_lines, link_lines, order_lines, venue_lines
 from tests.scenarios import world
 
 KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
+RESTARTS = ("restart", "restart behind", "restart stalled")
 _ORDER = r"carol (buy|sell) \d+ \w+ @"
 _BINANCE_END = r"( self=(newest|oldest|both))? named \w+"
 # These requests of carol can also be sent by one of the APIs for bots.
@@ -45,6 +46,7 @@ class Generator(random.Random):
         self._acts = random.Random(f"acts {seed}")
         self._bots = random.Random(f"bots {seed}")
         self._restarts = random.Random(f"restarts {seed}")
+        self._databases = random.Random(f"databases {seed}")
         self._second_share = self.choice((0, 0, 0.3))
         self._weights = [weight * self.choice((0, 1, 1, 3)) for weight in KINDS.values()]
 
@@ -52,9 +54,9 @@ class Generator(random.Random):
         """Yield lines. Each one must be played before the next one is requested."""
         dice = self._restarts
         for line in self._routed_lines(count):
-            yield line
-            if dice.random() < (0.3 if "splits" in line else 0.005):
-                yield "restart"
+            yield self._databases.choice(RESTARTS) if line == "restart" else line
+            if dice.random() < (0.3 if "splits" in line or "scales" in line else 0.005):
+                yield self._databases.choice(RESTARTS)
 
     def _old_age(self, dice):
         """Restart after more days than a gateway keeps, some of which end with a split."""

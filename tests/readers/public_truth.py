@@ -101,11 +101,6 @@ class PublicTruth:
         ratios = [(one, self._shares(of) / shares[one.trade_id]) for one in self.trades(of)]
         return [(one.price / ratio, one.qty * ratio) for one, ratio in ratios]
 
-    def has_new_scales(self, of):
-        """Whether the instrument has traded before a change of its scales."""
-        scaled_seq = self._truth.scales_changed_seq.get(of, 0)
-        return any(executions[0].event_seq < scaled_seq for *_, executions in self._trades[of])
-
     def levels(self, of):
         """The displayed bids and asks, as prices and quantities with the best price first.
 

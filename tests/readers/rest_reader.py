@@ -94,6 +94,7 @@ class RestReader:
     async def _get(self, path, variables, **query):
         who = Login(self._gateway.asker, b"")
         call = Call(self._venue, None, who, {}, NoParameters(), None, b"", "127.0.0.1")
+        await self._venue.recovery.before_query()
         answer = await carry_out(call, RequestParts(QUERIES[f"/v1/{path}"], variables, query, {}))
         return msgspec.to_builtins(answer.said)
 
@@ -251,19 +252,18 @@ class RestReader:
         """The routes of bars and statistics add up these minutes."""
         truth, of = self._truth, world.instrument_id(symbol)
         bars = [*(await self._venue.history.tape(symbol)).bars]
-        volume, days = sum(one.qty for one in bars), [day[of] for day in truth.volumes]
+        volume = Fraction(sum(one.qty for one in bars), MONEY)
+        days = [day[of] for day in truth.volumes]
         older = {sum(days[first:-2]) for first in range(len(days))}  # A gateway may have these.
         if volume - sum(days[-2:]) not in older:
             raise Disagreement(self.name, "the volume of bars", f"shows {volume} for {days}")
         if bars and truth.is_priced_by_trade(of):
-            last_price = truth.instruments[of].last_price
+            last_price = truth.price(truth.instruments[of].last_price, of) * MONEY
             agree(self.name, "the last price of bars", bars[-1].close, last_price, symbol)
 
     def _check_fills(self, order):
         truth, number = self._truth, int(order.order_id)
         life = truth.lives[number]
-        if life.first.event_seq < truth.scales_changed_seq.get(life.first.instrument_id, 0):
-            return  # The API shows such an order in the new scales (README.md here, Known gaps).
         self._filled[life] = Fraction(order.cum_qty)
         truth.check_average(self.name, number, self._filled[life], Fraction(order.avg_price or 0))
 

@@ -4,27 +4,16 @@ from tests.readers.truth import agree
 
 # These fields contain the log's position at the moment of the query.
 OF_THE_QUERY = {"account.seq", "instrument/book.seq"}
-OF_PAST_TRADES = {
-    "instrument/statistics", "trades", "aggTrades", "avgPrice", "ticker/24hr", "klines", "snapshot",
-    "bars",
-}  # fmt: skip
-OF_LAST_CLOSE = {
-    "account.last_equity", "account.last_maintenance_margin", "positions.lastday_price",
-    "positions.change_today", "positions.unrealized_intraday_pl",
-    "positions.unrealized_intraday_plpc",
-}  # fmt: skip
 MISSING = "(missing)"
 
 
-def compare(before, after, rescaled):
-    """Compare the responses by reader and query. `rescaled` has the symbols with new scales."""
+def compare(before, after):
+    """Compare the responses by reader and query."""
     for reader, responses in before.items():
         for query, old in responses.items():
-            if query[0] in OF_PAST_TRADES and query[-1] in rescaled:
-                continue  # See README.md here, Known gaps.
             new = after[reader].get(query, MISSING)
             for field, shown, expected, row in differences(query[0], new, old, query):
-                if field not in OF_THE_QUERY and not (rescaled and field in OF_LAST_CLOSE):
+                if field not in OF_THE_QUERY:
                     agree(f"{reader} after a restart", field, shown, expected, f"{query}: {row}")
 
 

@@ -1,17 +1,20 @@
 """Plays one sequence of lines, and compares every reader with the engine after each line."""
 
+import shutil
 import tempfile
 import traceback
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from oms.gateways.api.recovery import RETRY_S
+from oms.history.store import Store
 from tests.readers import report_reader, restarts, why_reader
 from tests.readers.alpaca_market import AlpacaMarket
 from tests.readers.alpaca_reader import AlpacaReader
 from tests.readers.binance_market import BinanceMarket
 from tests.readers.binance_reader import BinanceReader
-from tests.readers.bot_gateway import SkippingLoop, without_delays
+from tests.readers.bot_gateway import DatabaseBehind, SkippingLoop, without_delays
 from tests.readers.client_reader import ClientReader
 from tests.readers.coverage import produced_by
 from tests.readers.fix_reader import FixReader
@@ -63,12 +66,13 @@ class Readers:
         self._readers = [
             self.client, *self._routes.values(), *self._feeds, *self._bots, *self._markets,
         ]  # fmt: skip
+        self._queried = [self._routes["rest"], *self._bots, *self._markets]
         self._routes |= {bot.name.lower(): bot for bot in self._bots}
         self._compare()
 
     def play(self, line):
-        if line == "restart":
-            self._restart()
+        if line.startswith("restart"):
+            self._restart(*line.split()[1:])
             return
         request, _, route = line.partition(" by=")
         if route:
@@ -78,7 +82,7 @@ class Readers:
         else:
             self.stage.say(line)
         if "starts day" in line and self._tables.exists():
-            report_reader.write(self.stage, self._tables)
+            self._write_database()
         self.stage.wait(world.STEP_NS)
         self._compare()
 
@@ -89,30 +93,50 @@ class Readers:
         for reader in self._readers:
             reader.check()
 
-    def _restart(self):
+    def _restart(self, database="current"):
         """Replace the readers with new ones, which must show what the old ones have shown."""
         # Their queries advance the log's time a little, and orders expire at whole steps.
         self.stage.wait(world.STEP_NS // 2)
         self._compare()
-        report_reader.write(self.stage, self._tables)
+        earlier = self._tables.with_name("earlier.sqlite")
+        if self._tables.exists():
+            shutil.copy(self._tables, earlier)
+        else:
+            Store(earlier).close()
+        self._write_database()
         before = self._responses()
         self._loop.cancel_tasks()
         self._gateway.link.close()
+        if database != "current":
+            earlier.replace(self._tables)
         self._gateway = Gateway(self.stage, self._tables, self._run)
+        past_days = self._gateway.venue.past_days
+        if database == "behind":  # The database catches up only if the gateway waits for it.
+            past_days.start_writer = self._write_database
         for reader in (*self._routes.values(), *self._markets):
             reader.reconnect(self._gateway)
-        rescaled = [
-            one for of, one in enumerate(world.SYMBOLS, 1) if self._public.has_new_scales(of)
-        ]
-        restarts.compare(before, self._responses(), rescaled)
+        if database == "stalled":
+            self._query_too_early()
+            self._write_database()
+        restarts.compare(before, self._responses())
+        past_days.start_writer = lambda: False
         for reader in (*self._feeds, self.client):
             reader.restart()
         self.stage.wait(world.STEP_NS // 2)
         self._compare()
 
+    def _write_database(self):
+        report_reader.write(self.stage, self._tables)
+        self._loop.skipped_s += RETRY_S
+
     def _responses(self):
-        readers = self._routes["rest"], *self._bots, *self._markets
-        return {one.name: self._run(one.responses()) for one in readers}
+        return {one.name: self._run(one.responses()) for one in self._queried}
+
+    def _query_too_early(self):
+        """These responses may be incomplete or rejected, but must not affect later ones."""
+        for reader in self._queried:
+            with suppress(DatabaseBehind):
+                self._run(reader.responses())
 
     def finish(self):
         """Compare the readers that begin with the finished log."""
@@ -121,7 +145,7 @@ class Readers:
         for bot in self._bots:
             bot.check_fills()
         self._restart()
-        report_reader.write(self.stage, self._tables)
+        self._write_database()
         for reader in (*self._bots, *self._markets):
             reader.check_history()
 

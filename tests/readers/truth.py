@@ -91,7 +91,6 @@ class Truth:
         self.lives = {}  # by every order ID that the order has had
         self.events = []
         self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
-        self.scales_changed_seq = {}  # by instrument ID, the last event that changed its scales
         self.auction_matches = set()
         self.busts_today = defaultdict(list)  # match IDs by instrument ID
         self.volumes = [Counter()]  # for each day, by instrument ID, without busted trades
@@ -152,20 +151,18 @@ class Truth:
                 self.lives[event.order_id].prevented += event.qty
             elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in CHANGES_STEPS:
                 self.steps_changed_seq = event.event_seq
-            elif event.kind == EventKind.ADMIN_APPLIED and event.qty == CommandKind.SET_SCALES:
-                self.scales_changed_seq[event.order_id] = event.event_seq
             elif event.kind == EventKind.ADMIN_APPLIED and event.qty in MOVES_POSITIONS:
                 self._positions_moved += 1
 
     def _follow_trades(self, event):
         of = event.instrument_id
         if event.kind == EventKind.ORDER_EXECUTED and event.side == Side.BUY:
-            self.volumes[-1][of] += event.qty
+            self.volumes[-1][of] += self.shares(event.qty, of)
             self._traded_since.add(of)
             if event.reason in IN_AUCTION:
                 self.auction_matches.add(event.match_id)
         elif event.kind == EventKind.TRADE_BUST:
-            self.volumes[-1][of] -= event.qty
+            self.volumes[-1][of] -= self.shares(event.qty, of)
             self.busts_today[of].append(event.match_id)
             self._traded_since.discard(of)  # It may have restored the operator's price.
         elif event.kind == EventKind.ADMIN_APPLIED and event.qty in SETS_LAST_PRICE:

@@ -111,7 +111,9 @@ def recent_fills(states: OrderStates, history: AccountHistory, names: Names) -> 
             if replacement.event_seq > event.event_seq:
                 revision = max(read_note(replacement.note).revision - 1, 0)
                 break
-        symbol, price_scale, quantity_scale = names.label(event.instrument_id)
+        symbol, price_scale, quantity_scale = names.label_at(
+            event.instrument_id, event.timestamp_ns
+        )
         described = _Fill(
             time_ns=event.timestamp_ns,
             exec_id=describe.exec_id(event.match_id, event.side),

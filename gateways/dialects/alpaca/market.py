@@ -157,7 +157,9 @@ async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows
         is_adjusted=_is_adjusted_for_splits(request),
     )
     # An adjustment leaves fractions of the instrument's unit, and typed SDKs need whole shares.
-    digits = request.call.venue.instrument(symbol).quantity_scale
+    view = request.call.venue.instrument(symbol)
+    earlier = request.call.venue.recovery.scales.periods(view.instrument_id)
+    digits = max([view.quantity_scale, *(one.quantity_scale for one in earlier)])
     return [
         (candle.start_ns, bar_row(candle) | {"v": size(round(candle.qty, digits))})
         for candle in candles

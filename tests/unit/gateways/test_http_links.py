@@ -404,11 +404,11 @@ def test_a_gateway_that_starts_days_later_finds_the_link(
             if events[at] in ORDER_EVENTS:
                 stored.apply(events, at)
 
-        async def recall(_: PastDays, order_ids: list[int]) -> list[StoredOrder]:
+        async def recall(_: PastDays, order_ids: list[int]) -> tuple[int, list[StoredOrder]]:
             found = filter(None, map(stored.by_id.get, order_ids))
-            return [StoredOrder(4, 0, state) for state in found if has_tables]
+            return 0, [StoredOrder(4, 0, state) for state in found if has_tables]
 
-        monkeypatch.setattr(PastDays, "recall", recall)
+        monkeypatch.setattr(PastDays, "recall_with_progress", recall)
         await pass_days(api, 3, is_forgotten=True)
         assert await look(api, path) == expected[is_filled and not has_tables :]
         assert summary((await api.call("DELETE", path)).body)[-2:] == ["LINKED 0", "USER 0"]

@@ -122,8 +122,8 @@ def test_a_converted_row_does_not_erase_what_the_log_repeats(
     )
     rows: list[StoredOrder] = []
 
-    async def recall(_self: PastDays, order_ids: list[int]) -> list[StoredOrder]:
-        return [row for row in rows if row.order.order_id in order_ids]
+    async def recall(_self: PastDays, order_ids: list[int]) -> tuple[int, list[StoredOrder]]:
+        return 0, [row for row in rows if row.order.order_id in order_ids]
 
     async def scenario(api: ServedApi) -> None:
         await api.log_in()
@@ -143,7 +143,7 @@ def test_a_converted_row_does_not_erase_what_the_log_repeats(
             assert (await api.call("GET", path)).body == before
             assert (await api.call("PATCH", path, {"order_qty": "9"})).status == 200
 
-    monkeypatch.setattr(PastDays, "recall", recall)
+    monkeypatch.setattr(PastDays, "recall_with_progress", recall)
     play(scenario)
 
 

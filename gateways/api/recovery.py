@@ -1,0 +1,94 @@
+"""Restores from the reporting database what a gateway cannot get from the nodes after a restart.
+
+These are the instruments' earlier scales, and the early history of orders that are older than the
+nodes' events. The transports call `before_query`. Only the first queries wait for a database that
+is behind, and later ones read again whatever was missing. Orders and cancels never wait for it.
+"""
+
+import asyncio
+from typing import Final
+from weakref import WeakKeyDictionary
+
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.scale_history import ScaleHistory, read_scales
+from oms.messages.enums import CommandKind, EventKind, LaterKind
+from oms.messages.event_records import unpack_event
+
+RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
+
+
+class Recovery:
+    """The progress of one gateway's recovery."""
+
+    def __init__(self, reader: EventReader, database: PastDays) -> None:
+        self.scales = ScaleHistory()
+        self.split_seqs: dict[int, int] = {}  # The last observed split, by instrument ID.
+        self._reader = reader
+        self._database = database
+        self._start_seq: int | None = None  # The gateway's last event at its first query.
+        # The accounts with incomplete orders, each with an event from which on it has all events.
+        self._incomplete: WeakKeyDictionary[OrderStates, int] = WeakKeyDictionary()
+        self._retry_at = 0.0
+        self._turn = asyncio.Lock()
+        reader.handlers[int(EventKind.DIRECTORY_CHANGED)] = self._note_change
+
+    def _note_change(self, data: bytes, offset: int) -> None:
+        event = unpack_event(data, offset)
+        if event.qty == CommandKind.SET_SCALES:
+            self.scales.note_change(event)
+        elif event.qty == LaterKind.SPLIT_SHARES:
+            self.split_seqs[event.order_id] = event.event_seq
+
+    async def before_query(self) -> None:
+        """Read whatever is still missing, if the database has it by now."""
+        if not (self._incomplete or self._lacks_scales):
+            return
+        loop = asyncio.get_running_loop()
+        async with self._turn:
+            if self._start_seq is None:
+                start_seq = self._reader.event_seq
+                await self._database.wait_briefly(start_seq)
+                self._start_seq = start_seq
+            if loop.time() < self._retry_at or not self._database.exists:
+                return
+            await self._read_scales()
+            stored_seq = await self._database.last_event() if self._incomplete else 0
+            for states, known_seq in list(self._incomplete.items()):
+                if stored_seq >= known_seq:
+                    await self._read_orders(states, known_seq)
+            if self._incomplete or self._lacks_scales:
+                self._retry_at = loop.time() + RETRY_S
+
+    async def complete_orders(self, states: OrderStates) -> None:
+        """Complete the old orders of an account that has just been loaded, now or later."""
+        await self._read_scales()
+        if states.note_incomplete():
+            await self._read_orders(states, self._reader.day_seq)
+
+    @property
+    def _lacks_scales(self) -> bool:
+        if self._start_seq is None:
+            return True
+        return self.scales.stored.event_seq < max(self._start_seq, self.scales.changed_seq)
+
+    async def _read_scales(self) -> None:
+        if self._lacks_scales and self._database.exists:
+            stored = await self._database.try_to_read(read_scales)
+            if stored is not None:
+                self.scales.use_stored(stored)
+
+    async def _read_orders(self, states: OrderStates, known_seq: int) -> None:
+        self._incomplete[states] = known_seq
+        order_ids = list(states.incomplete)
+        stored_seq, rows = await self._database.recall_with_progress(order_ids)
+        # The database follows a node of its own choice, so it can also be ahead of the gateway.
+        usable = [row.order for row in rows if row.order.event_seq <= self._reader.event_seq]
+        complete_seq = stored_seq if stored_seq >= known_seq else 0
+        for order in usable:
+            states.recall(order, complete_seq)
+        if complete_seq and len(usable) == len(rows):
+            states.abandon(order_ids, complete_seq)
+        if not states.incomplete:
+            self._incomplete.pop(states, None)

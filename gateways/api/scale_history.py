@@ -1,0 +1,106 @@
+"""Finds the decimal places that an instrument had at an earlier time.
+
+Events contain integers in the scales of their time, but the directory has only the present scales.
+A running gateway observes each change, and `recovery.py` supplies those from before its start.
+As in the reporting database, a change takes effect at the start of its log entry.
+"""
+
+import sqlite3
+from collections import defaultdict
+from typing import Final, NamedTuple
+
+from oms.messages.event_records import Event
+from oms.messages.views import Directory
+
+_SCALES: Final = """
+SELECT n.id, n.name, n.log_index, a.time_ns
+FROM admin_name_rows AS n LEFT JOIN admin AS a USING (log_index, place)
+WHERE n.field = 'quantity_scale' ORDER BY n.id, n.log_index, n.place
+"""
+_START_OF_GAP: Final = "SELECT coalesce(max(time_ns), 0) + 1 FROM entries WHERE log_index < ?"
+
+
+class Period(NamedTuple):
+    """An instrument's quantities had this many decimal places until just before `end_ns`."""
+
+    end_ns: int
+    quantity_scale: int
+
+
+class StoredScales(NamedTuple):
+    """The scales in the reporting database, whose last event has `event_seq` and `time_ns`."""
+
+    event_seq: int
+    time_ns: int
+    periods: dict[int, list[Period]]  # The keys are instrument IDs, here and below.
+    latest: dict[int, int]
+
+
+class ScaleHistory:
+    """The earlier scales of all instruments."""
+
+    def __init__(self) -> None:
+        self.changed_seq = 0  # The event of the last change that this gateway has observed.
+        self.stored = StoredScales(0, 0, {}, {})
+        self._observed: defaultdict[int, list[Period]] = defaultdict(list)
+        self._periods: dict[int, tuple[Period, ...]] = {}
+        # A new directory arrives before the event of its change, so these two can differ.
+        self._in_directory: dict[int, int] = {}
+        self._in_events: dict[int, int] = {}
+
+    def periods(self, instrument_id: int) -> tuple[Period, ...]:
+        """The periods before that of the present scales, the oldest first."""
+        return self._periods.get(instrument_id, ())
+
+    def use_directory(self, directory: Directory) -> None:
+        scales = {one.instrument_id: one.quantity_scale for one in directory.instruments}
+        self._in_directory, self._in_events = scales, scales | self._in_events
+
+    def note_change(self, event: Event) -> None:
+        """Apply the DIRECTORY_CHANGED event of a change of scales."""
+        instrument_id = event.order_id
+        ended = Period(event.timestamp_ns, self._in_events[instrument_id])
+        self._observed[instrument_id].append(ended)
+        self._in_events[instrument_id] = self._in_directory[instrument_id]
+        self.changed_seq = event.event_seq
+        self._merge(instrument_id)
+
+    def use_stored(self, stored: StoredScales) -> None:
+        """Prefer the database's periods, which also separate changes in quick succession."""
+        if stored.event_seq > self.stored.event_seq:
+            self.stored = stored
+            for instrument_id in stored.latest.keys() & self._in_events.keys():
+                self._merge(instrument_id)
+
+    def _merge(self, instrument_id: int) -> None:
+        stored = self.stored
+        later = [one for one in self._observed[instrument_id] if one.end_ns > stored.time_ns]
+        following = later[0].quantity_scale if later else self._in_events[instrument_id]
+        latest = stored.latest.get(instrument_id, following)
+        if latest != following:  # The database has not reached a change from before the start.
+            later.insert(0, Period(stored.time_ns + 1, latest))
+        self._periods[instrument_id] = (*stored.periods.get(instrument_id, ()), *later)
+
+
+def scale_at(periods: tuple[Period, ...], time_ns: int, *, present: int) -> int:
+    """The decimal places of quantities at a time."""
+    for end_ns, quantity_scale in periods:
+        if time_ns < end_ns:
+            return quantity_scale
+    return present
+
+
+def read_scales(db: sqlite3.Connection) -> StoredScales | None:
+    """Returns None if the database is still empty. This blocks, so it is called in a thread."""
+    progress = db.execute("SELECT event_seq, time_ns FROM progress").fetchone()
+    if progress is None:
+        return None
+    found = StoredScales(progress[0], progress[1], {}, {})
+    for instrument_id, digits, log_index, time_ns in db.execute(_SCALES).fetchall():
+        scale = int(digits)
+        before = found.latest.get(instrument_id, scale)
+        if before != scale:  # A change within a gap of the log has no command, and so no time.
+            end_ns = time_ns or db.execute(_START_OF_GAP, (log_index,)).fetchone()[0]
+            found.periods.setdefault(instrument_id, []).append(Period(end_ns, before))
+        found.latest[instrument_id] = scale
+    return found
