@@ -162,7 +162,12 @@ class BotStarter(Protocol):
 
 
 @pytest.fixture
-def venue_bot(venue: "LocalVenue", request: pytest.FixtureRequest) -> Iterator[BotStarter]:
+def venue_bot(
+    venue: "LocalVenue",
+    venue_logins: dict[str, str],
+    tmp_path_factory: pytest.TempPathFactory,
+    request: pytest.FixtureRequest,
+) -> Iterator[BotStarter]:
     """A function that starts a bot, as in ``venue_bot(sys.executable, "bot.py", user="BOT")``.
 
     The bot runs as under ``oms run-bot``, which requires Linux. The bots of one user share an API
@@ -176,6 +181,7 @@ def venue_bot(venue: "LocalVenue", request: pytest.FixtureRequest) -> Iterator[B
         pytest.fail("venue_bot requires Linux, because it uses a network namespace", pytrace=False)
     from oms.admin.samples import GUEST
     from oms.errors import QuorateError
+    from oms.local.testvenue.bot_access import fix_access
     from oms.testvenue.bots import launch
 
     keys: dict[str, tuple[str, str]] = {}
@@ -188,10 +194,12 @@ def venue_bot(venue: "LocalVenue", request: pytest.FixtureRequest) -> Iterator[B
         if user.upper() not in keys:
             added = venue.administrator.add_api_key(user)
             keys[user.upper()] = (added.key_id, added.secret)
+        password = venue_logins.get(user.upper(), "")
         launched = launch.start(
             words,
             venue.addresses_of("http"),
             keys[user.upper()],
+            fix_access(venue, user, password, tmp_path_factory.mktemp("fix")),
             directory=None if cwd is None else Path(cwd),
             is_captured=True,
         )

@@ -3,8 +3,11 @@
 Called by `main.py`; the work is done in `oms.testvenue.bots.launch`.
 """
 
+import contextlib
+import os
 import random
 import sys
+import tempfile
 import time
 from pathlib import Path
 from typing import Annotated, Final
@@ -27,7 +30,7 @@ def run_bot(
     ],
     data: Folder,
 ) -> None:
-    """Run a Binance or Alpaca bot against this venue only.
+    """Run a Binance, Alpaca or FIX bot against this venue only.
 
     The bot's SDK (ccxt, python-binance, binance-connector, alpaca-py or alpaca-trade-api) is
     redirected to the venue and given USER's API key. The bot runs in a network namespace from
@@ -35,16 +38,35 @@ def run_bot(
     The command exits with the bot's exit code.
 
     Any other program finds the venue's address and the key in the environment variables
-    QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET.
+    QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET. A FIX program finds its gateway in
+    QUORATE_FIX, and a QuickFIX settings file in QUORATE_FIX_SETTINGS.
 
     Example: oms run-bot --as ALICE -- python bot.py
     """
     require_linux("run-bot", "a network namespace")
+    from oms.local.testvenue.bot_access import fix_access
     from oms.local.venue import LocalVenue
     from oms.testvenue.bots.launch import run
 
-    gateways = LocalVenue.open(data).addresses_of("http")
-    sys.exit(run(command, gateways, own_key(data, login)))
+    venue, key = LocalVenue.open(data), own_key(data, login)
+    with tempfile.TemporaryDirectory(prefix="quorate-fix-") as folder:
+        with contextlib.closing(venue):
+            access = fix_access(venue, login, _password_of(data, login), Path(folder))
+        sys.exit(run(command, venue.addresses_of("http"), key, access))
+
+
+def _password_of(data: Path, login: str) -> str:
+    """Return the password from the environment or from a sample venue's list, if there is one."""
+    from oms.backup.selection import LOGINS_FILE
+
+    if password := os.environ.get("QUORATE_FIX_PASSWORD"):
+        return password
+    with contextlib.suppress(OSError):
+        for line in (data / LOGINS_FILE).read_text(encoding="utf-8", errors="replace").splitlines():
+            match line.split():
+                case [user, password, *_] if user == login.upper():
+                    return password
+    return ""
 
 
 def own_key(data: Path, login: str) -> tuple[str, str]:

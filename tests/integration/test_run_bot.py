@@ -1,6 +1,5 @@
 """`oms run-bot`: a bot as it is trades on the venue, and cannot reach anybody else."""
 
-import asyncio
 import hmac
 import os
 import signal
@@ -148,9 +147,39 @@ def test_connections_that_a_bot_leaves_open_end_without_a_word(caplog) -> None:
                     return 3
 
             bot = Bot()
-            assert asyncio.run(launch._serve(door, [gateway.getsockname()], bot, "127.0.0.1")) == 3
+            assert launch.Launched(bot, {door: [gateway.getsockname()]}, "id").forward() == 3
             bot.passed_on[0].close()
     assert not caplog.records
+
+
+FIX_LOGON = """
+import os, signal, socket, time
+from oms.wire.fix import encode
+given = {name.removeprefix(b"QUORATE_FIX"): value for name, value in os.environb.items()}
+host, port = given[b""].decode().split(":")
+assert f"SocketConnectPort={port}" in open(given[b"_SETTINGS"]).read()
+now = time.strftime("%Y%m%d-%H:%M:%S", time.gmtime()).encode()
+fields = {b"35": b"A", b"34": b"1", b"49": given[b"_SENDER"], b"56": given[b"_TARGET"], b"52": now}
+fields |= {b"98": b"0", b"108": b"30", b"141": b"Y", b"554": given[b"_PASSWORD"]}
+link = socket.create_connection((host, int(port)))
+link.sendall(encode(b"FIX.4.4", fields.items()))
+print(link.recv(1000).split(b"\\x01")[2].decode(), flush=True)
+os.kill(os.getpid(), signal.SIGKILL)
+"""
+
+
+@needs_namespaces
+def test_a_fix_program_logs_on_and_its_death_is_reported_as_by_a_shell(
+    venue, venue_logins, venue_admin
+):
+    done = subprocess.run(
+        [sys.executable, "-m", "oms.cli.main", "run-bot", "--data", venue.folder.path,
+         "--as", GUEST, "--", sys.executable, "-c", FIX_LOGON],
+        env=os.environ | {"QUORATE_FIX_PASSWORD": venue_logins[GUEST]},
+        capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    venue_admin("user", "api-key", "remove", own_key(venue.folder.path, GUEST)[0])
+    assert (done.returncode, done.stdout.splitlines()[-1:]) == (137, ["35=A"]), done.stderr
 
 
 def test_without_such_a_network_the_bot_is_not_started(monkeypatch, tmp_path) -> None:

@@ -167,10 +167,12 @@ def fix_login(
     reset_on_logon: bool = True,
     since_ns: int = 0,
     protocol: str = "fix",
+    address: tuple[str, int] | None = None,
 ) -> FixLogin:
     """Write settings for the first gateway of `protocol` into `folder`. Raises: LookupError.
 
-    `FixLogin.messages` returns the messages from `since_ns` on.
+    `FixLogin.messages` returns the messages from `since_ns` on. `address` replaces the gateway's
+    own, for an engine that connects through a forwarder.
     """
     if protocol == _MARKET_DATA:
         if not reset_on_logon:
@@ -179,7 +181,7 @@ def fix_login(
     gateway = next(one for one in venue.folder.venue.gateways if one.protocol == protocol)
     in_force = settings_in_force(venue.folder, gateway.name)
     login = FixLogin(
-        address=venue.addresses_of(protocol)[0],
+        address=address or venue.addresses_of(protocol)[0],
         begin_string=begin_string_of(sender.version),
         sender_comp_id=sender.comp_id,
         target_comp_id=in_force.comp_id,

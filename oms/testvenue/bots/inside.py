@@ -1,7 +1,7 @@
 """Moves a bot's new process into a network of its own, then starts the bot's program.
 
 Run by `launch.py` as a file, so it imports nothing of this package. Promises: the bot starts in a
-network namespace whose only exit is a listening socket that the launcher serves; if the kernel
+network namespace whose only exits are listening sockets that the launcher serves; if the kernel
 refuses the namespace, the bot does not start, and the launcher gets the reason.
 """
 
@@ -34,14 +34,14 @@ def leave_network() -> None:
         fcntl.ioctl(anyone, _SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", _IFF_UP))
 
 
-def main(descriptor: str, port: str, *command: str) -> None:
-    """`descriptor`: the socket to the launcher; `port`: the venue's, inside as outside."""
+def main(descriptor: str, ports: str, *command: str) -> None:
+    """`descriptor` is the socket to the launcher, and `ports` are separated by commas."""
     with socket.socket(fileno=int(descriptor)) as launcher:
         launcher.set_inheritable(False)
         try:
             leave_network()
-            with socket.create_server(("127.0.0.1", int(port))) as door:
-                socket.send_fds(launcher, [b"open"], [door.fileno()])
+            listeners = [socket.create_server(("127.0.0.1", int(one))) for one in ports.split(",")]
+            socket.send_fds(launcher, [b"open"], [one.fileno() for one in listeners])
             os.execvp(command[0], command)  # noqa: S606 - the user's own program
         except OSError as error:
             launcher.send(str(error).encode())

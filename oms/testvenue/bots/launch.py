@@ -1,7 +1,7 @@
 """Runs a trading bot that can reach the venue and nothing else.
 
-Called by `oms run-bot` and by the fixture `venue_bot`. The bot runs in a network namespace
-(`inside.py`), and its connections to the venue's address there are forwarded to a gateway.
+Called by `oms run-bot`, `oms drill` and the fixture `venue_bot`. The bot runs in a network
+namespace (`inside.py`), and its connections to the venue's ports there are forwarded to gateways.
 `hook/sitecustomize.py` redirects the SDKs of a Python program.
 """
 
@@ -12,7 +12,8 @@ import signal
 import socket
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -24,42 +25,75 @@ _MESSAGE_BYTES_MAX: Final = 1_024
 _PIECE_BYTES: Final = 1 << 16
 _READ: Final = "docs/bots.md, Network isolation"
 Address = tuple[str, int]
+Connection = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+Relay = Callable[[Connection, Connection], Awaitable[None]]  # The bot's end is the first one.
+_SIGNAL_EXIT_BASE: Final = 128
+
+
+class Access(NamedTuple):
+    """What a bot can reach besides the HTTP gateway, and how it finds that."""
+
+    ports: Mapping[int, Sequence[Address]] = {}  # The gateways behind each port of its namespace.
+    variables: Mapping[str, str] = {}
+    http_port: int = 0  # The default is the port of the first HTTP gateway.
+
+
+HTTP_ONLY: Final = Access()
 
 
 class Launched(NamedTuple):
-    """A running bot. Its connections wait until `forward` is called."""
+    """A running bot. Its connections wait until `forward` or `serve` is called."""
 
     process: subprocess.Popen[bytes]
-    listener: socket.socket  # It listens at the venue's address in the bot's namespace.
-    gateways: Sequence[Address]
+    listeners: Mapping[socket.socket, Sequence[Address]]  # They listen in the bot's namespace.
     key_id: str
 
     def forward(self) -> int:
-        """Forward the bot's connections until the bot exits, and return its exit code."""
-        source = source_address(self.key_id)
-        return asyncio.run(_serve(self.listener, self.gateways, self.process, source))
+        """Forward the bot's connections until the bot exits, and return its return code."""
+        return asyncio.run(self.serve(_copy_both_ways))
+
+    async def serve(self, relay: Relay) -> int:
+        """Pass each connection to `relay` until the bot exits, and return its return code."""
+        # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
+        with contextlib.ExitStack() as servers:
+            for listener, gateways in self.listeners.items():
+                connect = partial(_connect, gateways, source_address(self.key_id), relay)
+                servers.callback((await asyncio.start_server(connect, sock=listener)).close)
+            return await asyncio.to_thread(self.process.wait)
 
 
-def run(command: Sequence[str], gateways: Sequence[Address], key: tuple[str, str]) -> int:
+def run(
+    command: Sequence[str],
+    gateways: Sequence[Address],
+    key: tuple[str, str],
+    access: Access = HTTP_ONLY,
+) -> int:
     """Run a bot in the foreground, and return its exit code. Raises: QuorateError."""
-    bot = start(command, gateways, key)
+    bot = start(command, gateways, key, access)
     signal.signal(signal.SIGINT, lambda *_: None)  # The terminal also sends it to the bot.
     signal.signal(signal.SIGTERM, lambda *_: bot.process.terminate())
-    return bot.forward()
+    return shell_exit_code(bot.forward())
+
+
+def shell_exit_code(return_code: int) -> int:
+    """Convert a return code, which is negative after a signal, to what a shell reports."""
+    return _SIGNAL_EXIT_BASE - return_code if return_code < 0 else return_code
 
 
 def start(
     command: Sequence[str],
     gateways: Sequence[Address],
     key: tuple[str, str],
+    access: Access = HTTP_ONLY,
     *,
     directory: Path | None = None,
     is_captured: bool = False,
+    descriptors: Sequence[int] = (),
 ) -> Launched:
     """Start a bot in its own network namespace. Raises: QuorateError.
 
     `key` is the ID and the secret of an API key. A captured bot leads its own process group, reads
-    no input, and writes its output and its errors to one pipe.
+    no input, and writes its output and its errors to one pipe. The bot inherits `descriptors`.
     """
     if not gateways:
         raise InvalidConfiguration(
@@ -68,39 +102,50 @@ def start(
             do="add one with `oms gateway add --protocol http`",
             read="docs/bots.md, Run a bot",
         )
-    port = gateways[0][1]
+    port = access.http_port or gateways[0][1]
+    ports = {**access.ports, port: gateways}
     environment = _environment(port, *key) | ({"PYTHONUNBUFFERED": "1"} if is_captured else {})
     here, there = socket.socketpair()
     with here:
         with there:
-            first = [sys.executable, "-I", str(_HERE / "inside.py"), str(there.fileno()), str(port)]
+            first = [sys.executable, "-I", str(_HERE / "inside.py"), str(there.fileno())]
             process = subprocess.Popen(  # noqa: S603 - the user's own program
-                [*first, *command],
-                env=environment,
+                [*first, ",".join(map(str, ports)), *command],
+                env={**environment, **access.variables},
                 cwd=directory,
-                pass_fds=[there.fileno()],
+                pass_fds=[there.fileno(), *descriptors],
                 stdin=subprocess.DEVNULL if is_captured else None,
                 stdout=subprocess.PIPE if is_captured else None,
                 stderr=subprocess.STDOUT if is_captured else None,
                 start_new_session=is_captured,
             )
-        failure, listeners, *_ = socket.recv_fds(here, _MESSAGE_BYTES_MAX, 1)
+        failure, listeners, *_ = socket.recv_fds(here, _MESSAGE_BYTES_MAX, len(ports))
         if listeners:
             failure = here.recv(_MESSAGE_BYTES_MAX)  # It is empty if the program has started.
     if listeners and not failure:
-        return Launched(process, socket.socket(fileno=listeners[0]), gateways, key[0])
+        sockets = [socket.socket(fileno=one) for one in listeners]
+        return Launched(process, dict(zip(sockets, ports.values(), strict=True)), key[0])
     process.communicate()
+    for listener in listeners:
+        os.close(listener)
     if listeners:  # The namespace exists, so the command itself could not be executed.
-        os.close(listeners[0])
-        raise InvalidArgument(
-            what="the bot was not started",
-            why=f"cannot run {command[0]!r}: {failure.decode()}",
-            do="check the bot's command line",
-            read=_READ,
-        )
-    raise InvalidConfiguration(
+        raise _not_executable(command[0], failure.decode())
+    raise _no_isolation(failure.decode() or "the process exited before its network was set up")
+
+
+def _not_executable(program: str, reason: str) -> InvalidArgument:
+    return InvalidArgument(
         what="the bot was not started",
-        why=failure.decode() or "the process exited before its network was set up",
+        why=f"cannot run {program!r}: {reason}",
+        do="check the bot's command line",
+        read=_READ,
+    )
+
+
+def _no_isolation(reason: str) -> InvalidConfiguration:
+    return InvalidConfiguration(
+        what="the bot was not started",
+        why=reason,
         do="enable unprivileged user and network namespaces; `unshare -rn true` must succeed",
         read=_READ,
     )
@@ -128,27 +173,27 @@ def _environment(port: int, key_id: str, secret: str) -> dict[str, str]:
     }
 
 
-async def _serve(
-    listener: socket.socket, gateways: Sequence[Address], bot: subprocess.Popen[bytes], source: str
-) -> int:
+async def _connect(
+    gateways: Sequence[Address],
+    source: str,
+    relay: Relay,
+    reader: asyncio.StreamReader,
+    writer: asyncio.StreamWriter,
+) -> None:
     """A gateway on this host recognizes the bot's connections by the address `source`."""
+    # The task is canceled when the bot exits. If no gateway listens, the connection is closed.
+    with contextlib.suppress(asyncio.CancelledError), contextlib.closing(writer):
+        for host, port in gateways:
+            local = (source, 0) if host.startswith("127.") else None
+            with contextlib.suppress(OSError):
+                gateway = await asyncio.open_connection(host, port, local_addr=local)
+                with contextlib.closing(gateway[1]):
+                    await relay((reader, writer), gateway)
+                return
 
-    async def pass_on(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        # The task is canceled when the bot exits. If no gateway listens, the connection is closed.
-        with contextlib.suppress(asyncio.CancelledError), contextlib.closing(writer):
-            for host, port in gateways:
-                local = (source, 0) if host.startswith("127.") else None
-                with contextlib.suppress(OSError):
-                    far_reader, far_writer = await asyncio.open_connection(
-                        host, port, local_addr=local
-                    )
-                    with contextlib.closing(far_writer):
-                        await asyncio.gather(_copy(reader, far_writer), _copy(far_reader, writer))
-                    return
 
-    # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
-    with contextlib.closing(await asyncio.start_server(pass_on, sock=listener)):
-        return await asyncio.to_thread(bot.wait)
+async def _copy_both_ways(bot: Connection, gateway: Connection) -> None:
+    await asyncio.gather(_copy(bot[0], gateway[1]), _copy(gateway[0], bot[1]))
 
 
 async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
