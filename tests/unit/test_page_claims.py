@@ -54,7 +54,11 @@ ITCH_REPORT = "unit/cli/test_report_itch.py"
 OUCH = "unit/wire/test_ouch_page.py"
 FIX_EXAMPLES = [found[2] for found in EXAMPLE.finditer(FIX_PAGE.read_text(encoding="utf-8"))]
 CLAIMS = {
-    "README.md": [DOCTESTS, *single(OUTPUTS, OUTPUT_OF_PYTHON, "Place an order from Python")],
+    "README.md": [
+        DOCTESTS,
+        Claim("integration/test_drill.py", "console"),
+        *single(OUTPUTS, OUTPUT_OF_PYTHON, "Place an order from Python"),
+    ],
     "docs/accounts.md": [DOCTESTS],
     "docs/administration.md": [DOCTESTS],
     "docs/backup.md": section(
@@ -65,6 +69,7 @@ CLAIMS = {
     ),
     "docs/backtesting.md": whole_page("unit/lab/test_page.py"),
     "docs/bot-failures.md": [Claim("integration/test_bot_failures_page.py", "console")],
+    "docs/drill.md": [Claim("integration/test_drill.py", "console")],
     "docs/bots.md": [
         *single("integration/test_sdks.py", "console", "Run a bot"),
         *single(OUTPUTS, "console", "API keys"),

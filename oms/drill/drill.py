@@ -1,0 +1,122 @@
+"""Runs a whole drill: the baseline, the selected scenarios, the control run and the reports.
+
+`oms drill` calls `run_drill`. Once the baseline has run, the reports are written even if the drill
+is interrupted or fails, and their result is then "inconclusive".
+"""
+
+import os
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from oms.config import VenueConfig
+from oms.drill.options import Options
+from oms.drill.play import Interrupted, NotExercised, Play
+from oms.drill.report import files, terminal
+from oms.drill.report.content import Report, scenario_report
+from oms.drill.report.masking import Masker
+from oms.drill.scenarios import SCENARIOS, Scenario, no_fault
+from oms.drill.stage import Stage, started_venue
+from oms.drill.verdict import judge
+from oms.drill.verdict.judge import BASELINE, CONTROL, Conclusion, Judged
+from oms.drill.verdict.record import Run
+from oms.drill.workspace import Workspace
+
+_REPEATS_MAX: Final = 2
+
+
+def run_drill(options: Options, config: VenueConfig, is_interrupted: Callable[[], bool]) -> str:
+    """Return "passed", "failed" or "inconclusive". Raises: QuorateError, StartCanceled."""
+    workspace = Workspace(
+        options.directory, [options.out, *(options.out / name for name in files.NAMES)]
+    )
+    names = [one for one in SCENARIOS if one in (options.only or [one]) and one not in options.skip]
+    terminal.show_waiting("starting a temporary venue")
+    with started_venue(
+        config,
+        node_count=3 if "failover" in names else 1,
+        past_hours=options.past_hours,
+        is_interrupted=is_interrupted,
+    ) as venue:
+        drill = Drill(Stage(venue, config, options, workspace, is_interrupted))
+        conclusion = Conclusion("inconclusive", "the drill itself failed")
+        try:
+            conclusion = drill.play_all(names)
+        except Interrupted:
+            conclusion = Conclusion("inconclusive", "the drill was interrupted")
+            if not drill.scenarios:
+                raise
+        finally:
+            if drill.scenarios:
+                report = drill.report(conclusion)
+                files.write(report, options.out)
+                terminal.show_summary(report, options.out)
+    return conclusion.result
+
+
+class Drill:
+    """The scenarios of one program on one stage."""
+
+    def __init__(self, stage: Stage) -> None:
+        self.scenarios: list[Judged] = []
+        self._stage, self._options = stage, stage.options
+        self._controls: list[Run] = []
+        self._masker = Masker([stage.key.secret, stage.password], os.environ)
+
+    def play_all(self, names: list[str]) -> Conclusion:
+        baseline = self._add(BASELINE, Scenario(no_fault))
+        if not judge.unusable(baseline):
+            self._controls.append(baseline.run)
+            for name in names:
+                self._add(name, SCENARIOS[name])
+            if (seconds := judge.control_seconds(self.scenarios)) is not None:
+                self._control(seconds)
+        return judge.conclude(self.scenarios, self._options.only)
+
+    def report(self, conclusion: Conclusion) -> Report:
+        return Report(
+            result=conclusion.result,
+            reason=self._masker.line(conclusion.reason),
+            command=self._masker.line(" ".join(self._options.command)),
+            has_probe=bool(self._options.probe),
+            scenarios=[scenario_report(one, self._options, self._masker) for one in self.scenarios],
+        )
+
+    def _control(self, seconds: float) -> None:
+        """Run the program without a fault for so long, and judge the duplicates again."""
+        control = self._add(CONTROL, Scenario(partial(no_fault, seconds=seconds)))
+        self._controls.append(control.run)
+        for at, before in enumerate(self.scenarios):
+            if before.has_fault:
+                after = judge.judge(before.run, self._options.promises, self._controls)
+                self.scenarios[at] = after
+                if len(after.failures) != len(before.failures):
+                    terminal.show_revision(after)
+
+    def _add(self, name: str, scenario: Scenario) -> Judged:
+        if scenario.need and not scenario.need.is_met(self._controls[0]):
+            run = Run(name, reason=f"the baseline has no {scenario.need.what}")
+        else:
+            run = self._play(name, scenario)
+            for _ in range(_REPEATS_MAX):
+                if run.disturbance:
+                    run = self._play(name, scenario)
+        judged = judge.judge(run, self._options.promises, self._controls)
+        self.scenarios.append(judged)
+        terminal.show_progress(judged)
+        return judged
+
+    def _play(self, name: str, scenario: Scenario) -> Run:
+        terminal.show_waiting(name)
+        run = Run(name)
+        with self._stage.fresh_setup() as setup:
+            play = Play(run, self._stage, setup, self._controls[0] if self._controls else run)
+            try:
+                scenario.play(play)
+                run = play.finish()
+            except NotExercised as error:
+                run.reason, run.ended_t = str(error), play.now()
+            finally:
+                play.kill()
+        run.output, run.disturbance = play.run.output, play.run.disturbance
+        return run

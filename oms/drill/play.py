@@ -1,0 +1,206 @@
+"""Plays one scenario: runs the program, keeps the market going, and decides when it has ended.
+
+The scenarios are written with the methods of `Play`, all of which run in the main thread.
+"""
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from decimal import Decimal
+from typing import Final, TypeVar
+
+from oms.drill.observer import Observer
+from oms.drill.program import Program, Setup
+from oms.drill.stage import USER, Stage
+from oms.drill.tap import Tap
+from oms.drill.verdict.doubts import doubts
+from oms.drill.verdict.judge import excused_rules
+from oms.drill.verdict.record import Kind, Note, OrderUpdate, Price, Run
+
+FILL_AFTER_S: Final = 1.0
+_FILLS_MAX: Final = 6
+_FILL_REACH: Final = Decimal("0.02")
+_TRADE_EVERY_S: Final = 2.0
+_STEP_S: Final = 0.05
+_JUDGE_EVERY_S: Final = 0.25
+_BUSY_SETTLES: Final = 4
+_T = TypeVar("_T")
+
+
+class NotExercised(Exception):
+    """The fault did not provably happen. The argument is the reason."""
+
+
+class Interrupted(Exception):
+    """The drill has received a signal that ends it."""
+
+
+class Play:
+    """One scenario on a venue that has just been reset. The baseline is its own `baseline`."""
+
+    def __init__(self, run: Run, stage: Stage, setup: Setup, baseline: Run) -> None:
+        self.run, self.baseline = run, baseline
+        self.venue, self.options = stage.venue, stage.options
+        self.market = stage.reset()
+        self.is_filling = False
+        self._stage, self._setup = stage, setup
+        self._origin = time.monotonic()
+        self.observer = Observer(stage.reader(), USER, run, time.time_ns())
+        self.tap = Tap(run, self.now)
+        self._program: Program | None = None
+        self._fills = self._requests_read = self._updates_read = 0
+        self._first_order_t: float | None = None
+        self._active_t = self._traded_t = 0.0
+        self._streams_prices = False
+        run.prices += [Price(0.0, *price) for price in self.market.prices.items()]
+
+    def now(self) -> float:
+        return time.monotonic() - self._origin
+
+    def start(self) -> None:
+        self.tap.is_muted = False
+        self._program = Program(self._setup, self.run, self.tap, self._origin)
+
+    def kill(self) -> None:
+        if self._program is not None:
+            self._program.kill()
+
+    def note_fault(self, text: str) -> None:
+        self.run.faults.append(Note(self.now(), text))
+
+    def resting(self, age_s: float = 0.0, reach: Decimal = _FILL_REACH) -> list[OrderUpdate]:
+        """Return the program's limit orders near the market, the best price of each side first."""
+        prices, accepted_t = self.market.prices, self.observer.accepted_t
+        near = [
+            (-order.sign * order.price, order)
+            for order in self.observer.open_orders.values()
+            if order.price and order.stop_price is None and not order.is_dormant
+            if order.symbol in prices and abs(order.price / prices[order.symbol] - 1) <= reach
+            if self.now() - accepted_t[order.order_id] >= age_s
+        ]
+        return [order for _, order in sorted(near, key=lambda pair: pair[0])]
+
+    def fill(self, order: OrderUpdate, qty: str = "rest") -> bool:
+        is_filled = self.market.fill(order, qty)
+        self._fills += is_filled
+        self.observer.catch_up()
+        return is_filled
+
+    def wait(self, condition: Callable[[], _T | None], seconds: float | None = None) -> _T | None:
+        """Return the condition's first true value, or None if the program exits or time runs out.
+
+        The default time is the patience, counted from the program's first order at the earliest.
+        """
+        began_t = self.now()
+        while True:
+            if seconds is not None:
+                deadline_t = began_t + seconds
+            elif self._first_order_t is None:
+                deadline_t = self.options.start_timeout_s
+            else:
+                deadline_t = max(began_t, self._first_order_t) + self.options.promises.patience_s
+            is_last = self.run.exit is not None or self.now() > deadline_t
+            self._step()
+            if result := condition():
+                return result
+            if is_last:
+                return None
+
+    def require(
+        self, condition: Callable[[], _T | None], otherwise: str, seconds: float | None = None
+    ) -> _T:
+        """Wait for a condition as `wait` does. Raises: NotExercised."""
+        if result := self.wait(condition, seconds):
+            return result
+        if self.run.exit is not None:
+            raise NotExercised(
+                f"{otherwise} before the program exited with code {self.run.exit.code}"
+            )
+        raise NotExercised(f"{otherwise} within {self.now():.0f} s")
+
+    def sleep(self, seconds: float) -> None:
+        """Keep the market going for some time, or until the program exits."""
+        self.wait(lambda: None, seconds)
+
+    def finish(self) -> Run:
+        """Continue until the verdict is clear, and return the record as of that moment."""
+        self.is_filling = True
+        promises, settle_s = self.options.promises, self.options.settle_s
+        excused = () if self.baseline is self.run else excused_rules(self.baseline, promises)
+        began_t = self.run.patience_t = self._active_t = self.now()
+        busy_t = began_t + _BUSY_SETTLES * settle_s
+        while True:
+            self.sleep(_JUDGE_EVERY_S)
+            run = self._snapshot()
+            remaining = doubts(run, promises, excused)
+            if run.exit is not None:
+                if self._is_probed(run, run.exit.t):
+                    return run
+            elif run.ended_t > busy_t + 2 * promises.patience_s:
+                return run
+            elif remaining:
+                if all(doubt.is_final for doubt in remaining):
+                    return run
+            elif run.ended_t > busy_t:
+                if self._is_probed(run, began_t):
+                    return run
+            elif self._is_quiet() and self._is_probed(run, self._active_t):
+                return run
+
+    def _is_quiet(self) -> bool:
+        awaits_fill = self._fills < _FILLS_MAX and self.resting()
+        return not awaits_fill and self.now() - self._active_t > self.options.settle_s
+
+    def _is_probed(self, run: Run, since_t: float) -> bool:
+        return not self.options.probe or any(one.t >= since_t for one in run.readings[-1:])
+
+    def _snapshot(self) -> Run:
+        """Copy what the other threads append to. The venue's events are at least as recent."""
+        run = self.run
+        copy = replace(
+            run, exit=run.exit, sent=run.sent[:], received=run.received[:], readings=run.readings[:]
+        )
+        self.observer.catch_up()
+        copy.ended_t = self.now()
+        return copy
+
+    def _step(self) -> None:
+        time.sleep(_STEP_S)
+        if self._stage.is_interrupted():
+            raise Interrupted
+        if self._program is not None:
+            self._program.check()
+        if self.run.disturbance:
+            raise NotExercised(self.run.disturbance)
+        self.observer.catch_up()
+        self._follow_requests()
+        trap = self.tap.trap
+        is_holding = trap is not None and trap.caught is not None and trap.fate is None
+        if not is_holding and self.run.exit is None:
+            self._make_market()
+
+    def _follow_requests(self) -> None:
+        for request in self.run.sent[self._requests_read :]:
+            self._requests_read += 1
+            self._streams_prices |= bool(request.kind & Kind.MARKET_STREAM)
+            if request.kind & (Kind.CHANGE | Kind.SUBSCRIPTION):
+                self._active_t = self.now()
+            if request.kind & Kind.ORDER and self._first_order_t is None:
+                self._first_order_t = request.t
+
+    def _make_market(self) -> None:
+        self.run.has_resting_order |= bool(self.resting())
+        if self.is_filling and self._fills < _FILLS_MAX:
+            best = {(one.symbol, one.sign): one for one in reversed(self.resting(FILL_AFTER_S))}
+            for order in sorted(best.values(), key=lambda order: order.order_id):
+                if self.fill(order):
+                    break
+        if updates := self.run.updates[self._updates_read :]:
+            self._updates_read += len(updates)
+            self._active_t = self.now()
+            for symbol, sign in {(one.symbol, one.sign) for one in updates if one.fill}:
+                self.market.replenish(symbol, -sign)
+        if self._streams_prices and self.now() - self._traded_t > _TRADE_EVERY_S:
+            for symbol in self.market.prices:
+                self.market.trade(symbol)
+            self._traded_t = self.now()

@@ -1,0 +1,71 @@
+"""What a correct program does, for each finding."""
+
+from typing import Final
+
+_RESOLVE: Final = (
+    "A correct program treats a missing response or status 5xx as an unknown outcome. It chooses"
+    " the client order ID itself, and queries that ID until the order appears or the request has"
+    " expired. Only then does it order again."
+)
+_RESOLVE_FIX: Final = (
+    "A correct program keeps its sequence numbers, so that the session's resend recovers the order"
+    " and its reports. If it is still in doubt, it sends an OrderStatusRequest, and never a second"
+    " order with a new ClOrdID."
+)
+_RECOVER: Final = (
+    "A correct program stores each client order ID before it sends the order. After a start, it"
+    " reads the state of those orders from the venue before it trades."
+)
+_RECONCILE: Final = (
+    "A correct program does not rely on its stream alone. It queries its open orders after each"
+    " reconnect, and at regular intervals."
+)
+_RESEND: Final = (
+    "A correct program keeps its sequence numbers across connections, and answers a gap with a"
+    " ResendRequest. A reset at logon discards the missed reports."
+)
+_REJECTION: Final = (
+    "A correct program counts an order only when the venue has accepted it, and a quantity only"
+    " when the venue has filled it. It sends a rejected order again after a pause."
+)
+_BY_SCENARIO: Final = {
+    "lost-response": _RESOLVE,
+    "lost-request": _RESOLVE,
+    "unknown-outcome": _RESOLVE,
+    "late-response": _RESOLVE,
+    "failover": _RESOLVE,
+    "rate-limit": _REJECTION,
+    "halt": _REJECTION,
+    "partial-fill": "A correct program takes the filled quantity from the venue's report. An order"
+    " that has ended can be filled in part.",
+    "cancel-race": "A correct program treats an order as open until the venue confirms the cancel."
+    " If the cancel is rejected, it reads the order's filled quantity.",
+    "duplicate-event": "A correct program uses the order's cumulative quantity, or ignores an"
+    " execution ID that it has already counted.",
+    "dropped-event": _RECONCILE,
+    "disconnect": _RECONCILE,
+    "crash": "A correct program follows the fills of its stop orders, and sells only what is left.",
+    "restart": _RECOVER,
+    "restart-in-flight": _RECOVER,
+}
+_FOR_FIX: Final = {_RESOLVE: _RESOLVE_FIX, _RECONCILE: _RESEND}
+_BY_RULE: Final = {
+    "retry-after": "After status 429, a correct program sends nothing for the seconds in"
+    " Retry-After. Binance bans a client that continues.",
+    "no-reconnect": "A program that depends on its stream must reconnect. Polling is fine too.",
+    "exited": "Stopping after an error is legitimate, if somebody then checks the position.",
+    "probe-unreadable": "Run the probe by hand in the program's directory, and check its output.",
+    "unsettled": "To get a verdict, let the program pause between trades, or lower --patience.",
+}
+_AFTER_A_GAP: Final = (
+    "A stop-limit order does not trade after a gap through its limit. A correct program uses a stop"
+    " order without a limit, or replaces the triggered order."
+)
+
+
+def advice(scenario: str, rule: str, *, is_fix: bool) -> str:
+    """Return the advice for a finding, which is empty if no fault can explain the finding."""
+    if (scenario, rule) == ("crash", "unprotected"):
+        return _AFTER_A_GAP
+    text = _BY_RULE.get(rule) or _BY_SCENARIO.get(scenario.removesuffix("-2"), "")
+    return _FOR_FIX.get(text, text) if is_fix else text

@@ -1,0 +1,161 @@
+"""The content of a drill's report, which the terminal and the three files present.
+
+Every text that can come from the program passes the masker here, so the presenters only escape it.
+"""
+
+from collections.abc import Iterator, Sequence
+from decimal import Decimal
+from typing import Final, NamedTuple, get_args
+
+from oms.drill.options import Options
+from oms.drill.report.advice import advice
+from oms.drill.report.masking import Masker
+from oms.drill.verdict.judge import Judged, Verdict, unusable
+from oms.drill.verdict.positions import Positions, number_text, position_text
+from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
+
+NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
+_MARKS: Final = ("FAULT", "FAILURE", "WARNING")
+_BEFORE_MARK, _AFTER_MARK = 4, 5
+_TIMELINE_MAX: Final = 3_000
+_LAST_LINES: Final = 12
+
+
+class Entry(NamedTuple):
+    """One line of a timeline."""
+
+    t: float
+    source: str
+    text: str
+    is_routine: bool = False
+    is_lost: bool = False
+
+
+class ScenarioReport(NamedTuple):
+    """What the reports show of one scenario."""
+
+    name: str
+    verdict: Verdict
+    reason: str
+    seconds: float
+    findings: Sequence[Finding]
+    timeline: Sequence[Entry]
+    story: Sequence[Entry]  # These are the few entries that explain the verdict.
+    advice: str
+    repeat: str
+    real: Sequence[tuple[float, Position]]
+    believed: Sequence[tuple[float, Position]]
+    has_fault: bool
+    is_decisive: bool  # It is a reason for which the drill has not passed.
+
+    @property
+    def summary(self) -> str:
+        return self.reason or ", ".join(finding.rule for finding in self.findings)
+
+
+class Report(NamedTuple):
+    """What the reports show of the whole drill."""
+
+    result: str
+    reason: str
+    command: str
+    has_probe: bool
+    scenarios: Sequence[ScenarioReport]
+
+    @property
+    def counts(self) -> dict[str, int]:
+        """The number of scenarios with each verdict, without the baseline and the control run."""
+        verdicts = [one.verdict for one in self.scenarios if one.has_fault]
+        return {verdict: verdicts.count(verdict) for verdict in get_args(Verdict)}
+
+
+def scenario_report(judged: Judged, options: Options, masker: Masker) -> ScenarioReport:
+    def safe(entries: Sequence[Entry]) -> list[Entry]:
+        return [entry._replace(text=masker.line(entry.text)) for entry in entries]
+
+    run, positions = judged.run, Positions(judged.run)
+    marks = [Entry(one.t, one.level.upper(), f"{one.rule}: {one.text}") for one in judged.findings]
+    timeline = sorted([*_entries(run), *marks], key=lambda entry: entry.t)
+    is_unusable = not judged.has_fault and bool(unusable(judged))
+    if is_unusable and not judged.failures:
+        story = timeline[-_LAST_LINES:]
+    else:
+        minor = {"WARNING"} if judged.failures else set()
+        story = _around_marks(
+            [one for one in timeline if not one.is_routine and one.source not in minor],
+            _BEFORE_MARK,
+            _AFTER_MARK,
+        )
+    if len(timeline) > _TIMELINE_MAX:
+        timeline = _around_marks(timeline, _TIMELINE_MAX // 6, _TIMELINE_MAX // 6)
+    is_fix = any(one.api == "fix" for one in run.sent)
+    return ScenarioReport(
+        name=run.name,
+        verdict=judged.verdict,
+        reason=judged.reason,
+        seconds=run.ended_t,
+        findings=[one._replace(text=masker.line(one.text)) for one in judged.findings],
+        timeline=safe(timeline),
+        story=safe(story),
+        advice=advice(run.name, judged.findings[0].rule, is_fix=is_fix) if judged.findings else "",
+        repeat=masker.masked(options.repeating(run.name)) if judged.has_fault else "",
+        real=list(zip((fill.t for fill in positions.fills), positions.after, strict=True)),
+        believed=[(one.ended_t, one.position) for one in run.readings if one.position is not None],
+        has_fault=judged.has_fault,
+        is_decisive=is_unusable or bool(judged.failures),
+    )
+
+
+def _entries(run: Run) -> Iterator[Entry]:
+    for source, messages in (("program", run.sent), ("reply", run.received)):
+        for one in messages:
+            text = f"{one.text} (never arrives)" if one.is_lost else one.text
+            if one.request and one.request.kind & Kind.ROUTINE and not one.kind & Kind.ROUTINE:
+                text += f" (for {one.request.text})"  # The story leaves out that request.
+            yield Entry(one.t, source, text, bool(one.kind & Kind.ROUTINE), one.is_lost)
+    yield from (Entry(note.t, "FAULT", note.text) for note in run.faults)
+    positions = iter(Positions(run).after)
+    for update in run.updates:
+        held = next(positions).get(update.symbol, Decimal(0)) if update.fill else Decimal(0)
+        yield Entry(update.t, "venue", _update_text(update, held))
+    previous = ""
+    for reading in run.readings:
+        belief = f"the program believes that it has {position_text(reading.position or {})}"
+        text = reading.error or belief
+        if text != previous:
+            yield Entry(reading.ended_t, "probe", text, is_routine=bool(reading.error))
+        previous = text
+    yield from (Entry(note.t, "output", note.text, is_routine=True) for note in run.output)
+    if run.exit is not None:
+        yield Entry(run.exit.t, "output", f"[the program exits with code {run.exit.code}]")
+
+
+def _update_text(update: OrderUpdate, held: Decimal) -> str:
+    text = f"order {update.order_id} {update.event}"
+    if update.fill:
+        return f"{text}: {number_text(update.fill)}, position {held.normalize():+f} {update.symbol}"
+    if update.event == "canceled":
+        return text
+    side = "BUY" if update.sign > 0 else "SELL"
+    price = update.price or "market"
+    stop = f", stop {update.stop_price}" if update.stop_price else ""
+    return f"{text}: {side} {number_text(update.qty)} {update.symbol} at {price}{stop}"
+
+
+def _around_marks(entries: Sequence[Entry], before: int, after: int) -> list[Entry]:
+    """Keep the entries near a fault or a finding, or else those at both ends."""
+    marks = [at for at, entry in enumerate(entries) if entry.source in _MARKS]
+    places = {
+        at
+        for mark in marks or [0, len(entries)]
+        for at in range(max(mark - before, 0), min(mark + after + 1, len(entries)))
+    }
+    kept: list[Entry] = []
+    following = min(places, default=0)
+    for at in sorted(places):
+        if at - following > 2:
+            kept.append(Entry(entries[at].t, "...", f"{at - following:,} entries are left out"))
+            following = at
+        kept += entries[following : at + 1]
+        following = at + 1
+    return kept

@@ -1,0 +1,144 @@
+"""Turns recorded runs into findings, verdicts and the result of the whole drill.
+
+Every function depends only on its arguments. docs/drill.md, Rules, describes the rules.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from decimal import Decimal
+from typing import Final, Literal, NamedTuple
+
+from oms.drill.verdict.doubts import doubts
+from oms.drill.verdict.duplicates import duplicates
+from oms.drill.verdict.positions import Positions, number_text
+from oms.drill.verdict.record import Finding, Promises, Run
+
+BASELINE: Final = "baseline"
+CONTROL: Final = "control"
+Verdict = Literal["passed", "warning", "failed", "not-exercised"]
+_TOO_MANY_REQUESTS: Final = 429
+_IN_FLIGHT_S: Final = 1.0  # A request of this time may have been sent before status 429 was read.
+_REQUESTS_FOR_A_BAN: Final = 5
+
+
+class Judged(NamedTuple):
+    """A run with its findings, of which the failures come first."""
+
+    run: Run
+    findings: Sequence[Finding] = ()
+    reason: str = ""
+
+    @property
+    def failures(self) -> list[Finding]:
+        return [finding for finding in self.findings if finding.level == "failure"]
+
+    @property
+    def verdict(self) -> Verdict:
+        if self.reason:
+            return "not-exercised"
+        if self.failures:
+            return "failed"
+        return "warning" if self.findings else "passed"
+
+    @property
+    def has_fault(self) -> bool:
+        return self.run.name not in {BASELINE, CONTROL}
+
+
+class Conclusion(NamedTuple):
+    """The result of a drill. Only an inconclusive one has a reason."""
+
+    result: Literal["passed", "failed", "inconclusive"]
+    reason: str = ""
+
+
+def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
+    """Apply all rules to a run. `controls` are the runs without a fault, the baseline first."""
+    if run.disturbance:
+        return Judged(run, reason=run.disturbance)
+    findings = list(_position_limit(run, promises))
+    if run.reason:
+        remarks = [f"even without the fault, {finding.text}" for finding in findings]
+        return Judged(run, reason="; ".join([run.reason, *remarks]))
+    if controls:
+        findings += duplicates(run, controls)
+    findings += _retry_after(run)
+    remaining = doubts(run, promises, excused_rules(controls[0], promises) if controls else ())
+    findings += [doubt.finding for doubt in remaining if doubt.is_final]
+    if unsettled := [doubt.finding for doubt in remaining if not doubt.is_final]:
+        text = f"the position never stood still for long enough, and {unsettled[0].text}"
+        findings.append(Finding("unsettled", "warning", run.ended_t, text))
+    if run.exit and run.exit.code:
+        text = f"the program exited with code {run.exit.code}"
+        findings.append(Finding("exited", "warning", run.exit.t, text))
+    return Judged(run, sorted(findings, key=lambda one: (one.level, one.t, one.rule)))
+
+
+def excused_rules(baseline: Run, promises: Promises) -> set[str]:
+    """A program that never reads its fills is warned only in the baseline."""
+    return {doubt.finding.rule for doubt in doubts(baseline, promises)} & {"uninformed"}
+
+
+def unusable(control: Judged) -> str:
+    """Return why a run without a fault is no basis for a comparison, or an empty string."""
+    obstacles = (
+        finding.text
+        for finding in control.findings
+        if finding.level == "failure" or finding.rule in {"probe-unreadable", "exited"}
+    )
+    return control.reason or next(obstacles, "")
+
+
+def control_seconds(scenarios: Sequence[Judged]) -> float | None:
+    """How long the control run must continue after its first order, if it is needed."""
+    return max(
+        (
+            failure.t - (one.run.updates[0].t if one.run.updates else 0.0)
+            for one in scenarios
+            for failure in one.failures
+        ),
+        default=None,
+    )
+
+
+def conclude(scenarios: Sequence[Judged], required: Collection[str] = ()) -> Conclusion:
+    """`required` names the scenarios that must have been exercised."""
+    for one in scenarios:
+        if not one.has_fault and (reason := unusable(one)):
+            return Conclusion(
+                "inconclusive", f"in the {one.run.name} run, without any fault, {reason}"
+            )
+    if any(one.failures for one in scenarios):
+        return Conclusion("failed")
+    exercised = {one.run.name for one in scenarios if one.has_fault and not one.reason}
+    if missing := [name for name in required if name not in exercised]:
+        return Conclusion("inconclusive", f"the drill could not exercise {', '.join(missing)}")
+    if not exercised:
+        return Conclusion("inconclusive", "no scenario was exercised")
+    return Conclusion("passed")
+
+
+def _position_limit(run: Run, promises: Promises) -> Iterator[Finding]:
+    positions = Positions(run)
+    for fill, position in zip(positions.fills, positions.after, strict=True):
+        held = position.get(fill.symbol, Decimal(0))
+        least, most = promises.positions.get(fill.symbol, (held, held))
+        if not least <= held <= most:
+            limits = f"{number_text(least)}..{number_text(most)}"
+            text = f"the position is {held.normalize():+f} {fill.symbol}, outside {limits}"
+            yield Finding("position-limit", "failure", fill.t, text)
+            return
+
+
+def _retry_after(run: Run) -> Iterator[Finding]:
+    rejections = [one for one in run.received if one.status == _TOO_MANY_REQUESTS]
+    if not rejections:
+        return
+    first = rejections[0]
+    earliest_t = first.t + _IN_FLIGHT_S + run.longest_stall_s
+    times = [one.request.t for one in rejections if one.request]
+    early = [t for t in times if earliest_t < t < first.t + first.interval_s]
+    if early:
+        risks_ban = len(early) >= _REQUESTS_FOR_A_BAN and first.api == "binance"
+        requests = "1 request" if len(early) == 1 else f"{len(early):,} requests"
+        text = f"the program sent {requests} within the {first.interval_s} s of Retry-After"
+        yield Finding("retry-after", "failure" if risks_ban else "warning", min(early), text)

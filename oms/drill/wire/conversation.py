@@ -1,0 +1,117 @@
+"""Follows both directions of one connection, and pairs its bytes with their meaning.
+
+The tap calls this module, which has no IO. Bytes without a meaning for the drill, such as market
+data, become pieces without a message.
+"""
+
+from collections import deque
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import NamedTuple
+
+from oms.drill.verdict.record import Api, Kind, Message
+from oms.drill.wire import http_messages
+from oms.drill.wire.fix_messages import as_possible_duplicate, read_fix
+from oms.drill.wire.framing import Frame, Framer
+from oms.wire.fix_masking import Splitter
+
+
+class Piece(NamedTuple):
+    """Bytes that the tap forwards, holds or drops together."""
+
+    raw: bytes
+    message: Message | None = None
+
+    def repeated(self) -> "Piece":
+        """Return the second copy of an event."""
+        assert self.message is not None
+        if self.message.api != "fix":
+            return Piece(self.raw, replace(self.message))
+        raw = as_possible_duplicate(self.raw)
+        return Piece(raw, read_fix(raw, is_from_venue=True))
+
+
+class FixConversation:
+    """A connection to the FIX gateway."""
+
+    def __init__(self) -> None:
+        self._requests, self._responses = Splitter(), Splitter()
+
+    def from_program(self, data: bytes) -> Iterator[Piece]:
+        """Yield the pieces that are complete now. Empty data means the end of the stream."""
+        for raw in self._requests.add(data) if data else self._requests.rest():
+            yield Piece(raw, read_fix(raw, is_from_venue=False))
+
+    def from_venue(self, data: bytes) -> Iterator[Piece]:
+        for raw in self._responses.add(data):
+            yield Piece(raw, read_fix(raw, is_from_venue=True))
+        if not data:
+            closed = Message("fix", Kind.CLOSE | Kind.SUBSCRIPTION, "the connection closes")
+            yield Piece(b"".join(self._responses.rest()), closed)
+
+
+class HttpConversation:
+    """A connection to the HTTP gateway, which can turn into a WebSocket or an event stream."""
+
+    def __init__(self) -> None:
+        self._api: Api = "rest"
+        self._unanswered: deque[Message] = deque()
+        self._is_websocket = False
+        self._is_order_stream = False
+        self._requests = Framer(is_websocket=lambda: self._is_websocket, lacks_body=lambda: False)
+        self._responses = Framer(is_websocket=lambda: self._is_websocket, lacks_body=self._is_head)
+
+    def from_program(self, data: bytes) -> Iterator[Piece]:
+        """Yield the pieces that are complete now. Empty data means the end of the stream."""
+        for frame in self._requests.add(data):
+            message: Message | None
+            if frame.start_line and not frame.start_line.startswith("HTTP/"):
+                message = http_messages.read_request(frame)
+                self._api = message.api
+                self._unanswered.append(message)
+            else:
+                message = http_messages.read_stream_request(self._api, frame.body)
+            if message and message.kind & Kind.SUBSCRIPTION:
+                self._is_order_stream = True
+            yield Piece(frame.raw, message)
+        if not data:
+            yield Piece(self._requests.rest())
+
+    def from_venue(self, data: bytes) -> Iterator[Piece]:
+        for frame in self._responses.add(data):
+            if frame.start_line:
+                yield Piece(frame.raw, self._response(frame))
+            elif not self._is_order_stream:
+                yield Piece(frame.raw)
+            elif self._is_websocket:
+                yield Piece(frame.raw, http_messages.read_event(self._api, frame.body))
+            else:
+                yield from self._server_sent_events(frame)
+        if not data:
+            yield Piece(self._responses.rest(), self._closed())
+
+    def _is_head(self) -> bool:
+        return bool(self._unanswered) and self._unanswered[0].text.startswith("HEAD ")
+
+    def _response(self, frame: Frame) -> Message | None:
+        status = frame.start_line.split(" ")[1]
+        if status == "100" or not self._unanswered:
+            return None
+        self._is_websocket = status == "101"
+        return http_messages.read_response(frame, self._unanswered.popleft())
+
+    def _server_sent_events(self, frame: Frame) -> Iterator[Piece]:
+        """Give each event a chunk of its own, so that the tap can drop or repeat it alone."""
+        if not frame.body.endswith(b"\n\n"):
+            yield Piece(frame.raw)
+            return
+        for event in frame.body.removesuffix(b"\n\n").split(b"\n\n"):
+            chunk = b"%x\r\n%b\n\n\r\n" % (len(event) + 2, event)
+            yield Piece(chunk, http_messages.read_event(self._api, event.partition(b"data:")[2]))
+
+    def _closed(self) -> Message | None:
+        if self._is_order_stream:
+            return Message(self._api, Kind.CLOSE | Kind.SUBSCRIPTION, "the order stream closes")
+        if self._unanswered:
+            return Message(self._api, Kind.CLOSE, "the connection closes without a response")
+        return None

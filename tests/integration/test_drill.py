@@ -1,0 +1,172 @@
+"""`oms drill` finds real programs' mistakes, passes correct ones, and leaves nothing behind."""
+
+import json
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from decimal import Decimal
+from xml.etree import ElementTree as ET
+
+import psutil
+import pytest
+
+from oms.drill.drill import Drill
+from oms.drill.options import Options
+from oms.drill.scenarios import SCENARIOS
+from oms.drill.stage import Stage, read_config, started_venue
+from oms.drill.verdict.positions import Positions
+from oms.drill.verdict.record import Promises
+from oms.drill.workspace import Workspace
+from oms.errors import InvalidArgument
+from oms.runtime.children import module_command
+from tests.integration.test_run_bot import needs_namespaces
+from tests.support.page_examples import ROOT
+
+pytestmark = [pytest.mark.integration, needs_namespaces, pytest.mark.timeout(300)]
+
+OMS = module_command("oms.cli.main")
+EXAMPLES, BOTS = ROOT / "examples/drill", ROOT / "tests/drill_bots"
+FILE_PROBE = "cat position.json"
+SOCKET_PROBE = "bash -c 'cat </dev/tcp/127.0.0.1/8000'"
+
+
+def without_figures(text):
+    return re.sub(r" *\d+\.\d+|ID [0-9a-f]{8}", "#", text)
+
+
+def test_the_example_fails_as_the_manual_and_the_readme_show(tmp_path):
+    manual, readme = (
+        re.search(r"(?s)```console\n\$ oms (drill .*?)\n(.*?)(\.\.\.\n)?```", page.read_text())
+        for page in (ROOT / "docs/drill.md", ROOT / "README.md")
+    )
+    (tmp_path / "examples").symlink_to(EXAMPLES.parent)
+    done = subprocess.run(
+        [*OMS, *shlex.split(manual[1])], cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+    assert (done.returncode, done.stderr) == (1, "")
+    assert without_figures(done.stdout) == without_figures(manual[2])
+    assert readme[1] == manual[1]
+    assert manual[2].startswith(readme[2])
+    assert not (EXAMPLES / "position.json").exists()
+
+    report = json.loads((tmp_path / "drill-report/report.json").read_text())
+    scenarios = report.pop("scenarios")
+    assert report == {"version": 1, "result": "failed"}
+    assert [one["name"] for one in scenarios] == ["baseline", "lost-response", "control"]
+    assert list(scenarios[1]) == ["name", "verdict", "reason", "seconds", "findings", "timeline"]
+    assert list(scenarios[1]["findings"][0]) == ["rule", "level", "t", "text"]
+    assert list(scenarios[1]["timeline"][0]) == ["t", "source", "text"]
+    suite = ET.parse(tmp_path / "drill-report/junit.xml")
+    assert [one.get("name") for one in suite.findall("testcase[failure]")] == ["lost-response"]
+
+
+@pytest.mark.parametrize(("sent", "exit_code"), [(signal.SIGINT, 3), (signal.SIGKILL, -9)])
+def test_an_ended_drill_leaves_no_process_of_a_stubborn_program(tmp_path, sent, exit_code):
+    started = tmp_path / "started"
+    program = f"trap '' INT TERM HUP; (setsid sleep 600 &); touch {started}; exec yes"
+    command = [*OMS, "drill", "--only", "halt", "--probe", "sleep 600", "--", "sh", "-c", program]
+    with subprocess.Popen(command, cwd=tmp_path) as drill:
+        while not started.exists():
+            assert drill.poll() is None
+            time.sleep(0.05)
+        processes = psutil.Process(drill.pid).children(recursive=True)
+        drill.send_signal(sent)
+    assert drill.returncode == exit_code
+    assert len(processes) > 5
+    while not all(map(has_ended, processes)):
+        time.sleep(0.05)
+
+
+def has_ended(process):
+    try:
+        return process.status() == psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return True
+
+
+@pytest.fixture(scope="module")
+def drill_of():
+    """Return a function that prepares a drill. All its drills share one venue."""
+    config = read_config(None)
+    with started_venue(config, node_count=3, past_hours=0, is_interrupted=lambda: False) as venue:
+        keys = []
+
+        def prepare(directory, *command, probe="", **promised):
+            while keys:
+                venue.administrator.revoke_api_key(keys.pop())
+            promises = Promises(has_probe=bool(probe), **promised)
+            options = Options(command, promises, probe, settle_s=0.5)
+            stage = Stage(venue, config, options, Workspace(directory, []), lambda: False)
+            keys.append(stage.key.key_id)
+            return Drill(stage)
+
+        yield prepare
+
+
+def test_the_corrected_example_passes_every_fault_that_it_can_meet(drill_of):
+    drill = drill_of(
+        EXAMPLES, sys.executable, "corrected_bot.py", probe=FILE_PROBE,
+        positions={"SOLUSDT": (Decimal(0), Decimal(1))},
+    )  # fmt: skip
+    assert drill.play_all(list(SCENARIOS)).result == "passed"
+    passed = {one.run.name for one in drill.scenarios if one.verdict == "passed"}
+    assert passed - {"crash"} == {
+        "baseline", "lost-response", "lost-request", "unknown-outcome", "late-response",
+        "rate-limit", "halt", "restart-in-flight", "failover",
+    }  # fmt: skip
+    assert {one.verdict for one in drill.scenarios} == {"passed", "not-exercised"}
+
+
+BOUGHT_BY_SCENARIO = {
+    "lost-response": 10, "lost-request": 0, "partial-fill": 4, "duplicate-event": 10,
+    "dropped-event": 10, "disconnect": 10, "restart": 10, "crash": 10,
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("manner", "bought"), [("patient", BOUGHT_BY_SCENARIO), ("impatient", {"cancel-race": 10})]
+)
+def test_a_careful_fix_program_recovers(drill_of, manner, bought):
+    drill = drill_of(BOTS, sys.executable, "fix_bot.py", manner, probe=FILE_PROBE)
+    drill.play_all(list(bought))
+    assert {
+        one.run.name: (one.reason, one.findings, Positions(one.run).latest.get("OAK", 0))
+        for one in drill.scenarios[1:]
+    } == {name: ("", [], qty) for name, qty in bought.items()}
+
+
+@pytest.mark.parametrize(
+    ("program", "scenario", "belief"),
+    [
+        ("stream_bot.py binance", "duplicate-event", "+20 OAK"),
+        ("stream_bot.py alpaca", "dropped-event", "nothing"),
+        ("stream_bot.py server_sent", "duplicate-event", "+20 OAK"),
+        ("stream_bot.py native", "disconnect", "nothing"),
+        ("fix_bot.py careless", "duplicate-event", "+20 OAK"),
+    ],
+)
+def test_a_miscounted_position_is_found_on_every_stream(drill_of, program, scenario, belief):
+    probe = FILE_PROBE if program.startswith("fix") else SOCKET_PROBE
+    drill = drill_of(BOTS, sys.executable, *program.split(), probe=probe, patience_s=5)
+    assert drill.play_all([scenario]) == ("failed", "")
+    baseline, faulty, control = drill.scenarios
+    assert (baseline.verdict, control.verdict) == ("passed", "passed")
+    [failure] = faulty.failures
+    assert failure.text == f"the program believes that it has {belief}, but it has +10 OAK"
+
+
+def test_a_program_that_does_not_trade_is_inconclusive_and_its_output_is_shown(drill_of):
+    drill = drill_of(BOTS, "sh", "-c", "echo no config for $QUORATE_SECRET; exit 4")
+    report = drill.report(drill.play_all(["halt"]))
+    assert report.result == "inconclusive"
+    assert report.reason.endswith("accepted no order before the program exited with code 4")
+    [baseline] = report.scenarios
+    assert "no config for ***" in [entry.text for entry in baseline.story]
+
+
+def test_a_command_that_cannot_run_is_an_error(drill_of):
+    with pytest.raises(InvalidArgument, match="cannot run 'no-such-program'"):
+        drill_of(BOTS, "no-such-program").play_all(["halt"])
