@@ -8,7 +8,8 @@ from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.alpaca.stream import AlpacaConnection
 from oms.gateways.dialects.alpaca.words import uuid_of
 from oms.messages.commands import CancelOrder, MassCancel, NewOrder
-from oms.messages.enums import EventKind, Side, TimeInForce
+from oms.messages.enums import EventKind, OrdType, Side, TimeInForce
+from oms.messages.reasons import RestatedReason
 from tests.readers.bot_gateway import SECRET, BotGateway
 from tests.readers.bot_reader import CAROL, TRADERS, BotReader, Fill, Shown
 from tests.readers.stage import CAROL as CAROL_SESSION
@@ -62,11 +63,15 @@ class AlpacaReader(BotReader):
         await self._ask(CAROL, "PATCH", path, body=change)
         if life.last is not before and life.first.session_id == CAROL_SESSION:
             self._own_replaces.add(life.last.event_seq)
+            await self._latest(CAROL, life)  # The replaced ID is found only for two days.
 
     def is_silent(self, event):
         """Alpaca has no event for new terms under the same ID."""
         if event.kind == EventKind.ORDER_REPLACED:
             return event.event_seq not in self._own_replaces
+        if event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.ELECTED:
+            entry = self.truth.lives[event.order_id].last  # The collar can move a stop's limit.
+            return entry.ord_type == OrdType.STOP_LIMIT and event.price != entry.price
         is_reduction = event.kind == EventKind.ORDER_CANCELED and event.leaves_qty > 0
         return is_reduction or super().is_silent(event)
 

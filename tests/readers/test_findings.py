@@ -6,6 +6,12 @@ from tests.readers.run import play_lines
 
 THREE_DAYS = "\n".join(f"admin ends day\nadmin starts day {20260106 + day}" for day in range(3))
 FINDINGS = {
+    "a bot finds an order by its new ID three days after a replace": f"""
+        carol buy 10 AAPL @ 9.90 gtc named c1 by=alpaca
+        carol replace c1 12 @ 9.91 named c2 by=alpaca
+        {THREE_DAYS}
+        admin mass cancels symbol=AAPL
+    """,
     "an old order keeps its expiry after a split and a restart, even one in a century": f"""
         bob buy 10 AAPL @ 9.90 #1 gtt for=900000
         alice buy 10 AAPL @ 9.90 #2 gtt for=4000000000000
