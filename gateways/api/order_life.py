@@ -25,10 +25,12 @@ async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvent
     channel = await venue.account_channel(asker, order.account)
     state = (await venue.states(asker, order.account)).by_id.get(int(order.order_id))
     if state is None or not state.first_seq:
-        raise Refusal("NOT_OFFERED", "events are kept only for this and the previous trading day")
+        raise _too_old()
     orders, events = Orders({}), []
     now: OrderState | None = None
     async for data, offset in _between(channel, state.first_seq, state.event_seq):
+        if now is None and _SEQS.unpack_from(data, offset)[0] != state.first_seq:
+            break
         kind, session_id, order_id, replaced = _HEAD.unpack_from(data, offset)
         is_it = now is None or order_id == now.order_id
         if now is not None and kind == REPLACED:  # the order may have a new number
@@ -37,7 +39,13 @@ async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvent
             happened = orders.apply(data, offset)
             now = happened.order
             events.append(describe.order_event(happened, channel.name, venue.names, data, offset))
+    if not events:
+        raise _too_old()
     return c.OrderEvents(events)
+
+
+def _too_old() -> Refusal:
+    return Refusal("NOT_OFFERED", "events are kept only for this and the previous trading day")
 
 
 async def _between(channel: Channel, first: int, last: int) -> AsyncIterator[tuple[bytes, int]]:

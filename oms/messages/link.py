@@ -371,6 +371,7 @@ class Records(msgspec.Struct, frozen=True, array_like=True):
     event_seq: int  # the node's last event, which shows a reader how far behind it is
     is_end: bool
     day_seq: int = 0  # of a topic: event_seq of the day's DAY_STARTED; 0: not known
+    expired_seq: int = 0  # The last requested number of a topic that is no longer kept, or 0.
 
 
 class LastEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):

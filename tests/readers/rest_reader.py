@@ -82,10 +82,13 @@ class RestReader:
             for path in ("orders", "executions"):
                 found[path, account] = await self._get(path, {}, account=account, limit=1_000)
             found["account", account] = await self._get("accounts/{account}", {"account": account})
+            channel = await self._venue.account_channel(self._gateway.asker, account)
+            found["stream position", account] = channel.seq
             orders = found["orders", account]["orders"]
             for link_id in filter(None, dict.fromkeys(one.get("link_id") for one in orders)):
                 found["link", link_id] = await self._get("links/{link_id}", {"link_id": link_id})
         for symbol in world.SYMBOLS:
+            found["stream position", symbol] = (await self._venue.market(symbol)).seq
             for view in ("", "/book", "/trades", "/bars", "/statistics"):
                 path = "instruments/{symbol}" + view
                 found[f"instrument{view}", symbol] = await self._get(path, {"symbol": symbol})

@@ -9,6 +9,7 @@ from tests.unit.gateways.alpaca_trader import ACCOUNT_ID
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_account_facts import day_trades
 from tests.unit.gateways.test_alpaca_account import OAK, fill, without_shares
+from tests.unit.gateways.test_http_stream import subscribe, until
 from tests.unit.gateways.traded_market import TradedMarket
 
 
@@ -120,5 +121,50 @@ def test_a_day_trade_still_counts_after_a_deposit_of_shares(tmp_path, is_queried
         assert await day_trades(bot) == 1
         await served.restart()
         assert await day_trades(bot) == 1
+
+    play(scenario)
+
+
+async def old_order(served, market, tmp_path):
+    """Enter an order, and let its acceptance become older than the nodes' events."""
+    await served.log_in()
+    entry = order("old", price="99", order_qty="10", time_in_force="GTC")
+    entered = (await served.call("POST", "/v1/orders", entry)).body
+    market.enter("OAK", (Side.SELL, 3, "99"))
+    for _ in range(3):
+        market.new_day()
+    served.venue.forget_past()
+    await market.use_database(tmp_path)
+    await served.log_in()
+    return entered
+
+
+def test_a_resumed_stream_repeats_the_event_of_an_old_order(tmp_path):
+    async def scenario(served):
+        market = TradedMarket(served)
+        await old_order(served, market, tmp_path)
+        market.enter("OAK", (Side.SELL, 1, "99"))
+        async with served.stream() as socket:
+            seq = (await subscribe(socket))["seq"]
+            market.enter("OAK", (Side.SELL, 1, "99"))
+            live = await until(socket, "event")
+        market.enter("OAK", (Side.SELL, 1, "99"))
+        await served.restart()
+        await served.log_in()
+        async with served.stream() as socket:
+            await subscribe(socket, after=seq)
+            assert await until(socket, "event") == live
+
+    play(scenario)
+
+
+def test_the_events_of_an_old_order_are_not_those_of_another_order(tmp_path):
+    async def scenario(served):
+        market = TradedMarket(served)
+        entered = await old_order(served, market, tmp_path)
+        await served.call("POST", "/v1/orders", order("new", price="98"))
+        market.enter("OAK", (Side.SELL, 1, "99"))
+        response = await served.call("GET", f"/v1/orders/{entered['order_id']}/events")
+        assert response.body.get("code") == "NOT_OFFERED", response.body
 
     play(scenario)
