@@ -116,7 +116,10 @@ class Play:
             raise NotExercised(
                 f"{otherwise} before the program exited with code {self.run.exit.code}"
             )
-        raise NotExercised(f"{otherwise} within {self.now():.0f} s")
+        if seconds is None:
+            option = "--start-timeout" if self._first_order_t is None else "--patience"
+            raise NotExercised(f"{otherwise} within {option}")
+        raise NotExercised(f"{otherwise} within {seconds:g} s")
 
     def sleep(self, seconds: float) -> None:
         """Keep the market going for some time, or until the program exits."""

@@ -16,6 +16,7 @@ from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
 
 NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
 _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
+_LASTING_RULES: Final = ("position-mismatch", "open-orders", "unprotected")
 _BEFORE_MARK, _AFTER_MARK = 4, 5
 _TIMELINE_MAX: Final = 3_000
 _LAST_LINES: Final = 12
@@ -74,7 +75,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         return [entry._replace(text=masker.line(entry.text)) for entry in entries]
 
     run, positions = judged.run, Positions(judged.run)
-    marks = [Entry(one.t, one.level.upper(), f"{one.rule}: {one.text}") for one in judged.findings]
+    marks = [_mark(one) for one in judged.findings]
     timeline = sorted([*_entries(run), *marks], key=lambda entry: entry.t)
     is_unusable = not judged.has_fault and bool(unusable(judged))
     if is_unusable and not judged.failures:
@@ -104,6 +105,11 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         has_fault=judged.has_fault,
         is_decisive=is_unusable or bool(judged.failures),
     )
+
+
+def _mark(finding: Finding) -> Entry:
+    joint = " begins here; in the end," if finding.rule in _LASTING_RULES else ":"
+    return Entry(finding.t, finding.level.upper(), f"{finding.rule}{joint} {finding.text}")
 
 
 def _entries(run: Run) -> Iterator[Entry]:

@@ -21,6 +21,7 @@ _ORDER: Final = ("failed", "warning", "passed", "not-exercised")
 _STYLE: Final = """
 main { max-width: 1000px; overflow-wrap: anywhere }
 a { color: inherit }
+th { white-space: nowrap }
 .failed, .failure { --own: var(--bad) }
 .warning { --own: var(--weak) }
 .passed { --own: var(--good) }
@@ -126,7 +127,7 @@ def _section(scenario: ScenarioReport) -> str:
 
 
 def _exchange(entries: Sequence[Entry]) -> str:
-    rows = ['<span>Seconds</span><div class="ends"><span>Program</span><span>Venue</span></div>']
+    rows = ['<span>Time</span><div class="ends"><span>Program</span><span>Venue</span></div>']
     for entry in entries:
         style = entry.source.lower() + (" lost" if entry.is_lost else "")
         text = f"Fault: {entry.text}" if entry.source == "FAULT" else entry.text
