@@ -56,6 +56,10 @@ for _code, _name in words.REFUSALS.items():
     _text = refusal_of(_code, None, (0, 0)).text
     if _text != _name:
         CODES.setdefault(_name, Code(_STATUSES.get(_name, REFUSED), _text[0].upper() + _text[1:]))
+# The venue's text is about trading, but the gateway also uses this code for reads.
+CODES["NOT_ENTITLED"] = CODES["NOT_ENTITLED"]._replace(
+    title="The account is unknown, or you lack the required permission on it"
+)
 
 
 @dataclass(eq=False)

@@ -101,6 +101,7 @@ def test_every_report_with_every_role_on_each_participant(reporting) -> None:
                     check_reveals_only(said.body, readable)
                     continue
                 assert said.status == (404 if name == "order" else 403)
+                assert "to trade" not in said.body["title"]
                 absent = await it.get(user, f"{name}?{parameter}=99")
                 assert said.body["detail"].replace(f"'{value}'", "'99'") == absent.body["detail"]
 
