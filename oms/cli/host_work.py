@@ -184,7 +184,7 @@ def format_gateways(
         if readers and host.choose_history(is_wanted=history):
             hosts.append((HISTORY, readers[0].host))
         up_metrics.keep(LocalVenue.open(data), _metrics_at(hosts, metrics))
-    _print_next_step(host, "gateway run", wanted[0].name)
+    _print_next_step(host, "gateway run", *(gateway.name for gateway in wanted))
 
 
 @gateways.command("run")
@@ -213,10 +213,12 @@ def run_gateway(
     _become_process(host, gateway.name)
 
 
-def _print_next_step(host: Host, verb: str, name: str) -> None:
+def _print_next_step(host: Host, verb: str, *names: str) -> None:
     place = shlex.quote(str(host.path))
-    print(f"to start it: oms {verb} {name} --data {place}")
-    print(f"to run it as a service: oms install-systemd --data {place}")
+    for name in names:
+        print(f"to start {name}: oms {verb} {name} --data {place}")
+    services = "it as a service" if len(names) == 1 else "them as services"
+    print(f"to run {services}: oms install-systemd --data {place}")
 
 
 def _become_process(host: Host, name: str) -> NoReturn:
