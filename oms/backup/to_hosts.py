@@ -18,8 +18,8 @@ from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.datadir.folder import to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS
 from oms.errors import InvalidArgument
+from oms.local import api_secrets, site
 from oms.local import restored as restored_files
-from oms.local import site
 from oms.local.new_venue import NewVenue, with_keys
 from oms.local.site import Placed
 from oms.messages import views
@@ -63,6 +63,11 @@ def restore_to_hosts(
             restored_files.write_list(making / node.node_id, key, restored.log_index, restored.term)
         cluster = msgspec.structs.replace(
             cluster, gateways=gateways, retired=retired_names(restored, names), restored=names
+        )
+        api_keys |= api_secrets.secret_after_restore(
+            api_keys,
+            restored.before.users,
+            has_http_gateway=any(one.protocol == "http" for one in gateways),
         )
         site.write_folders(making, NewVenue(cluster, files, secrets), api_keys)
         _write_settings(making, cluster, backup)

@@ -24,6 +24,7 @@ from oms.datadir.folder import refuse_content
 from oms.errors import StorageError
 from oms.history.safe_text import utc_text
 from oms.lab.past import moment_of
+from oms.local import api_secrets
 from oms.local.site import Placed, checked_places
 from oms.messages.enums import CredentialKind, Phase
 from oms.messages.records import RULES_OF_RESTORE
@@ -123,8 +124,11 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
         )
     files, api_keys = venue_files(backup, options)
     kinds = {one.kind for user in restored.before.users for one in user.credentials}
-    if CredentialKind.API_KEY in kinds and not api_keys:
-        print("warning: the backup has no api-keys file, so all API keys must be created again")
+    for name in api_secrets.lacking(api_keys, restored.before.users):
+        print(
+            f"warning: the backup lacks {name}, so the API keys that are derived from that file"
+            " must be created again"
+        )
     if CredentialKind.BACKUP_KEY in kinds:
         print("backup keys are still valid; revoke unused ones with `oms admin user keys ADMIN`")
     if options.halts:

@@ -2,12 +2,12 @@
 
 Called by `oms cluster keys --api-keys`. The keys are revoked in the log, so that they stop working
 at every gateway, even on a host that still has the former file. An interrupted replacement is
-completed by the next one.
+completed by the next one. Backups and restores use this module to find missing secrets.
 """
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -27,8 +27,26 @@ def file_name(number: int) -> str:
 
 def numbers_in(folder: Path) -> list[int]:
     """Return the numbers of the secrets in a directory of keys, in ascending order."""
-    found = (_FILE.fullmatch(path.name) for path in folder.iterdir())
-    return sorted(int(match[1]) for match in found if match is not None)
+    return _numbers_of_files(path.name for path in folder.iterdir())
+
+
+def lacking(names: Collection[str], users: Iterable[views.UserView]) -> list[str]:
+    """Return the files that the users' API keys require, and that are not among `names`."""
+    return [name for name in map(file_name, _numbers_in_use(users)) if name not in names]
+
+
+def secret_after_restore(
+    names: Collection[str], users: Iterable[views.UserView], *, has_http_gateway: bool
+) -> dict[str, bytes]:
+    """Return a secret for new API keys by its file name, if the files `names` lack the newest.
+
+    A number that is in use is not reused, so that the lost file can still be put back.
+    """
+    stored = max(_numbers_of_files(names), default=0)
+    used = max(_numbers_in_use(users), default=0)
+    if used > stored or (has_http_gateway and not stored):
+        return {file_name(used + 1): os.urandom(keys.CLUSTER_KEY_BYTES)}
+    return {}
 
 
 def add_secret(folder: Path, session: AdminSession) -> tuple[int, list[int]]:
@@ -55,6 +73,15 @@ def _api_keys(session: AdminSession) -> list[tuple[views.UserView, views.Credent
         for key in user.credentials
         if key.kind == CredentialKind.API_KEY
     ]
+
+
+def _numbers_of_files(names: Iterable[str]) -> list[int]:
+    return sorted(int(match[1]) for match in map(_FILE.fullmatch, names) if match is not None)
+
+
+def _numbers_in_use(users: Iterable[views.UserView]) -> list[int]:
+    found = (key for user in users for key in user.credentials)
+    return sorted({_number_of(key) for key in found if key.kind == CredentialKind.API_KEY})
 
 
 def _number_of(key: views.CredentialView) -> int:
