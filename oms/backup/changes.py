@@ -32,7 +32,7 @@ def changes_on_one_host(backup: Verified, data: Path) -> Iterator[str]:
             yield f"warning: the TLS file {path} is missing; its gateway does not start without it"
     for name in administering.http_gateways(folder):
         state = "on, with a new key" if administering.is_on(folder, name) else "off"
-        yield f"remote administration at {name} is restored as {state}"
+        yield f"remote administration at gateway {name} is {state}"
 
 
 def changes_on_hosts(

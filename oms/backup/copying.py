@@ -17,6 +17,7 @@ from oms.backup.filling import fill_entries
 from oms.backup.followed import read_end, time_of_batch
 from oms.backup.generation import Generation
 from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, damaged, files_below
+from oms.backup.missing import missing_days, stored_events
 from oms.backup.rebuilding import EventsMissing, Rebuilder
 from oms.config import SettingsError
 from oms.datadir.folder import DataFolder, is_of_several, venue_of_several
@@ -93,6 +94,8 @@ def _write_generation(
         earlier = previous.node(destination.path) if previous.generation else None
     unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
     check_archive(copy, unchecked, earlier, on_progress)
+    if previous is not None:
+        _refuse_lost_events(destination.path, previous, copy, on_progress)
     generation.copy_settings_and_venue(folder)
     has_several_hosts = is_of_several(folder.path)
     venue = venue_of_several(folder.path) if has_several_hosts else folder.venue
@@ -140,6 +143,27 @@ def _keep_earlier_entries(out: Path, old: Backup, copy: NodeFolder) -> list[Path
                 why = f"that backup has log index {lost[0]:,}, which {copy.node_id} lacks"
                 raise _not_made(out, why, _OTHER_NODE)
     return added
+
+
+def _refuse_lost_events(out: Path, old: Backup, copy: NodeFolder, on_progress: OnProgress) -> None:
+    """A day's events can expire on a node while its journal still has that day's entries."""
+    gaps = [days.events for days in missing_days(copy.path)]
+    if not gaps:
+        return
+    had = list(stored_events(old.node(out).path))
+    copied_end = max(events.stop for events in had)
+    if old.is_followed and gaps[-1].stop > copied_end:  # A restore generates the later events.
+        had.append(range(copied_end, checking.verify(out, on_progress).engine.event_seq + 1))
+    for gap in gaps:
+        for events in had:
+            if lost := range(max(events.start, gap.start), min(events.stop, gap.stop)):
+                raise _not_made(
+                    out,
+                    f"that backup has events {lost[0]:,} to {lost[-1]:,}, which {copy.node_id}"
+                    " lacks",
+                    "if their trading day has expired on every node, give a new directory, and"
+                    " keep the earlier backup; otherwise back up a node that has that day",
+                )
 
 
 def _copy_of(node: NodeFolder, destination: Destination) -> NodeFolder:

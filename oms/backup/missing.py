@@ -39,18 +39,36 @@ class Missing(NamedTuple):
         for events, after, before in self.days:
             since = f"after {after} and " if after else ""
             texts.append(
-                f"the trading days {since}before {before or 'the current day'}"
+                f"the event log of the trading days {since}before {before or 'the current day'}"
                 f" (events {events[0]:,} to {events[-1]:,})"
             )
         return texts
 
+    def effects(self) -> Iterator[str]:
+        """Describe what the gaps mean for a restored venue."""
+        if self.entries:
+            yield "after a restore, reports lack the trading days of the missing log entries"
+        elif self.days:
+            yield "reports are not affected, because no log entry is missing"
+        if self.days:
+            yield "the missing events cannot be replayed to clients, or shown by `oms log events`"
+
 
 def missing_in(node: Path) -> Missing:
     """Raises: OSError."""
-    return Missing(StoredLog(LocalFiles(node)).gaps, list(_missing_days(node)))
+    return Missing(StoredLog(LocalFiles(node)).gaps, list(missing_days(node)))
 
 
-def _missing_days(node: Path) -> Iterator[MissingDays]:
+def stored_events(node: Path) -> Iterator[range]:
+    """Yield the events of the current day and of each readable archived day. Raises: OSError."""
+    yield _events_of(node / EVENTS)
+    for path in archived(node):
+        with suppress(OSError):  # A damaged day must not prevent the backup that replaces it.
+            yield _events_of(path)
+
+
+def missing_days(node: Path) -> Iterator[MissingDays]:
+    """Raises: OSError."""
     last, last_day = 0, ""
     days = [(path.parent.name, _events_of(path)) for path in archived(node)]
     today = _events_of(node / EVENTS) or _next_event(node)

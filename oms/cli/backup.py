@@ -15,6 +15,7 @@ from oms.backup.followed import End, read_end
 from oms.backup.generation import archived_days
 from oms.backup.kept import FILE, SETTINGS, VENUE, Backup, read_backup
 from oms.backup.missing import missing_in
+from oms.backup.other_hosts import lacking_files
 from oms.backup.selection import LOGINS_FILE, ROBOTS_FILE, ROBOTS_OMITTED
 from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.node_folders import chosen_nodes, present_nodes
@@ -112,9 +113,20 @@ def backup(
         nodes = present_nodes(data) if node is None else chosen_nodes(data, node)
         made = (_copy_stopped if is_offline else _copy_running)(LocalVenue.open(data), nodes, out)
         describe(out, made, read_end(out, made))
+        for line in lacking_files(out, made, None):
+            print(line)
         if (aside := out / SET_ASIDE / str(made.generation - 1)).exists():
             print(f"files that were not part of the earlier backup were moved to {aside}")
-        print(f"to restore it: oms up --from {shlex.quote(str(out))} --data NEW")
+        print(f"to restore it: {_restore_command(out, made)}")
+
+
+def _restore_command(out: Path, kept: Backup) -> str:
+    source = f"--from {shlex.quote(str(out))}"
+    if not kept.has_several_hosts:
+        return f"oms up {source} --data NEW"
+    places = [f"--node {name}=HOST" for name in kept.nodes]
+    places += [f"--gateway {one.name}=HOST" for one in kept.gateways]
+    return f"oms cluster init {source} {' '.join(places)} --out NEW"
 
 
 def _check_options(given: list[str]) -> None:
@@ -129,10 +141,17 @@ def _verify(out: Path) -> None:
     with held_for_reading(out), progress("verifying", "entries") as on_progress:
         verified = verify(out, on_progress)
         is_complete = describe(out, verified.kept, verified.end)
-    if verified.kept.generation:
-        print("the backup is intact" if is_complete else "the backup is restorable, but incomplete")
-    else:
+        lacking = list(lacking_files(out, verified.kept, verified.engine.directory()))
+    for line in lacking:
+        print(line)
+    if not verified.kept.generation:
         print("the log is intact; format 1 has no checksums for the settings")
+    elif not is_complete:
+        print("the backup is restorable, but incomplete")
+    elif lacking:
+        print("the backup is intact, but lacks files of other hosts")
+    else:
+        print("the backup is intact")
 
 
 def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Backup:
@@ -178,9 +197,12 @@ def describe(out: Path, kept: Backup, end: End) -> bool:
 
 def print_warnings(out: Path, kept: Backup) -> bool:
     """Return whether the backup's history is complete."""
-    missing = missing_in(kept.node(out).path).texts()
+    gaps = missing_in(kept.node(out).path)
+    missing = gaps.texts()
     for text in missing:
         print(f"warning: the backup lacks {text}")
+    for text in gaps.effects():
+        print(text)
     if missing:
         print(
             "balances and open orders are complete; for the missing history, back up another node"

@@ -30,6 +30,7 @@ def test_missing_entries_are_named_until_another_node_supplies_them(stopped, out
     stopped.back_up(out)
     last_missing = entries_of(stopped.node())[0].log_index - 1
     assert f"lacks log entries 1 to {last_missing:,}\n" in verdict(out)
+    assert "reports lack the trading days of the missing log entries" in verdict(out)
     assert "intact" not in verdict(out)
     assert rank_of(stopped.node("n2"), "n1") < rank_of(stopped.node("n1"), "n1")
     stopped.back_up(out, name="n2")
@@ -44,6 +45,24 @@ def test_a_backup_continues_from_a_node_that_lacks_the_old_days(stopped, out, tm
         assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
 
 
+def test_a_backup_is_not_continued_without_events_that_it_has(stopped, out):
+    earlier = stopped.back_up(out, stopped.middle_index)
+    stopped.node().events.write_bytes(earlier.node(out).events.read_bytes()[60 * EVENT_BYTES :])
+    with pytest.raises(SettingsError, match="has events 1 to 60, which n1 lacks"):
+        stopped.back_up(out)
+    assert verify(out, no_progress).kept == earlier
+    assert verdict(out).endswith("the backup is intact\n")
+
+
+def test_a_backup_that_never_had_some_events_continues_and_names_them(stopped, out, tmp_path):
+    other = tmp_path / "other"
+    events = stopped.back_up(other, stopped.middle_index).node(other).events.read_bytes()
+    stopped.node().events.write_bytes(events[60 * EVENT_BYTES :])
+    stopped.back_up(out, stopped.middle_index)
+    stopped.back_up(out)
+    assert "(events 1 to 60)\nreports are not affected" in verdict(out)
+
+
 def test_missing_days_are_named_by_their_neighbors(stopped, out):
     node = stopped.back_up(out).node(out)
     events = node.events.read_bytes()
@@ -53,9 +72,12 @@ def test_missing_days_are_named_by_their_neighbors(stopped, out):
         path.write_bytes(events[(first - 1) * EVENT_BYTES : last * EVENT_BYTES])
     node.events.write_bytes(events[60 * EVENT_BYTES :])
     assert missing_in(node.path).texts() == [
-        "the trading days before 20260105 (events 1 to 10)",
-        "the trading days after 20260105 and before 20260108 (events 21 to 30)",
-        "the trading days after 20260109 and before the current day (events 51 to 60)",
+        "the event log of the trading days before 20260105 (events 1 to 10)",
+        "the event log of the trading days after 20260105 and before 20260108 (events 21 to 30)",
+        (
+            "the event log of the trading days after 20260109 and before the current day"
+            " (events 51 to 60)"
+        ),
     ]
 
 

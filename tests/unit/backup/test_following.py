@@ -12,12 +12,14 @@ import pytest
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.backup import backup_key
 from oms.backup.checking import verify
+from oms.backup.copying import _refuse_lost_events
 from oms.backup.destination import held_for_following, mark_as_followed
 from oms.backup.followed import Appender, time_of_batch
 from oms.backup.following import Follower
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.backup.watching import Watch
+from oms.bounds import EVENT_BYTES
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.cli import backup_follow
 from oms.config import NodeAddress, SettingsError
@@ -115,6 +117,18 @@ def test_a_restart_resumes_and_every_reader_sees_the_followed_entries(
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
     assert set(nodes.served) == {"n2"}
     assert Market.open(out).book("ALDER") == Market.open(stopped.folder.path).book("ALDER")
+
+
+def test_the_events_of_followed_entries_are_not_dropped(stopped, out, nodes, base, tmp_path):
+    follow(out, nodes)
+    copied, other = base.node(out).events.read_bytes(), tmp_path / "other"
+    node = stopped.back_up(other).node(other)
+    (node.path / "archive/20260102").mkdir(parents=True)
+    (node.path / "archive/20260102/events.log").write_bytes(copied)
+    node.events.write_bytes(node.events.read_bytes()[len(copied) + 2 * EVENT_BYTES :])
+    first = len(copied) // EVENT_BYTES + 1
+    with pytest.raises(SettingsError, match=f"has events {first:,} to {first + 1:,}, which"):
+        _refuse_lost_events(out, verify(out, no_progress).kept, node, no_progress)
 
 
 @pytest.mark.usefixtures("base")
