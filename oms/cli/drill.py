@@ -66,7 +66,7 @@ def drill(
     start_timeout: Annotated[float, _seconds(
         "The time that the program has for its first order.")] = _DEFAULTS.start_timeout_s,
     directory: Annotated[Path, typer.Option(
-        "--dir", metavar="DIR",
+        "--dir", metavar="DIR", exists=True, file_okay=False,
         help="The program's directory, which is copied for each scenario.")] = _DEFAULTS.directory,
     out: Annotated[Path, typer.Option(
         metavar="DIR", help="The directory for the reports.")] = _DEFAULTS.out,
@@ -118,6 +118,8 @@ def _result_of(options: Options) -> str:
         raise
     except QuorateError as error:
         message = str(error)
+    except BrokenPipeError:
+        message = "the drill was stopped, because its output was closed"
     except OSError as error:
         message = f"error:  the drill itself failed\ndetail: {error}"
     except Exception:  # noqa: BLE001 - an uncaught exception would exit with 1

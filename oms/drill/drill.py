@@ -21,12 +21,14 @@ from oms.drill.verdict import judge
 from oms.drill.verdict.judge import BASELINE, CONTROL, Conclusion, Judged
 from oms.drill.verdict.record import Run
 from oms.drill.workspace import Workspace
+from oms.testvenue.bots.launch import check_isolation
 
 _REPEATS_MAX: Final = 2
 
 
 def run_drill(options: Options, config: VenueConfig, is_interrupted: Callable[[], bool]) -> str:
     """Return "passed", "failed" or "inconclusive". Raises: QuorateError, StartCanceled."""
+    check_isolation()
     workspace = Workspace(
         options.directory, [options.out, *(options.out / name for name in files.NAMES)]
     )

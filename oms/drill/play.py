@@ -13,7 +13,7 @@ from oms.drill.observer import Observer
 from oms.drill.program import Program, Setup
 from oms.drill.stage import USER, Stage
 from oms.drill.tap import Tap
-from oms.drill.verdict.doubts import doubts
+from oms.drill.verdict.doubts import Doubt, doubts
 from oms.drill.verdict.judge import excused_rules
 from oms.drill.verdict.record import Kind, Note, OrderUpdate, Price, Run
 
@@ -50,8 +50,9 @@ class Play:
         self._program: Program | None = None
         self._fills = self._requests_read = self._updates_read = 0
         self._first_order_t: float | None = None
-        self._active_t = self._traded_t = 0.0
+        self._active_t = self._busy_since_t = self._traded_t = 0.0
         self._streams_prices = False
+        self._orders_expected = 0
         run.prices += [Price(0.0, *price) for price in self.market.prices.items()]
 
     def now(self) -> float:
@@ -67,6 +68,10 @@ class Play:
 
     def note_fault(self, text: str) -> None:
         self.run.faults.append(Note(self.now(), text))
+
+    def expect_retry(self) -> None:
+        """The held order will not be accepted, so wait for another one, up to the patience."""
+        self._orders_expected = len(self.observer.accepted_t) + 1
 
     def resting(self, age_s: float = 0.0, reach: Decimal = _FILL_REACH) -> list[OrderUpdate]:
         """Return the program's limit orders near the market, the best price of each side first."""
@@ -128,27 +133,32 @@ class Play:
     def finish(self) -> Run:
         """Continue until the verdict is clear, and return the record as of that moment."""
         self.is_filling = True
-        promises, settle_s = self.options.promises, self.options.settle_s
+        promises = self.options.promises
         excused = () if self.baseline is self.run else excused_rules(self.baseline, promises)
-        began_t = self.run.patience_t = self._active_t = self.now()
-        busy_t = began_t + _BUSY_SETTLES * settle_s
+        self.run.patience_t = self._active_t = self._busy_since_t = self.now()
         while True:
             self.sleep(_JUDGE_EVERY_S)
             run = self._snapshot()
-            remaining = doubts(run, promises, excused)
-            if run.exit is not None:
-                if self._is_probed(run, run.exit.t):
-                    return run
-            elif run.ended_t > busy_t + 2 * promises.patience_s:
+            if self._has_ended(run, doubts(run, promises, excused)):
                 return run
-            elif remaining:
-                if all(doubt.is_final for doubt in remaining):
-                    return run
-            elif run.ended_t > busy_t:
-                if self._is_probed(run, began_t):
-                    return run
-            elif self._is_quiet() and self._is_probed(run, self._active_t):
-                return run
+
+    def _has_ended(self, run: Run, remaining: list[Doubt]) -> bool:
+        patience_s, busy_s = self.options.promises.patience_s, _BUSY_SETTLES * self.options.settle_s
+        waited_s = run.ended_t - run.patience_t
+        if run.exit is not None:
+            return self._is_probed(run, run.exit.t)
+        if waited_s > busy_s + 2 * patience_s:
+            return True
+        if remaining:
+            return all(doubt.is_final for doubt in remaining)
+        awaits_retry = (
+            len(self.observer.accepted_t) < self._orders_expected and waited_s < patience_s
+        )
+        if awaits_retry:
+            return False
+        if run.ended_t > self._busy_since_t + busy_s:
+            return self._is_probed(run, run.patience_t)
+        return self._is_quiet() and self._is_probed(run, self._active_t)
 
     def _is_quiet(self) -> bool:
         awaits_fill = self._fills < _FILLS_MAX and self.resting()
@@ -164,6 +174,7 @@ class Play:
             run, exit=run.exit, sent=run.sent[:], received=run.received[:], readings=run.readings[:]
         )
         self.observer.catch_up()
+        self._follow_updates()
         copy.ended_t = self.now()
         return copy
 
@@ -187,9 +198,22 @@ class Play:
             self._requests_read += 1
             self._streams_prices |= bool(request.kind & Kind.MARKET_STREAM)
             if request.kind & (Kind.CHANGE | Kind.SUBSCRIPTION):
-                self._active_t = self.now()
+                self._note_activity()
             if request.kind & Kind.ORDER and self._first_order_t is None:
                 self._first_order_t = request.t
+
+    def _follow_updates(self) -> None:
+        if updates := self.run.updates[self._updates_read :]:
+            self._note_activity(is_first_order=not self._updates_read)
+            self._updates_read += len(updates)
+            for symbol, sign in {(one.symbol, one.sign) for one in updates if one.fill}:
+                self.market.replenish(symbol, -sign)
+
+    def _note_activity(self, *, is_first_order: bool = False) -> None:
+        """A program that recovers late gets as much time for its next steps as any other."""
+        if is_first_order or self.now() - self._active_t > self.options.settle_s:
+            self._busy_since_t = self.now()
+        self._active_t = self.now()
 
     def _make_market(self) -> None:
         self.run.has_resting_order |= bool(self.resting())
@@ -198,11 +222,7 @@ class Play:
             for order in sorted(best.values(), key=lambda order: order.order_id):
                 if self.fill(order):
                     break
-        if updates := self.run.updates[self._updates_read :]:
-            self._updates_read += len(updates)
-            self._active_t = self.now()
-            for symbol, sign in {(one.symbol, one.sign) for one in updates if one.fill}:
-                self.market.replenish(symbol, -sign)
+        self._follow_updates()
         if self._streams_prices and self.now() - self._traded_t > _TRADE_EVERY_S:
             for symbol in self.market.prices:
                 self.market.trade(symbol)

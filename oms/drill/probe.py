@@ -12,7 +12,7 @@ _TEXT_MAX: Final = 2_000
 
 
 def read_probe(output: str, symbols: Collection[str]) -> Position:
-    """Raises: ValueError, with a message that completes "the probe is unreadable, because"."""
+    """Raises: ValueError, with a message that names the cause."""
     try:
         printed = json.loads(output, parse_float=str, parse_int=str)
     except (ValueError, RecursionError):

@@ -136,7 +136,7 @@ class Program:
                     position = read_probe(event.output, self._setup.symbols)
                 except ValueError as invalid:
                     error = str(invalid)
-            error = error and f"the probe is unreadable, because {error}"
+            error = error and f"the probe is unreadable: {error}"
             self._run.readings.append(Reading(event.began - self._origin, t, position, error))
         elif event.error:
             raise InvalidArgument(

@@ -13,7 +13,7 @@ from oms.drill.play import FILL_AFTER_S, NotExercised, Play
 from oms.drill.stage import USER
 from oms.drill.tap import EventFault, Trap
 from oms.drill.verdict.positions import Positions
-from oms.drill.verdict.record import Kind, Message, OrderUpdate, Price, Run
+from oms.drill.verdict.record import Kind, Message, Note, OrderUpdate, Price, Run
 
 _LATE_S: Final = 12
 _RATE_LIMIT_S: Final = 5
@@ -46,6 +46,7 @@ def _lost_request(play: Play, skipped: int = 0) -> None:
     if _catch_order(play, skipped).api == "fix":
         play.run.cut_t = play.now()
     play.note_fault("the connection closes, and the order never arrives")
+    play.expect_retry()
     assert play.tap.trap is not None
     play.tap.trap.fate = "lose"
 
@@ -66,6 +67,7 @@ def _late_response(play: Play) -> None:
 def _rate_limit(play: Play) -> None:
     order = _catch_order(play)
     play.note_fault(f"every request gets status 429 for {_RATE_LIMIT_S} s")
+    play.expect_retry()
     has_happened = _provoke(play, order, "rate-limit", seconds=_RATE_LIMIT_S)
     _forward(play)
     play.require(has_happened, "no request met the rate limit", _VENUE_S)
@@ -75,6 +77,7 @@ def _rate_limit(play: Play) -> None:
 def _halt(play: Play) -> None:
     _catch_order(play)
     play.note_fault(f"trading is halted for {_HALT_S} s")
+    play.expect_retry()
     for symbol in play.market.prices:
         play.venue.administrator.set_phase(symbol, "HALTED")
     _forward(play)
@@ -283,6 +286,7 @@ def _start_again(play: Play) -> None:
     """Give the program as long as it needed for its first order, before the patience begins."""
     run = play.run
     known, warm_up_s = len(run.sent), run.updates[0].t - run.sent[0].t
+    run.output.append(Note(play.now(), "[the program starts again]"))
     play.start()
     play.wait(lambda: run.sent[known:], play.options.start_timeout_s)
     play.sleep(warm_up_s)

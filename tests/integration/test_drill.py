@@ -130,7 +130,7 @@ BOUGHT_BY_SCENARIO = {
     ("manner", "bought"), [("patient", BOUGHT_BY_SCENARIO), ("impatient", {"cancel-race": 10})]
 )
 def test_a_careful_fix_program_recovers(drill_of, manner, bought):
-    drill = drill_of(BOTS, sys.executable, "fix_bot.py", manner, probe=FILE_PROBE)
+    drill = drill_of(BOTS, sys.executable, "fix_bot.py", manner, probe=FILE_PROBE, patience_s=10)
     drill.play_all(list(bought))
     assert {
         one.run.name: (one.reason, one.findings, Positions(one.run).latest.get("OAK", 0))
@@ -158,11 +158,28 @@ def test_a_miscounted_position_is_found_on_every_stream(drill_of, program, scena
     assert failure.text == f"the program believes that it has {belief}, but it has +10 OAK"
 
 
+BUYS_TWICE_AFTER_A_PAUSE = """
+import time
+from exchange import Rejected, order_request
+try:
+    order_request("POST", side="BUY", type="MARKET", quantity="1")
+except Rejected:
+    time.sleep(7)
+    order_request("POST", side="BUY", type="MARKET", quantity="2")
+"""
+
+
+def test_a_scenario_waits_for_a_program_that_backs_off(drill_of):
+    limits = {"SOLUSDT": (Decimal(0), Decimal(1))}
+    drill = drill_of(EXAMPLES, sys.executable, "-c", BUYS_TWICE_AFTER_A_PAUSE, positions=limits)
+    assert drill.play_all(["halt"]).result == "failed"
+
+
 def test_a_program_that_does_not_trade_is_inconclusive_and_its_output_is_shown(drill_of):
     drill = drill_of(BOTS, "sh", "-c", "echo no config for $QUORATE_SECRET; exit 4")
     report = drill.report(drill.play_all(["halt"]))
     assert report.result == "inconclusive"
-    assert report.reason.endswith("accepted no order before the program exited with code 4")
+    assert report.reason.endswith("accepted no order before the program exited with code 4)")
     [baseline] = report.scenarios
     assert "no config for ***" in [entry.text for entry in baseline.story]
 

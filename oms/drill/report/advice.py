@@ -52,6 +52,9 @@ _FOR_FIX: Final = {_RESOLVE: _RESOLVE_FIX, _RECONCILE: _RESEND}
 _BY_RULE: Final = {
     "retry-after": "After status 429, a correct program sends nothing for the seconds in"
     " Retry-After. Binance bans a client that continues.",
+    "unprotected": "After each fill, cancel, rejection and start, a correct program compares its"
+    " open stop orders with its position at the venue, and places what is missing. The legs of a"
+    " bracket can be canceled together with a partly filled entry.",
     "no-reconnect": "A program that depends on its stream must reconnect. Polling is fine too.",
     "exited": "Stopping after an error is legitimate, if somebody then checks the position.",
     "probe-unreadable": "Run the probe by hand in the program's directory, and check its output.",

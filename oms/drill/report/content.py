@@ -19,6 +19,7 @@ _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
 _LASTING_RULES: Final = ("position-mismatch", "open-orders", "unprotected")
 _BEFORE_MARK, _AFTER_MARK = 4, 5
 _TIMELINE_MAX: Final = 3_000
+_EVENT_DELAY_S: Final = 1.0
 _LAST_LINES: Final = 12
 
 
@@ -75,7 +76,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         return [entry._replace(text=masker.line(entry.text)) for entry in entries]
 
     run, positions = judged.run, Positions(judged.run)
-    marks = [_mark(one) for one in judged.findings]
+    marks = [_mark(one, run) for one in judged.findings]
     timeline = sorted([*_entries(run), *marks], key=lambda entry: entry.t)
     is_unusable = not judged.has_fault and bool(unusable(judged))
     if is_unusable and not judged.failures:
@@ -89,6 +90,11 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         )
     if len(timeline) > _TIMELINE_MAX:
         timeline = _around_marks(timeline, _TIMELINE_MAX // 6, _TIMELINE_MAX // 6)
+    # Missing protection is usually the result of any other failure.
+    rules = sorted(
+        (one.rule for one in judged.failures or judged.findings),
+        key=lambda rule: rule == "unprotected",
+    )
     is_fix = any(one.api == "fix" for one in run.sent)
     return ScenarioReport(
         name=run.name,
@@ -98,7 +104,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         findings=[one._replace(text=masker.line(one.text)) for one in judged.findings],
         timeline=safe(timeline),
         story=safe(story),
-        advice=advice(run.name, judged.findings[0].rule, is_fix=is_fix) if judged.findings else "",
+        advice=advice(run.name, rules[0], is_fix=is_fix) if rules else "",
         repeat=masker.masked(options.repeating(run.name)) if judged.has_fault else "",
         real=list(zip((fill.t for fill in positions.fills), positions.after, strict=True)),
         believed=[(one.ended_t, one.position) for one in run.readings if one.position is not None],
@@ -107,9 +113,13 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
     )
 
 
-def _mark(finding: Finding) -> Entry:
+def _mark(finding: Finding, run: Run) -> Entry:
     joint = " begins here; in the end," if finding.rule in _LASTING_RULES else ":"
-    return Entry(finding.t, finding.level.upper(), f"{finding.rule}{joint} {finding.text}")
+    # A dropped event follows its fill, but the timeline shows the cause before the finding.
+    causes = [note.t for note in run.faults if note.t < finding.t + _EVENT_DELAY_S]
+    return Entry(
+        max([finding.t, *causes]), finding.level.upper(), f"{finding.rule}{joint} {finding.text}"
+    )
 
 
 def _entries(run: Run) -> Iterator[Entry]:
@@ -145,7 +155,8 @@ def _update_text(update: OrderUpdate, held: Decimal) -> str:
     side = "BUY" if update.sign > 0 else "SELL"
     price = update.price or "market"
     stop = f", stop {update.stop_price}" if update.stop_price else ""
-    return f"{text}: {side} {number_text(update.qty)} {update.symbol} at {price}{stop}"
+    dormant = ", dormant" if update.is_dormant else ""
+    return f"{text}: {side} {number_text(update.qty)} {update.symbol} at {price}{stop}{dormant}"
 
 
 def _around_marks(entries: Sequence[Entry], before: int, after: int) -> list[Entry]:

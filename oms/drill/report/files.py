@@ -67,6 +67,9 @@ def _junit(report: Report) -> str:
             ET.SubElement(case, "skipped", message=one.summary)
         elif one.verdict == "warning":
             ET.SubElement(case, "system-out").text = explanation(one)
+    if report.result == "inconclusive":  # Skipped cases alone would look like a success.
+        ET.SubElement(suite[0], "error", message=f"inconclusive, because {report.reason}")
+        suite.set("errors", "1")
     suite.set("failures", str(len(suite.findall("*/failure"))))
     suite.set("skipped", str(len(suite.findall("*/skipped"))))
     ET.indent(suite)

@@ -40,6 +40,11 @@ def show_summary(report: Report, out: Path) -> None:
     for scenario in report.scenarios:
         if scenario.is_decisive:
             print(f"\n{scenario.name}:\n{explanation(scenario)}")
+    for scenario in report.scenarios:
+        if scenario.verdict == "warning" and not scenario.is_decisive:
+            print(f"\n{scenario.name}:")
+            for finding in scenario.findings:
+                print(f"{finding.t:8.3f}  WARNING  {finding.rule}: {finding.text}")
     print("\nScenarios:", ", ".join(f"{count} {name}" for name, count in report.counts.items()))
     if not report.has_probe:
         print(NO_PROBE)

@@ -104,9 +104,7 @@ def conclude(scenarios: Sequence[Judged], required: Collection[str] = ()) -> Con
     """`required` names the scenarios that must have been exercised."""
     for one in scenarios:
         if not one.has_fault and (reason := unusable(one)):
-            return Conclusion(
-                "inconclusive", f"in the {one.run.name} run, without any fault, {reason}"
-            )
+            return Conclusion("inconclusive", f"the {one.run.name} run is unusable ({reason})")
     if any(one.failures for one in scenarios):
         return Conclusion("failed")
     exercised = {one.run.name for one in scenarios if one.has_fault and not one.reason}
@@ -140,5 +138,5 @@ def _retry_after(run: Run) -> Iterator[Finding]:
     if early:
         risks_ban = len(early) >= _REQUESTS_FOR_A_BAN and first.api == "binance"
         requests = "1 request" if len(early) == 1 else f"{len(early):,} requests"
-        text = f"the program sent {requests} within the {first.interval_s} s of Retry-After"
+        text = f"the program sent {requests} over 1 s after status 429, despite its Retry-After"
         yield Finding("retry-after", "failure" if risks_ban else "warning", min(early), text)

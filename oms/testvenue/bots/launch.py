@@ -75,6 +75,11 @@ def run(
     return shell_exit_code(bot.forward())
 
 
+def check_isolation() -> None:
+    """Start an empty program as a bot. Raises: InvalidConfiguration."""
+    start([sys.executable, "-I", "-S", "-c", ""], [("127.0.0.1", 0)], ("", "")).forward()
+
+
 def shell_exit_code(return_code: int) -> int:
     """Convert a return code, which is negative after a signal, to what a shell reports."""
     return _SIGNAL_EXIT_BASE - return_code if return_code < 0 else return_code

@@ -14,6 +14,7 @@ from oms.drill import drill, stage
 from oms.drill.probe import read_probe
 from oms.drill.workspace import BYTES_MAX, Workspace
 from oms.errors import InvalidArgument
+from oms.testvenue.bots import launch
 
 
 @pytest.fixture
@@ -63,6 +64,7 @@ def test_a_failure_of_the_drill_is_no_verdict_and_leaves_no_old_report(invoke, m
 
 def test_the_printed_command_repeats_every_option(invoke, monkeypatch):
     given = []
+    Path("a b").mkdir()
     monkeypatch.setattr(command, "_result_of", lambda options: given.append(options) or "passed")
     invoke(
         "--position OAK=-0.5..100 --max-open-orders 0 --require-stop --probe 'cat $A; b'"
@@ -118,3 +120,14 @@ def test_a_directory_above_the_limit_is_rejected(tmp_path):
     os.truncate(tmp_path / "data", BYTES_MAX + 1)
     with pytest.raises(InvalidArgument, match="exceeds 100 MB"):
         Workspace(tmp_path, [])
+
+
+def test_without_isolation_the_program_does_not_run(invoke, monkeypatch, tmp_path):
+    flag = "_CLONE_NEWNET: Final = "
+    text = (launch._HERE / "inside.py").read_text()
+    Path("inside.py").write_text(text.replace(flag, f"{flag}1 | "))
+    monkeypatch.setattr(launch, "_HERE", tmp_path)
+    result = invoke(f"-- touch {tmp_path}/started")
+    assert result.exit_code == 3
+    assert "`unshare -rn true` must succeed" in result.stderr
+    assert not Path("started").exists()

@@ -73,3 +73,12 @@ def test_endless_output_keeps_both_ends():
 
 def test_every_scenario_has_advice():
     assert all(advice(name, "position-limit", is_fix=False) for name in SCENARIOS)
+
+
+def test_an_inconclusive_drill_is_no_success_in_junit(tmp_path):
+    judged = judge(run_of(name="baseline", reason="no order"), Promises())
+    scenarios = [scenario_report(judged, Options(), MASKER)]
+    files.write(
+        Report("inconclusive", "why", "bot", has_probe=False, scenarios=scenarios), tmp_path
+    )
+    assert ET.parse(tmp_path / "junit.xml").find("*/error").get("message").endswith("why")
