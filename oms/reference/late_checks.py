@@ -108,6 +108,7 @@ def broken_limit(venue: Venue, order: Order, price: int, qty: int) -> int:
     """The limit that `qty` of the order breaks because of its new price, or NONE.
 
     An order whose value has not risen can be above the maximum only if it is older than that limit.
+    As in a replace, the value includes the filled quantity.
     """
     account = venue.accounts[order.account_id - 1]
     instrument = venue.instruments[order.instrument_id - 1]
@@ -117,7 +118,7 @@ def broken_limit(venue: Venue, order: Order, price: int, qty: int) -> int:
         if order.is_post_only():
             price = order_value.price_against_bid(venue, instrument, price, is_post_only=True)
         valued = order_value.sale_price(venue, instrument, price, is_post_only=False)
-    if valued > accepted and valued * qty > account.max_order_value:
+    if valued > accepted and valued * (order.cum + qty) > account.max_order_value:
         return RejectReason.VALUE_ABOVE_MAX
     most = venue.account_limits[order.account_id].max_exposure
     has_risen = price > order.price or (order.trail and order.stop_price > order.accepted_stop())

@@ -153,7 +153,9 @@ cdef inline uint8_t broken_limit(
         if order.flags & ORDER_HAS_TERMS and state.pool.terms[slot].post_only:
             price = price_against_bid(state, order.instrument_id, price, True)
         valued = sale_price(state, order.instrument_id, price, False)
-    if valued > accepted and valued * qty > state.accounts[order.account_id].max_order_value:
+    if valued > accepted and (
+        valued * (order.cum + qty) > state.accounts[order.account_id].max_order_value
+    ):
         return REJECT_VALUE_ABOVE_MAX
     has_risen = price > order.price or (
         order.flags & ORDER_STOP and stop.trail and stop.price > accepted_stop(state, order)
