@@ -24,12 +24,7 @@ def live(root, seed, days):
     """Live until the venue has ended `days` trading days that no restore has undone."""
     print(f"python -m tests.life --seed {seed} --days {days}", flush=True)
     life = Life(root, seed)
-    with (
-        contextlib.closing(life.site),
-        # Formatting and restoring create segments too, and they run in this process.
-        patch("oms.replication.journal_folder.FIRST_SEGMENT_BYTES", SEGMENT_BYTES),
-        patch("oms.bounds.JOURNAL_SEGMENT_BYTES", SEGMENT_BYTES),
-    ):
+    with contextlib.closing(life.site), small_segments():
         life.begin()
         for step in _steps(life, days):
             print(f"day {len(life.record.days)}: {step.__name__}", flush=True)
@@ -40,6 +35,16 @@ def live(root, seed, days):
     assert any("log_archived" in log.read_text() for log in root.glob("n*.log"))
     print(f"reports have named {len(life.named_missing)} expired days as missing")
     return life.record
+
+
+@contextlib.contextmanager
+def small_segments():
+    """Formatting and restoring create segments too, and they run in this process."""
+    with (
+        patch("oms.replication.journal_folder.FIRST_SEGMENT_BYTES", SEGMENT_BYTES),
+        patch("oms.bounds.JOURNAL_SEGMENT_BYTES", SEGMENT_BYTES),
+    ):
+        yield
 
 
 def _steps(life, days):

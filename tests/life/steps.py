@@ -23,7 +23,7 @@ _SMALL_SEGMENTS = {
 
 
 class Life:
-    def __init__(self, root, seed):
+    def __init__(self, root, seed, archive_days=0):
         self.random = random.Random(seed)
         self.site = Site(root, ["g1", "h1"], _SMALL_SEGMENTS)
         address = self.site.address("h1")
@@ -32,7 +32,7 @@ class Life:
         self.may_be_missing = set()  # The days that expired before a database could read them.
         self.named_missing = set()  # The days that any report has named as missing.
         self._certificate = root / "venue.pem"
-        self._archive_days = 0
+        self._archive_days = archive_days
         self._backup = None  # The directory for the backups of the current history.
         self._backed_up = None  # The latest backup, and the record at its time.
         self._numbers = itertools.count(4)
@@ -172,12 +172,12 @@ class Life:
                 self.site.restart(name)
         self.site.run_printed(self.site.operate("cluster", "keys", "--api-keys"))
 
-    def back_up(self, run=oms):
+    def back_up(self, run=oms, node=None):
         """A backup can be continued only while the nodes have the day on which it ends."""
         can_continue = self._backup and self._backed_up[1].days[-1] not in self.record.expired
         if not can_continue or self.random.random() < 0.3:
             self._backup = self.site.root / f"backup-{next(self._numbers)}"
-        host = self.site.directory(self.random.choice(self.site.nodes))
+        host = self.site.directory(node or self.random.choice(self.site.nodes))
         run("backup", self._backup, "--data", host)
         for secret in self.site.operator.glob("keys/api-keys.*"):
             shutil.copy(secret, self._backup / "venue")
