@@ -331,6 +331,13 @@ class ReadStored(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=31)
     is_header: bool = False  # The response is the uncompressed header of a segment instead.
 
 
+class FollowAccount(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=40):
+    """-> AccountUpdate with the changes since `cursor`, or with a snapshot. Only for feed keys."""
+
+    account_id: U32
+    cursor: Annotated[bytes, msgspec.Meta(max_length=255)] | None = None
+
+
 Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
 
 Request = (
@@ -357,6 +364,7 @@ Request = (
     | ReleaseEvents
     | ListStored
     | ReadStored
+    | FollowAccount
 )
 
 
@@ -386,6 +394,12 @@ class Frames(msgspec.Struct, frozen=True, array_like=True):
     frames: list[bytes]
     topic_seq: int  # the topic's last
     is_end: bool
+
+
+class FramesAfterGap(Frames, frozen=True, array_like=True):
+    """The response if the requested frames before `first_seq` have expired on this node."""
+
+    first_seq: int
 
 
 class Orders(msgspec.Struct, frozen=True, array_like=True):

@@ -7,7 +7,7 @@ behind the end of his right to it. It reads the directory only when that may hav
 
 from typing import Final
 
-from oms.messages.enums import CredentialKind
+from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.views import UserView
 from oms.node.engine import Engine
 from oms.node.event_index import EventIndex
@@ -28,6 +28,7 @@ class Logins:
         self._users: dict[bytes, UserView] = {}
         self._backup_keys: dict[bytes, UserView] = {}
         self._symbols: frozenset[str] = frozenset()
+        self._participants: dict[int, int] = {}  # by account ID
 
     def refresh(self) -> None:
         """Read the directory again if it may have changed."""
@@ -37,6 +38,7 @@ class Logins:
         self._changes = self._index.reader_changes
         directory = self._engine.directory()
         self._symbols = frozenset(item.symbol for item in directory.instruments)
+        self._participants = {one.account_id: one.participant_id for one in directory.accounts}
         self._users = _owners(directory.users, CredentialKind.FEED_KEY)
         self._backup_keys = _owners(directory.users, CredentialKind.BACKUP_KEY)
 
@@ -68,6 +70,17 @@ class Logins:
                 if topics.may_read(user.entitlements.get(account_id, 0)):
                     return ""
                 return f"user {user.name} does not have permission to read {topic}"
+
+    def why_not_account(self, key: bytes, account_id: int) -> str:
+        """Like `why_not`. As in the REST API, another participant's holdings require READ."""
+        user = self._users.get(key)
+        if user is None:
+            return self.why_not(key, "")
+        rights = user.entitlements.get(account_id, 0) if account_id else 0  # 0 is the venue.
+        is_own = self._participants.get(account_id) == user.participant_id
+        if topics.may_read(rights) and (is_own or rights & Entitlement.READ):
+            return ""
+        return f"user {user.name} does not have permission to read account {account_id}"
 
 
 def _owners(users: list[UserView], kind: CredentialKind) -> dict[bytes, UserView]:

@@ -14,9 +14,10 @@ import zmq
 
 from oms.messages import link
 from oms.node.queries import CannotAnswer, Queries
+from oms.plane.zmq_socket import ZmqSocket
 from oms.replication.errors import SCARCE
 from oms.transport.keys import Role
-from oms.transport.sockets import NOW, Socket
+from oms.transport.sockets import Socket
 
 _encode = msgspec.msgpack.Encoder().encode
 _T = TypeVar("_T")
@@ -35,7 +36,7 @@ class Replies:
     """The sending side of the `router` socket."""
 
     def __init__(self, socket: Socket, queries: Queries) -> None:
-        self._socket = socket
+        self._socket = ZmqSocket(socket)
         self._queries = queries
         self.sent_count = 0
         self.lost_count = 0  # of these
@@ -75,10 +76,12 @@ class Replies:
 
     def _send(self, asker: Asker, code: bytes, body: msgspec.Struct) -> None:
         self.sent_count += 1
+        send, data = self._socket.send, _encode(body)
         try:
-            self._socket.send_multipart(
-                [asker.identity, asker.request_id, code, _encode(body)], NOW
-            )
+            # Only the first frame of a message can block.
+            is_addressed = send(asker.identity, True) and send(asker.request_id, True)
+            if not (is_addressed and send(code, True) and send(data)):
+                self.lost_count += 1
         except zmq.ZMQError as error:
             # Gone, or not reading: it asks again. Anything else is our own fault.
             if error.errno not in {zmq.EAGAIN, zmq.EHOSTUNREACH}:

@@ -274,8 +274,8 @@ class Requests:
 
     @property
     def has_waiting(self) -> bool:
-        """Whether a reader waits for the next entry, or for news."""
-        return self._reads.has_waiting or self.logins.has_waiting
+        """Whether a reader waits for the next entry."""
+        return self._reads.has_waiting
 
     def run(self, now_ns: int) -> None:
         """Answer in each turn what can be answered by now."""

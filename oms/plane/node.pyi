@@ -4,7 +4,7 @@ A subclass sets the fields in its constructor. A field whose type belongs to oms
 the subclass.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final, TypeAlias, final
 
 import zmq
@@ -36,7 +36,25 @@ class IngressBase:
     def drain(self, now_ns: int) -> bool:
         """Read pushes while the queue has room. Return whether the socket is empty."""
 
+@final
+class TopicWatch:
+    """Collects the awaited topics that have new events, which ends the steady loop.
+
+    A topic is identified by its account's ID, or by its instrument's negated ID.
+    """
+
+    has_admin_news: bool
+
+    def __init__(self, awaited: Mapping[int, object]) -> None: ...
+    @property
+    def awaited(self) -> Mapping[int, object]: ...
+    @property
+    def news(self) -> set[int]: ...
+    def has_news(self) -> bool: ...
+
 class EventLogBase:
+    watch: TopicWatch | None
+
     def append(self, data: bytes) -> None:
         """Add records. Raises: ValueError if they do not follow the last one."""
 

@@ -34,6 +34,7 @@ cdef class EventLogBase:
     cdef public int64_t event_seq, _buffered_bytes, _flush_bytes
     cdef public uint32_t day_crc
     cdef public bint _is_flushed
+    cdef public TopicWatch watch
 
     cpdef object append(self, bytes data):
         cdef int64_t first_seq = first_event(data).event_seq
@@ -43,6 +44,8 @@ cdef class EventLogBase:
         self._buffered_bytes += len(data)
         self.event_seq += len(data) // sizeof(EventRecord)
         self.day_crc = crc32(<const char*> data, len(data), self.day_crc, zlib_crc32)
+        if self.watch is not None and self.watch.awaited:
+            self.watch.note(data)
         # After a flush that failed, only the loop's periodic work tries again.
         if self._buffered_bytes >= self._flush_bytes and self._is_flushed:
             self.flush()

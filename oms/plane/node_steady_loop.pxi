@@ -157,6 +157,8 @@ cdef class SteadyLoop:
         self.entries_seen = self.replica.entries_applied
         if self.has_waiting_readers or self.replica.needs_general_turn:
             return True
+        if self.replica.event_log.watch is not None and self.replica.event_log.watch.has_news():
+            return True
         if self.replica.event_log.event_seq >= self.event_seq_max:
             return True
         if not self.is_leading:

@@ -197,6 +197,8 @@ class FakeSocket:
     def send(self, data: bytes, flags: int = 0) -> None:
         """One frame of a message."""
         assert flags & zmq.NOBLOCK, "the loop must never wait in a socket"
+        if self.error is not None:
+            raise self.error
         self._parts.append(data)
         if not flags & zmq.SNDMORE:
             self.sent.append(self._parts)

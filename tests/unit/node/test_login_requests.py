@@ -9,7 +9,8 @@ from oms.messages.admin_commands import Grant, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.node import login_requests
-from oms.node.login_requests import FOLLOW_WAIT_NS, FRAMES_PER_TURN, NEWS_PERIOD_NS
+from oms.node.login_requests import FOLLOW_WAIT_NS, FRAMES_PER_TURN
+from oms.node.waiting_topics import NEWS_PERIOD_NS, PROMPT_BURST
 from oms.transport.topics import FOLLOWED_TOPICS_MAX
 from oms.wire import frames
 from tests.support.node_parts import ADMIN_SESSION, NOW_NS, login, order
@@ -223,10 +224,10 @@ def test_nothing_but_topics_and_status_is_answered(
 
 
 def test_every_request_was_tried() -> None:
-    """The list above, and the three that are answered."""
+    """The list above, and the four that are answered."""
     [mark] = test_nothing_but_topics_and_status_is_answered.pytestmark
     tried = {type(one) for one in mark.args[1]}
-    answered = {link.GetStatus, link.ReplayTopic, link.FollowTopic}
+    answered = {link.GetStatus, link.ReplayTopic, link.FollowTopic, link.FollowAccount}
     assert tried | answered == set(link.Request.__args__)
 
 
@@ -345,3 +346,34 @@ def test_who_is_gone_costs_one_answer(reader: KeyedReader) -> None:
     reader.one.apply(order(2))
     reader.turn()
     assert reader.one.requests._replies.lost_count == 1
+
+
+def test_a_quiet_topic_is_served_at_once_and_a_busy_one_in_rounds(reader: KeyedReader) -> None:
+    def follow_and_trade(number: int) -> None:
+        reader.ask(link.FollowTopic("exec.1|", number))
+        reader.one.apply(order(number))
+        reader.turn(0)
+
+    reader.ask(link.FollowTopic("exec.1|", 0))
+    reader.turn()  # A round has just begun.
+    assert reader.numbers() == []
+    for number in range(1, PROMPT_BURST + 1):
+        follow_and_trade(number)
+        assert reader.numbers() == [number]
+    follow_and_trade(PROMPT_BURST + 1)
+    reader.one.apply(order(PROMPT_BURST + 2))
+    reader.turn(NEWS_PERIOD_NS - 1)
+    assert reader.answers() == []
+    reader.turn(1)
+    assert reader.numbers() == [PROMPT_BURST + 1, PROMPT_BURST + 2]
+    follow_and_trade(PROMPT_BURST + 3)
+    assert reader.numbers() == [PROMPT_BURST + 3]
+
+
+def test_only_an_awaited_topic_needs_a_general_turn(reader: KeyedReader) -> None:
+    logins = reader.one.requests.logins
+    reader.ask(link.FollowTopic("exec.2|", 1))
+    reader.one.apply(order(1))  # Its account and its instrument both have the ID 1.
+    assert logins.wait_ns(reader.now_ns) > NEWS_PERIOD_NS
+    reader.one.apply(order(2, account_id=2))
+    assert logins.wait_ns(reader.now_ns) == 0

@@ -1,0 +1,225 @@
+"""Builds the responses of the account feed from the event log and the engine's views.
+
+login_requests.py calls it after checking the permission. A subscriber that applies a response with
+`is_end` has the engine's cash, positions and open orders. Fills are derived from their events.
+Other changes have no event with an amount, so the holdings are restated (README.md explains why).
+"""
+
+from typing import Final
+
+import msgspec
+
+from oms.bounds import FEE_CHECK_NS, SNAPSHOT_ORDERS_MAX
+from oms.messages import link, words
+from oms.messages.account_feed import AccountEvent, AccountUpdate, Holdings, OpenOrder, Snapshot
+from oms.messages.views import AccountView, Directory, OrderView
+from oms.node.account_cursor import Cursor, checksum_after, checksum_of
+from oms.node.queries import FETCHING, CannotAnswer, Queries
+from oms.node.status import FENCED
+from oms.transport import topics
+from oms.wire import frames
+
+_decode_event = msgspec.msgpack.Decoder(AccountEvent).decode
+_DIRECTIONS: Final = {"ORDER_EXECUTED": 1, "TRADE_BUSTED": -1}
+
+
+class SnapshotMustWait(Exception):
+    """The response is a snapshot, which the caller does not allow now."""
+
+
+class _Venue:
+    """The parts of the directory that the feed uses."""
+
+    def __init__(self, directory: Directory) -> None:
+        instruments = directory.instruments
+        self.history = directory.cluster_id ^ directory.restored_ns
+        self.trading_date = directory.trading_date
+        self.codes = {one.currency_id: one.code for one in directory.currencies}
+        self.currencies = {one.symbol: self.codes[one.currency_id] for one in instruments}
+        self.scales = {one.symbol: one.quantity_scale for one in instruments if one.quantity_scale}
+        self.fee_accounts = {one.fee_account_id for one in directory.fees}
+
+
+class AccountFeed:
+    """The feeds of all accounts. Each public method raises CannotAnswer."""
+
+    _venue: _Venue  # `_refresh` sets it.
+
+    def __init__(self, queries: Queries) -> None:
+        self._queries = queries
+        self._engine = queries.engine
+        self._marks = queries.index.admin_marks
+        self._read_at = (-1, -1)
+        self.state_reads = 0  # These are slow, so the caller limits them.
+
+    def has_news(self, request: link.FollowAccount) -> bool:
+        """Return whether `update` may have something to report, apart from fee income."""
+        self._refresh()
+        if not request.cursor:
+            return True
+        cursor = Cursor.unpack(request.cursor, request.account_id)
+        if cursor.history != self._venue.history:
+            return True
+        if cursor.event_seq > self._queries.event_seq:
+            return False
+        last = self._engine.topic_seq(cursor.account_id, 0)
+        return cursor.topic_seq < last or bool(self._causes(cursor))
+
+    def update(
+        self, request: link.FollowAccount, events_max: int, *, may_snapshot: bool = True
+    ) -> AccountUpdate:
+        """Return the response. Raises: SnapshotMustWait."""
+        self._refresh()
+        reason = "START"
+        if request.cursor:
+            reason, cursor = "RESTORED", Cursor.unpack(request.cursor, request.account_id)
+            if cursor.history == self._venue.history:
+                if cursor.event_seq > self._queries.event_seq:
+                    raise CannotAnswer("this node is behind the cursor; use another node")
+                topic = topics.executions(cursor.account_id).decode()
+                found = self._queries.replay_topic(topic, cursor.topic_seq + 1, events_max)
+                if not isinstance(found, link.FramesAfterGap):
+                    return self._changes(cursor, found)
+                reason = "EXPIRED"
+        if not may_snapshot:
+            raise SnapshotMustWait
+        return self._snapshot(request.account_id, reason)
+
+    def _refresh(self) -> None:
+        index = self._queries.index
+        if self._queries.event_log.missing:
+            raise CannotAnswer(FETCHING)
+        index.catch_up()
+        if index.lag:
+            raise CannotAnswer("this node cannot write its event log; use another node")
+        version = index.reader_changes, self._marks.last_seq
+        if version != self._read_at:
+            self._read_at, self._venue = version, _Venue(self._engine.directory())
+
+    # ---- changes
+
+    def _changes(self, cursor: Cursor, found: link.Frames) -> AccountUpdate:
+        events = [self._event(frame) for frame in found.frames]
+        cursor = cursor._replace(
+            topic_seq=cursor.topic_seq + len(events),
+            event_seq=self._queries.event_seq if found.is_end else events[-1].event_seq,
+            checksum=checksum_after(cursor.checksum, events),
+        )
+        causes = self._causes(cursor)
+        if cursor.account_id in self._venue.fee_accounts:
+            causes.add("FEES")
+        # An open order keeps its fee account when the schedule changes, so any account may be one.
+        is_old = not events or self._engine.last_timestamp_ns - cursor.checked_ns >= FEE_CHECK_NS
+        if not (found.is_end and (causes or (is_old and self._venue.fee_accounts))):
+            return self._response(cursor, events, is_end=found.is_end)
+        holdings = self._holdings(self._account(cursor.account_id), sorted(causes) or ["FEES"])
+        current = self._current_cursor(cursor.account_id, holdings)
+        is_changed = current.checksum != cursor.checksum or causes & {"DEPOSIT", "NEW_DAY"}
+        return self._response(current, events, holdings if is_changed else None)
+
+    def _causes(self, cursor: Cursor) -> set[str]:
+        causes = self._marks.causes(cursor.account_id, after_seq=cursor.checked_seq)
+        if cursor.trading_date != self._venue.trading_date:
+            causes.add("NEW_DAY")
+        return causes
+
+    def _event(self, frame: bytes) -> AccountEvent:
+        event = _decode_event(frame[frames.HEADER.size :])
+        direction = _DIRECTIONS.get(event.event)
+        if direction is None:
+            return event
+        bought = direction * (event.last_qty if event.side == "BUY" else -event.last_qty)
+        return msgspec.structs.replace(
+            event,
+            currency=self._venue.currencies[event.symbol],
+            cash_change=-bought * event.last_price - event.fee,
+            position_change=bought,
+        )
+
+    # ---- the engine's state
+
+    def _snapshot(self, account_id: int, reason: str) -> AccountUpdate:
+        account = self._account(account_id)
+        holdings = self._holdings(account, [])
+        orders = self._orders(account) if account.live_orders <= SNAPSHOT_ORDERS_MAX else None
+        snapshot = Snapshot(reason, account.live_orders, orders)
+        return self._response(self._current_cursor(account_id, holdings), [], holdings, snapshot)
+
+    def _account(self, account_id: int) -> AccountView:
+        self.state_reads += 1
+        account = self._engine.account(account_id)
+        assert account is not None, "a user has a permission on the account"
+        return account
+
+    def _holdings(self, account: AccountView, causes: list[str]) -> Holdings:
+        venue, symbol = self._venue, self._queries.symbols.symbol
+        cash = {venue.codes[one.currency_id]: one.cash for one in account.balances if one.cash}
+        positions = {symbol(one.instrument_id): one.qty for one in account.positions if one.qty}
+        return Holdings(causes, venue.trading_date, cash, positions, venue.scales)
+
+    def _orders(self, account: AccountView) -> list[OpenOrder]:
+        """The engine lists orders by session, so the likely sessions are searched first."""
+        if not account.live_orders:
+            return []
+        directory, wanted = self._engine.directory(), account.account_id
+        users = {user.user_id for user in directory.users if wanted in user.entitlements}
+        sessions = [one for one in directory.sessions if one.live_orders]
+        sessions.sort(key=lambda one: (one.default_account_id != wanted, one.user_id not in users))
+        found: list[OrderView] = []
+        for session in sessions:
+            views = self._engine.session_orders(session.session_id)
+            found += [view for view in views if view.account_id == wanted]
+            if len(found) == account.live_orders:
+                break
+        return [self._order(view) for view in sorted(found, key=lambda view: view.order_id)]
+
+    def _order(self, view: OrderView) -> OpenOrder:
+        return OpenOrder(
+            order_id=view.order_id,
+            session_id=view.session_id,
+            user_ref_num=view.user_ref_num,
+            symbol=self._queries.symbols.symbol(view.instrument_id),
+            side=words.SIDES[view.side],
+            ord_type=words.ORD_TYPES[view.ord_type],
+            time_in_force=words.TIMES_IN_FORCE[view.time_in_force],
+            price=view.price,
+            leaves_qty=view.leaves_qty,
+            stop_price=view.stop_price,
+            link_id=view.link_id,
+            is_dormant=view.is_dormant,
+        )
+
+    def _current_cursor(self, account_id: int, holdings: Holdings) -> Cursor:
+        return Cursor(
+            account_id=account_id,
+            history=self._venue.history,
+            topic_seq=self._engine.topic_seq(account_id, 0),
+            event_seq=self._queries.event_seq,
+            checked_seq=self._queries.event_seq,
+            checked_ns=self._engine.last_timestamp_ns,
+            trading_date=holdings.trading_date,
+            checksum=checksum_of(holdings),
+        )
+
+    def _response(
+        self,
+        cursor: Cursor,
+        events: list[AccountEvent],
+        holdings: Holdings | None = None,
+        snapshot: Snapshot | None = None,
+        *,
+        is_end: bool = True,
+    ) -> AccountUpdate:
+        status = self._queries.status()
+        if status.role == FENCED:
+            raise CannotAnswer("this node is fenced; use another node")
+        return AccountUpdate(
+            snapshot=snapshot,
+            events=events,
+            holdings=holdings,
+            cursor=cursor.pack(),
+            topic_seq=cursor.topic_seq,
+            event_seq=cursor.event_seq,
+            is_end=is_end,
+            leader_id=status.leader_id,
+        )

@@ -1,0 +1,99 @@
+"""Decides when a node serves each pending request of a subscriber with a feed key.
+
+login_requests.py calls it. A request without news is parked, and costs nothing until its topic has
+an event. It is then served at once, unless the topic is busy. Requests for busy topics and for past
+messages are served in rounds, so that orders go first.
+"""
+
+from collections import deque
+from dataclasses import dataclass
+from typing import Final
+
+from oms.bounds import STATUS_PERIOD_NS
+from oms.messages import link
+from oms.node.replies import Asker
+from oms.plane.node import TopicWatch
+
+NEWS_PERIOD_NS: Final = 5_000_000  # The time between two rounds.
+PROMPT_BURST: Final = 4  # A quiet topic is served at once this often, and regains one per period.
+
+
+@dataclass(slots=True, eq=False)
+class Pending:
+    """A request that has no response yet."""
+
+    asker: Asker
+    key: bytes
+    name: str  # A connection has one pending request with each name.
+    request: link.FollowTopic | link.FollowAccount
+    until_ns: int
+    owner: int = 0  # While it is parked, the account's ID or the instrument's negated ID.
+
+
+class WaitingTopics:
+    """Each pending request is parked, or waits for the next round, or is due."""
+
+    def __init__(self) -> None:
+        self._parked: dict[int, list[Pending]] = {}
+        self._next_round: list[Pending] = []
+        self.due: deque[Pending] = deque()
+        self.watch = TopicWatch(self._parked)
+        self._quiet_at_ns: dict[int, int] = {}  # When each topic has its complete burst again.
+        self._round_due_ns = 0
+        self._sweep_due_ns = 0
+
+    def park(self, pending: Pending, owner: int) -> None:
+        pending.owner = owner
+        self._parked.setdefault(owner, []).append(pending)
+
+    def defer(self, pending: Pending) -> None:
+        self._next_round.append(pending)
+
+    def unpark(self, pending: Pending) -> None:
+        """Move the request to the next round if it is parked."""
+        if pending.owner:
+            self._parked[pending.owner].remove(pending)
+            if not self._parked[pending.owner]:
+                del self._parked[pending.owner]
+            pending.owner = 0
+            self.defer(pending)
+
+    def wait_ns(self, now_ns: int) -> int:
+        """Return how long there is nothing to do, unless an event or a request arrives."""
+        if self.due or self.watch.has_news():
+            return 0
+        return max(0, self._round_due_ns - now_ns) if self._next_round else STATUS_PERIOD_NS
+
+    def advance(self, now_ns: int) -> None:
+        """Move the requests whose time has come to `due`."""
+        if self.watch.has_news():
+            self._wake(now_ns)
+        if now_ns >= self._sweep_due_ns:
+            self._sweep_due_ns = now_ns + STATUS_PERIOD_NS
+            for parked in list(self._parked.values()):
+                for pending in [one for one in parked if now_ns >= one.until_ns]:
+                    self.unpark(pending)
+        if self._next_round and now_ns >= self._round_due_ns:
+            self._round_due_ns = now_ns + NEWS_PERIOD_NS
+            self.due += self._next_round
+            self._next_round.clear()
+
+    def _wake(self, now_ns: int) -> None:
+        for owner in sorted(self.watch.news):
+            quiet_at_ns = max(self._quiet_at_ns.get(owner, 0), now_ns) + NEWS_PERIOD_NS
+            if quiet_at_ns - now_ns <= PROMPT_BURST * NEWS_PERIOD_NS:
+                self._quiet_at_ns[owner] = quiet_at_ns
+                self.due += self._take(owner)
+            else:
+                self._next_round += self._take(owner)
+        self.watch.news.clear()
+        if self.watch.has_admin_news:  # Permissions or holdings may have changed.
+            self.watch.has_admin_news = False
+            for owner in list(self._parked):
+                self._next_round += self._take(owner)
+
+    def _take(self, owner: int) -> list[Pending]:
+        taken = self._parked.pop(owner, [])
+        for pending in taken:
+            pending.owner = 0
+        return taken
