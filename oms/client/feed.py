@@ -34,7 +34,7 @@ from oms.messages.book_topics import Best, BookMessage, Depth, Statistics, Trade
 from oms.messages.executions import OrderEvent
 from oms.messages.link import Frames
 from oms.messages.market_data import BookTop, CallState, CallTrade, PhaseChange, Trade, TradeBust
-from oms.transport import keys, sockets
+from oms.transport import feed_file, keys, sockets
 from oms.transport.topics import FOLLOWED_TOPICS_MAX, ITCH, parse_book
 from oms.transport.topics import parse as parse_topic
 from oms.transport.watchdog import Watchdog
@@ -103,7 +103,8 @@ class FeedReader:
 
     Args:
         nodes: The venue's nodes as in `LocalVenue.nodes`, or the addresses of its market data
-            gateways as "host:port".
+            gateways as "host:port". None selects the nodes that are listed in a feed key's
+            directory.
         key_folder: A directory created by ``oms admin feed-key``, or the venue's own key directory.
         topics: One topic or a list of them, at most 64 with a user's key. Nodes serve
             ``md.SYMBOL|`` and ``exec.ACCOUNT_ID|``. Market data gateways serve ``itch|`` and topics
@@ -120,7 +121,7 @@ class FeedReader:
 
     def __init__(
         self,
-        nodes: Sequence[NodeAddress] | Address | Sequence[Address],
+        nodes: Sequence[NodeAddress] | Address | Sequence[Address] | None,
         key_folder: Path | str,
         topics: Sequence[str | bytes] | str | bytes,
         *,
@@ -131,6 +132,8 @@ class FeedReader:
         known = keys.KeyFolder(Path(key_folder))
         is_login = keys.has_login(Path(key_folder))
         pair = known.pair(keys.Role.LOGIN if is_login else role)
+        if nodes is None:
+            nodes = feed_file.read_nodes(Path(key_folder))
         self._asks_nodes = not nodes or isinstance(nodes[0], NodeAddress)
         if self._asks_nodes:
             asked = [(node, known.public(keys.node_name(node.node_id)))
@@ -155,8 +158,9 @@ class FeedReader:
         self._watchdog = Watchdog()
         self._subscribe()
         self._requests = TopicRequests(
-            self._context, self._poller, asked, pair=pair, topics=names, follows=follows
-        )
+            self._context, self._poller, asked, pair=pair, topics=names, follows=follows,
+            prefers_leader=is_login and self._asks_nodes,
+        )  # fmt: skip
         try:
             self._find_present_numbers()
         except BaseException:
@@ -349,6 +353,8 @@ class FeedReader:
                 if first - 1 <= (stream.past_seq or 0):
                     return
                 raise FeedLost(stream.topic.decode("ascii"), before, first - 1)
+        else:
+            self._requests.stay_with_leader(stream.topic)
 
 
 def _publishers(addresses: Address | Sequence[Address]) -> list[NodeAddress]:

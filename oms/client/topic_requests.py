@@ -15,6 +15,7 @@ import msgspec
 import zmq
 
 from oms.client.errors import ClientError
+from oms.client.leader_search import STATUS_ID, LeaderSearch
 from oms.client.topic_stream import TopicStream
 from oms.config import NodeAddress
 from oms.messages.link import ANSWER, FORBIDDEN, FollowTopic, Frames, Refusal, ReplayTopic
@@ -69,6 +70,7 @@ class TopicRequests:
         pair: KeyPair,
         topics: Sequence[bytes],
         follows: bool,
+        prefers_leader: bool = False,
     ) -> None:
         """`nodes` with their public keys. `poller` watches their sockets."""
         self._context = context
@@ -76,6 +78,7 @@ class TopicRequests:
         self._nodes = nodes
         self._pair = pair
         self._follows = follows
+        self._search = LeaderSearch() if prefers_leader else None
         self._numbered = requests.Requests()
         self._requests = {topic: _Request() for topic in topics}
         self._topic_of_request: dict[bytes, bytes] = {}
@@ -106,6 +109,8 @@ class TopicRequests:
         """Send the requests that are due. Returns how long nothing else is due, in seconds."""
         wait_s = LOOK_S if self._follows else ANSWER_S
         now = time.monotonic()
+        if self._search is not None:
+            self._search.run(self._dealers, now)
         for stream in streams:
             if not (self._follows or stream.is_behind):
                 continue
@@ -121,6 +126,25 @@ class TopicRequests:
         request.give_up_at = 0.0
         request.asked -= 1
         request.lacking = 0
+
+    def stay_with_leader(self, topic: bytes) -> None:
+        """After a response without news, continue at the same node only if it is the leader."""
+        if self._search is not None and self._search.leader == self._requests[topic].node:
+            self.ask_again(topic)
+
+    def _note_status(self, number: int, reply: requests.Reply) -> None:
+        """Move the topics to a new leader, except those that are trying each node in turn."""
+        try:
+            if self._search is None or not self._search.take(number, reply):
+                return
+        except ValueError as error:
+            raise ProtocolError(0, f"invalid status response: {error}") from error
+        for request in self._requests.values():
+            is_there = request.request_id and request.node == number
+            if not (is_there or request.forbidden or request.lacking):
+                if request.request_id:
+                    self._close_request(request)
+                request.asked = number
 
     @property
     def is_heard(self) -> bool:
@@ -192,6 +216,9 @@ class TopicRequests:
                 reply = requests.parse(dealer.recv_multipart(sockets.NOW))
             except zmq.Again:
                 return
+            if reply is not None and reply.request_id == STATUS_ID:
+                self._note_status(self._dealers.index(dealer), reply)
+                continue
             topic = self._topic_of_request.pop(reply.request_id, None) if reply else None
             if reply is None or topic is None:
                 continue  # another node was asked meanwhile

@@ -20,7 +20,7 @@ from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind
 from oms.messages.views import UserView
-from oms.transport import keys, topics
+from oms.transport import feed_file, keys, topics
 from oms.transport.topics import may_read
 
 app = typer.Typer()
@@ -40,8 +40,10 @@ def feed_key(
 ) -> None:
     """Create a user's key for the ZeroMQ feeds.
 
-    With the key, the user can subscribe to market data and to the executions of the accounts
-    that the user may read. The new key replaces the user's existing feed key, unless --beside
+    With the key, the user can subscribe to market data, and to the executions, cash and positions
+    of the accounts that the user may read. The directory also contains the nodes' addresses.
+
+    The new key replaces the user's existing feed key, unless --beside
     is given. Subscribers that use a replaced key receive no more data.
 
     Example: oms admin feed-key GUEST --out guest-feed
@@ -50,13 +52,13 @@ def feed_key(
     with administrator(data) as session:
         names = names_of(session)
         login = names.user(user)
-        readable = [
-            f"{topics.executions(account.account_id).decode()} ({account.firm.strip()})"
+        readable = {
+            account.firm.strip(): account.account_id
             for account in names.directory.accounts
             if may_read(login.entitlements.get(account.account_id, 0))
-        ]
+        }
         place = _place_of_credential(login, is_beside=beside)
-        public = _make_key_folder(out, venue)
+        public = _make_key_folder(out, venue, readable)
         command = ac.SetCredential(
             *UNSIGNED, login.user_id, place, CredentialKind.FEED_KEY, b"", public
         )
@@ -66,16 +68,21 @@ def feed_key(
             shutil.rmtree(out)
             raise
     applied(event.event_seq, f"created a feed key for user {login.name} in {out}")
-    print(f"permitted topics: {', '.join(['md.<symbol>| of every instrument', *readable])}")
+    own = [f"{topics.executions(number).decode()} ({firm})" for firm, number in readable.items()]
+    print(f"permitted topics: {', '.join(['md.<symbol>| of every instrument', *own])}")
+    print(f"nodes: {', '.join(f'{node.node_id} at {node.router}' for node in venue.nodes)}")
+    print(f"addresses and account IDs: {out / feed_file.FEED_FILE} (see docs/protocols/feed.md)")
 
 
-def _make_key_folder(out: Path, venue: LocalVenue) -> bytes:
+def _make_key_folder(out: Path, venue: LocalVenue, accounts: dict[str, int]) -> bytes:
     try:
-        return keys.generate_login(out, venue.keys, [node.node_id for node in venue.nodes])
+        public = keys.generate_login(out, venue.keys, [node.node_id for node in venue.nodes])
+        feed_file.write(out, venue.nodes, accounts)
     except FileExistsError as error:
         raise wrong(f"{out} already exists", "--out must name a new directory") from error
     except OSError as error:
         raise wrong(f"cannot write the key to {out}", error.strerror or "") from error
+    return public
 
 
 def _place_of_credential(user: UserView, *, is_beside: bool) -> int:

@@ -16,9 +16,9 @@ from oms.client.feed import FeedReader, decode
 from oms.client.topic_requests import FeedForbidden
 from oms.config import NodeAddress
 from oms.messages.book_topics import Best, Depth, Statistics, Trades
-from oms.messages.link import FollowTopic, Frames, Refusal, ReplayTopic, Request
+from oms.messages.link import FollowTopic, Frames, GetStatus, Refusal, ReplayTopic, Request
 from oms.messages.market_data import Trade
-from oms.transport import keys, sockets, topics
+from oms.transport import feed_file, keys, sockets, topics
 from oms.wire import frames
 from oms.wire.errors import ProtocolError
 from oms.wire.frames import FrameKind
@@ -51,6 +51,7 @@ class FakeNode:
             node_id, "", "", "", self._port(self.feed), self._port(self.router)
         )
         self.has = has  # first and last number it can replay
+        self.reports_leading = False
         self.asked = 0
         self.forbids = False
         self.leads = False
@@ -112,6 +113,11 @@ class FakeNode:
     def _answer(self) -> None:
         identity, request_id, body = self.router.recv_multipart()
         request = msgspec.msgpack.decode(body, type=Request)
+        if isinstance(request, GetStatus):
+            role = "leader" if self.reports_leading else "follower"
+            status = ["n", role, 1, None, True, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0]
+            self.router.send_multipart([identity, request_id, b"1", msgspec.msgpack.encode(status)])
+            return
         assert isinstance(request, FollowTopic if len(identity) == 16 else ReplayTopic)
         self.asked += 1
         if self.forbids:
@@ -302,6 +308,27 @@ def test_a_logins_reader_is_told_when_every_node_forbids(
         pytest.raises(FeedForbidden, match="no right"),
     ):
         feed.next(timeout=WAIT_S)
+
+
+def test_a_logins_reader_moves_to_each_new_leader(
+    nodes: list[FakeNode], login: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The other node holds the request without a response, and the request never times out."""
+    monkeypatch.setattr(topic_requests, "FOLLOWED_ANSWER_S", 1e6)
+    nodes[0].has = nodes[1].has = (1, 1)
+    feed_file.write(login, [node.address for node in nodes], {})
+    with FeedReader(None, login, [TOPIC], from_seq=1) as feed:
+        assert take(feed, 1) == [1]
+        for last, leader in enumerate((nodes[1], nodes[0], nodes[1]), 2):
+            leader.has = (1, last)
+            for node in nodes:
+                node.reports_leading = node is leader
+            assert take(feed, 1) == [last]
+
+
+def test_a_directory_without_addresses_requires_the_nodes(login: Path) -> None:
+    with pytest.raises(ValueError, match=r"cannot read the addresses in .*feed\.json"):
+        FeedReader(None, login, [TOPIC])
 
 
 def test_a_logins_reader_has_a_bounded_number_of_topics(login: Path) -> None:
