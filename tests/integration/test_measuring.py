@@ -87,6 +87,11 @@ def test_restarts_say_how_far_the_snapshots_were_behind(tmp_path):
     assert all(isinstance(entries, int) and entries > 0 for entries in behind.values())
 
 
+def test_fills_are_timed_for_each_kind_of_subscriber(tmp_path):
+    figures = run(tmp_path, "bench_fills.py", "--rounds", "1", "--fills", "10")
+    assert set(table(figures, "order_to_fill_over_sub")) == {"topic", "account"}
+
+
 def test_steady_load_counts_elections(tmp_path):
     """The bar is about what does not happen; the run must have had a load."""
     figures = run(tmp_path, "bench_steady.py", "--minutes", "0.02")
