@@ -10,6 +10,7 @@ from typing import NamedTuple
 from oms.gateways.api.recovery import RETRY_S
 from oms.history.store import Store
 from tests.readers import report_reader, restarts, why_reader
+from tests.readers.account_reader import AccountReader
 from tests.readers.alpaca_market import AlpacaMarket
 from tests.readers.alpaca_reader import AlpacaReader
 from tests.readers.binance_market import BinanceMarket
@@ -62,6 +63,7 @@ class Readers:
             FixReader(stage, truth, is_42=False),
             FixReader(stage, truth, is_42=True),
             ItchReader(stage, truth),
+            AccountReader(stage, truth),
         ]
         self._readers = [
             self.client, *self._routes.values(), *self._feeds, *self._bots, *self._markets,

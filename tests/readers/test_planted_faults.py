@@ -21,6 +21,7 @@ from oms.history.order_rows import OrderRows
 from oms.lab import feed
 from oms.lab.why.explain import Why
 from oms.messages.enums import EventKind
+from oms.node import account_feed
 from tests.readers.minimize import minimize
 from tests.readers.run import play_lines
 from tests.readers.test_findings import THREE_DAYS
@@ -149,6 +150,7 @@ FAULTS = {
     "oms report check: each order's fills add up to its filled quantity, value and fees": (
         OrderRows, "apply", after(OrderRows.apply, count_fills_twice),
     ),
+    "Account feed: the cash": (account_feed, "_DIRECTIONS", {"ORDER_EXECUTED": 1}),
     "reports: the sum of an order's fills": (projector, "bust", never),
     "oms why: the number of fills": (Why, "_note_event", after(Why._note_event, overlook_fills)),
 }  # fmt: skip
