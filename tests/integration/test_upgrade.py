@@ -15,7 +15,7 @@ from functools import partial
 
 import pytest
 
-from oms.client import Client
+from oms.client import Client, FeedReader
 from oms.client.terms import Terms
 from oms.datadir.processes import Release
 from oms.local.releases import ANSWER_S, OLDER, of_all_hosts
@@ -23,6 +23,9 @@ from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
 from oms.runtime.release import installed_version
 from tests.support import released
+from tests.support.account_copy import AccountCopy
+from tests.support.days import roll
+from tests.support.feed_subscriber import FOLLOW_ACCOUNT, ask, read_into
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
@@ -35,6 +38,11 @@ MAKE = (
     "from oms.local.venue import LocalVenue; config = demo_config(1);"
     "LocalVenue.format(Path('venue'), config, gateway_count=2, others=['fix', 'http']);"
     "print(*(one.password for one in config.users if one.name in ('MAKE1', 'GUEST')))"
+)
+READ_N1 = (
+    "from pathlib import Path; from oms.client import FeedReader; from oms.local import LocalVenue;"
+    "feed = FeedReader(LocalVenue.open(Path('venue')).nodes[:1], 'key', 'exec.9|', from_seq=1);"
+    "print(feed.next(60).topic_seq, feed.next(60).topic_seq); feed.close()"
 )
 OWNER = "MAKE1"  # of the long-lived orders. GUEST trades during the restarts.
 WEEK_S = 7 * 86_400
@@ -152,6 +160,34 @@ def test_gateways_and_nodes_with_and_without_standby_work_together(tmp_path):
         upgrade.oms(NEW, "down")
         venue.close()
     trader.judge(venue.folder.path)
+
+
+def test_subscribers_and_nodes_with_and_without_the_account_feed_work_together(tmp_path):
+    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
+    venue, key = upgrade.venue, tmp_path / "key"
+    try:
+        upgrade.oms(upgrade.old, "up")
+        upgrade.oms(NEW, "cluster", "restart", "n1")
+        upgrade.oms(NEW, "admin", "feed-key", "GUEST", "--out", key)
+        for days in (2, 0):  # The first two orders expire with their four events.
+            with Client.connect(venue.gateway_addresses, "GUEST", upgrade.guest_password) as client:
+                for qty in (1, 2):
+                    client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
+            for _ in range(days):
+                roll(venue)
+        venue.wait_equal()
+        copy = AccountCopy(9)
+        assert read_into(copy, key, "n1")["topic_seq"] == 6
+        assert [order["leaves_qty"] for order in copy.orders.values()] == [1, 2]
+        code, [reason] = ask(key, "n2", FOLLOW_ACCOUNT, 9, copy.cursor)
+        assert (code, reason.partition(":")[0]) == (b"0", "invalid request")
+        with FeedReader(venue.nodes[1:], key, "exec.9|", from_seq=5) as feed:
+            assert [feed.next(60).topic_seq for _ in range(2)] == [5, 6]
+        read, environment = [sys.executable, "-c", READ_N1], {"PYTHONPATH": str(upgrade.old)}
+        assert subprocess.check_output(read, cwd=tmp_path, env=environment) == b"5 6\n"
+    finally:
+        upgrade.oms(NEW, "down")
+        venue.close()
 
 
 def is_led_by(upgrade, node_id):

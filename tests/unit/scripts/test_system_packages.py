@@ -11,7 +11,9 @@ import pytest
 ROOT = Path(__file__).resolve().parents[3]
 INSTALL = "apt-get -q -o DPkg::Lock::Timeout=120 install -y --no-install-recommends faketime"
 REAL_PROGRAMS = ("bash", "dirname", "env", "sed", "sleep", "tail", "true")
-PRESENT = ("curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark")
+PRESENT = (
+    "curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark", "node", "npm",
+)  # fmt: skip
 
 
 class Clone:

@@ -1,0 +1,170 @@
+"""Subscribers keep an account exactly on real nodes, compared with the test's own arithmetic.
+
+The programs in examples/node trade and subscribe throughout. Other subscribers return later.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+from contextlib import ExitStack, contextmanager
+from copy import deepcopy
+
+import pytest
+
+from oms.client import Client, FeedLost, FeedReader
+from oms.local import LocalVenue, venue_config
+from tests.integration.test_backup import run
+from tests.support.account_copy import AccountCopy
+from tests.support.admin_verbs import admin
+from tests.support.days import roll
+from tests.support.feed_subscriber import FOLLOW_ACCOUNT, FOLLOW_TOPIC, REPLAY_TOPIC, ask, read_into
+from tests.support.fix_engine import fetched
+from tests.support.page_examples import ROOT
+
+pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
+MONEY = 10_000
+CONFIG = {
+    "participants": ["P"],
+    "instruments": [{"symbol": "OAK", "reference_price": "10.00"}],
+    "accounts": [
+        {"firm": name, "participant": "P", "cash": "900000", "all_shares": 1_000}
+        for name in ("ANN", "BEN")
+    ],
+    "users": [
+        {"name": name, "participant": "P", "password": "WORD", "accounts": [name]}
+        for name in ("ANN", "BEN")
+    ],
+}
+
+
+@contextmanager
+def example(project, *arguments):
+    command, environment = ["node", *map(str, arguments)], os.environ | {"OUCH_PASSWORD": "WORD"}
+    with subprocess.Popen(
+        command, cwd=project, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        text=True, bufsize=1,
+    ) as process:  # fmt: skip
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+class Record:
+    """What the account ANN must have, and the example that subscribes to it."""
+
+    def __init__(self, subscriber):
+        self._subscriber = subscriber
+        self.cash, self.shares, self.open_qtys = 900_000, 1_000, []
+
+    @property
+    def holdings(self):
+        return {"": self.cash * MONEY}, {"OAK": self.shares}
+
+    def expect(self, *, cash=0, shares=0):
+        """Record a change, and wait until the example has printed the result."""
+        self.cash, self.shares = self.cash + cash, self.shares + shares
+        for line in self._subscriber.stdout:
+            print(self.holdings, self.open_qtys, line, end="")
+            *holdings, orders = (
+                {name: int(amount) for name, amount in part.items()}
+                for part in json.loads(line).values()
+            )
+            if (*holdings, [*orders.values()]) == (*self.holdings, self.open_qtys):
+                return
+        pytest.fail("the subscriber has exited")
+
+
+def test_an_account_stays_exact_through_failures_and_administration(tmp_path):
+    project, key, backup = tmp_path / "node", tmp_path / "key", tmp_path / "backup"
+    shutil.copytree(ROOT / "examples/node", project, ignore=shutil.ignore_patterns("node_modules"))
+    fetched(["npm", "ci", "--ignore-scripts", "--no-audit", "--prefer-offline"], project)
+    with ExitStack() as stack:
+        venue = stack.enter_context(LocalVenue.temporary(venue_config(CONFIG), gateway_count=2))
+        admin(venue, "feed-key", "ANN", "--out", str(key))
+        venue.wait_equal()
+        record = Record(stack.enter_context(example(project, "subscriber.js", key, "ANN")))
+        record.expect()
+        copy = AccountCopy(1)
+        assert read_into(copy, key, "n1")["snapshot"]["reason"] == "START"
+        assert ask(key, "n1", FOLLOW_ACCOUNT, 2)[0] == b"F"
+        absent = deepcopy(copy)
+        trade_through_failures(venue, project, record)
+        administer(venue, record)
+        venue.restart("n2")
+        venue.wait_equal()
+        update = read_into(copy, key, "n2")
+        assert update["holdings"]["causes"] == ["DEPOSIT", "SPLIT", "TRANSFER"]
+        assert (update["snapshot"], copy.holdings) == (None, record.holdings)
+        return_after_three_days(venue, key, record, copy, absent)
+        run("backup", str(backup), "--data", str(venue.folder.path))
+        admin(venue, "deposit", "ANN", "1")
+        read_into(copy, key, venue.leader())
+        assert copy.holdings != record.holdings
+    run("up", "--from", str(backup), "--data", str(tmp_path / "restored"))
+    with LocalVenue.open(tmp_path / "restored") as venue:
+        admin(venue, "feed-key", "ANN", "--out", str(tmp_path / "new"))
+        assert read_into(copy, tmp_path / "new", venue.leader())["snapshot"]["reason"] == "RESTORED"
+        assert copy.holdings == record.holdings
+
+
+def trade_through_failures(venue, project, record):
+    with Client.connect(venue.gateway_addresses, "BEN", "WORD") as seller:
+        seller.enter("OAK", "SELL", 1_000, "10.00").outcome(timeout=60)
+    gateways = [f"{host}:{port}" for host, port in venue.gateway_addresses]
+    leader, orders = venue.leader(), "B 2 OAK 10.00\n" * 5
+    with example(project, "ouch_client.js", "ANN", *gateways) as client:
+        client.stdin.write(orders)
+        record.expect(cash=-100, shares=10)
+        for victim in (leader, "g1"):
+            client.stdin.write(orders)
+            venue.kill(victim)
+            client.stdin.write(orders)
+            record.expect(cash=-200, shares=20)
+        printed = client.communicate("B 7 OAK 9.00\n")[0].splitlines()
+        assert client.returncode == 0
+    outcomes = [f"{n} {text}" for n in range(1, 26) for text in ("accepted", "filled 2 at 10.0000")]
+    assert printed == [*outcomes, "26 accepted"]
+    venue.start()
+    with Client.connect(venue.gateway_addresses, "ANN", "WORD") as owner:
+        owner.replace(owner.open_orders()[0], 8, "9.00")
+        owner.settle()
+    record.open_qtys = [8]
+    record.expect()
+
+
+def administer(venue, record):
+    admin(venue, "bust", "1")
+    record.expect(cash=20, shares=-2)
+    for change in (250, 0):  # The second command repeats the key.
+        admin(venue, "deposit", "ANN", "250", "--key", "5")
+        record.expect(cash=change)
+    admin(venue, "shares", "ANN", "OAK", "-3")
+    record.expect(shares=-3)
+    admin(venue, "transfer", "BEN", "ANN", "30")
+    record.expect(cash=30)
+    admin(venue, "transfer", "ANN", "BEN", "4", "--symbol", "OAK")
+    record.expect(shares=-4)
+    admin(venue, "phase", "OAK", "HALTED")
+    admin(venue, "split", "OAK", "1:2")
+    record.open_qtys = [4]
+    record.expect(cash=10, shares=520 - 1_041)  # The odd share is paid in cash.
+
+
+def return_after_three_days(venue, key, record, daily, absent):
+    for _ in range(3):
+        date = roll(venue)
+        update = read_into(daily, key, "n3")
+        assert (update["snapshot"], update["holdings"]["causes"]) == (None, ["NEW_DAY"])
+        assert (str(daily.trading_date), daily.orders) == (date, {})
+    record.open_qtys = []
+    record.expect()
+    assert read_into(absent, key, "n1")["snapshot"]["reason"] == "EXPIRED"
+    assert absent.holdings == daily.holdings == record.holdings
+    last = daily.topic_seq
+    for tag in (REPLAY_TOPIC, FOLLOW_TOPIC):
+        assert ask(key, "n1", tag, "exec.1|", 2) == (b"1", [[], last, True, last + 1])
+    assert ask(key, "n1", REPLAY_TOPIC, "exec.1|", last + 1) == (b"1", [[], last, True])
+    with FeedReader(None, key, "exec.1|", from_seq=2) as feed, pytest.raises(FeedLost):
+        feed.next(60)
