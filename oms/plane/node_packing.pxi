@@ -105,18 +105,19 @@ cdef object pack_request(OrderRecord* record, request, bint is_named):
     record.refuse_reason = request.refuse_reason
     if type(request) is cancel_order:
         record.kind = COMMAND_NAMED_CANCEL_ORDER if is_named else COMMAND_CANCEL_ORDER
+        record.side = request.side
         return
     if type(request) is replace_order:
         record.kind = COMMAND_NAMED_REPLACE_ORDER if is_named else COMMAND_REPLACE_ORDER
         record.orig_user_ref_num = request.orig_user_ref_num
     else:
         record.kind = COMMAND_NAMED_NEW_ORDER if is_named else COMMAND_NEW_ORDER
-        record.account_id = request.account_id
         record.instrument_id = request.instrument_id
         record.side = request.side
         record.capacity = request.capacity
         record.cross_type = request.cross_type
         put_text(&record.firm, sizeof(record.firm), request.firm)
+    record.account_id = request.account_id
     record.ord_type = request.ord_type
     record.time_in_force = request.time_in_force
     record.price = request.price

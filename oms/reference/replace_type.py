@@ -7,7 +7,7 @@ instead of having another effect, and a market order for an auction can stay a m
 
 from typing import Final
 
-from oms.messages.enums import OrdType
+from oms.messages.enums import OrdType, Policy
 from oms.reference import phases
 from oms.reference.order import Order
 from oms.reference.records import OrderRecord
@@ -25,6 +25,8 @@ def type_after(venue: Venue, order: Order, record: OrderRecord) -> int:
     """The replacement's order type, or 0 if it cannot be the one that the replace states."""
     if stays_market(venue, order, record):
         return OrdType.MARKET
+    if order.is_peg() and record.policy & Policy.UNPEGGED and venue.has_rules_10:
+        return 0
     kept = order.ord_type if order.is_waiting() or order.is_peg() else OrdType.LIMIT
     asked = record.ord_type if record.ord_type and venue.has_rules_9 else kept
     return kept if _SAME_AS.get(asked, asked) == _SAME_AS.get(kept, kept) else 0

@@ -91,5 +91,9 @@ GUARANTEES: Final = [
         "links forget their fills", "a change of rule version ignores the fills of entries",
         "admin.pxd", "derive_link_bases(state)", "pass",
     ),
+    Change(
+        "modify any side", "Modify Order ignores the side", "changes.pxd",
+        "record.side != order.side", "False",
+    ),
 ]
 # fmt: on

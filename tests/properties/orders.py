@@ -3,6 +3,8 @@
 Called by the generator. Promises: deterministic in the given dice.
 """
 
+import msgspec
+
 from oms.bounds import PRICE_MAX, TIMESTAMP_MAX
 from oms.messages import commands as c
 from oms.messages.enums import (
@@ -181,6 +183,11 @@ def replace(dice: Dice, venue: Venue) -> c.Command:
         ord_type=_stated_type(venue, order, qty + price),
         **extras,
     )
+    if order and venue.has_rules_10 and qty % 11 == 3:
+        account_id = order.account_id if qty % 2 else 1
+        made = msgspec.structs.replace(
+            made, account_id=account_id, policy=made.policy | Policy.UNPEGGED
+        )
     made = waiting.as_replace(rng, venue, order, made)
     return pegging.as_replace(rng, venue, order, made)
 
@@ -209,7 +216,9 @@ def reduce(dice: Dice, venue: Venue) -> c.Command:
         return c.CancelOrder(*sign, dice.rng.choice(POLICIES), 1, 5)
     total = order.cum + order.leaves
     qty = dice.rng.choice((order.cum, order.cum + 1, total - 1, total, total // 2, total + 9))
-    return c.CancelOrder(*sign, dice.rng.choice(POLICIES), order.user_ref_num, min(qty, U32_MAX))
+    side = (0, order.side, order.side, 0, Side.SELL)[qty % 5] if venue.has_rules_10 else 0
+    policy = dice.rng.choice(POLICIES)
+    return c.CancelOrder(*sign, policy, order.user_ref_num, min(qty, U32_MAX), side=side)
 
 
 def crowd(dice: Dice, venue: Venue) -> list[c.Command]:

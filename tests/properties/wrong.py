@@ -38,6 +38,8 @@ ODD_FIELDS: dict[str, tuple[int, ...]] = {
     **waiting.ODD_FIELDS,
     **pegging.ODD_FIELDS,
 }
+# orders.py varies these fields without a draw, so that older rules keep their commands.
+OF_RULES_10 = ((c.CancelOrder, "side"), (c.ReplaceOrder, "account_id"))
 
 
 def distorted(dice: Dice, venue: Venue, command: Signed) -> Planned:
@@ -64,6 +66,7 @@ def distorted(dice: Dice, venue: Venue, command: Signed) -> Planned:
 def odd(dice: Dice, command: c.Command) -> c.Command:
     """One field with a value it should not have."""
     fields = [name for name in command.__struct_fields__ if name in ODD_FIELDS]
+    fields = [name for name in fields if (type(command), name) not in OF_RULES_10]
     if not fields:
         return command
     name = dice.rng.choice(fields)

@@ -15,6 +15,8 @@ cdef inline uint8_t type_after(
     if order.flags & ORDER_STOP:
         kept = state.triggers.stops[slot].ord_type
     elif order.flags & ORDER_PEG:
+        if record.policy & POLICY_UNPEGGED and state.numbers.rule_version >= RULES_GUARANTEES:
+            return 0
         kept = state.pegs.pegs[slot].ord_type
     if record.ord_type == 0 or state.numbers.rule_version < RULES_LINKS:
         return kept

@@ -65,6 +65,10 @@ cdef inline uint8_t check_replace_admission(
         return record.refuse_reason
     if not may_enter(state, session, original.account_id):
         return REJECT_NOT_ENTITLED
+    if UNLIKELY(record.account_id != 0) and (
+        record.account_id != original.account_id and state.numbers.rule_version >= RULES_GUARANTEES
+    ):
+        return REJECT_NOT_ENTITLED
     gate[0] = gate_of(
         state, session, &state.accounts[original.account_id], instrument, original.account_id
     )

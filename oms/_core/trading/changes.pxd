@@ -61,7 +61,7 @@ cdef inline bint cancel_order(
     cdef uint32_t* link = index_find(
         &state.index, state.pool.orders, record.session_id, record.user_ref_num
     )
-    if cancel_plainly(state, session, link, record):
+    if LIKELY(record.side == 0) and cancel_plainly(state, session, link, record):
         return True
     (<ChangeWay>apart(<void*>cancel_found))(state, session, link, record)
     return False
@@ -85,6 +85,14 @@ cdef inline void cancel_live(
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef Top before
     cdef uint32_t cut
+    cdef EventRecord* event
+    cdef bint is_modify = (
+        record.side != 0 and record.kind == COMMAND_CANCEL_ORDER
+        and state.numbers.rule_version >= RULES_GUARANTEES
+    )
+    if UNLIKELY(is_modify) and record.side != order.side:
+        change_refused(state, session, slot, REJECT_BAD_SIDE, NULL, record)
+        return
     if record.order_qty >= order.cum + order.leaves:
         superfluous(state, record)
         return
@@ -110,7 +118,9 @@ cdef inline void cancel_live(
     else:
         cut = order.cum + order.leaves - record.order_qty
         reduce_in_place(state, order, slot, cut)
-    order_canceled(state, order, order.price, cut, order.leaves, CANCELED_USER, record)
+    event = order_canceled(state, order, order.price, cut, order.leaves, CANCELED_USER, record)
+    if UNLIKELY(is_modify):
+        event.flags |= FLAG_MODIFIED
     if UNLIKELY(order.flags & ORDER_LINKED) and (
         record.order_qty and state.numbers.rule_version >= RULES_GUARANTEES
     ):
@@ -170,7 +180,9 @@ cdef inline bint replace_order(
     ):
         superfluous(state, record)
         return True
-    if (<PlainWay>apart(<void*>replace_plainly))(state, session, link, record):
+    if LIKELY(record.account_id == 0) and (
+        (<PlainWay>apart(<void*>replace_plainly))(state, session, link, record)
+    ):
         return True
     (<ChangeWay>apart(<void*>replace_found))(state, session, link, record)
     return False
