@@ -44,14 +44,18 @@ _STATUSES: Final = {  # SecurityTradingStatus (326)
 class Bodies:
     """The writer for one session. `time_digits` is the number of decimals of a second."""
 
-    def __init__(self, begin_string: bytes, listing: Listing, time_digits: int) -> None:
+    def __init__(
+        self, begin_string: bytes, listing: Listing, time_digits: int, *, has_update_time: bool
+    ) -> None:
+        self._has_update_time = has_update_time and begin_string == FIXT
         self._begin_string = begin_string
         self._security_ids = listing.reported(begin_string)
         self._time_digits = time_digits
 
     def snapshot(
-        self, request_id: bytes, instrument: Instrument, levels: Levels, trade: Trade | None
-    ) -> Body:
+        self, request_id: bytes, instrument: Instrument, levels: Levels, trade: Trade | None,
+        wall_ns: int,
+    ) -> Body:  # fmt: skip
         """A MarketDataSnapshotFullRefresh."""
         entries = [
             [(b"269", side), *_level_fields(instrument, level)]
@@ -60,7 +64,13 @@ class Bodies:
         ]
         if trade is not None:
             entries.append([(b"269", TRADE), *self._trade_fields(instrument, trade, trade.qty)])
-        return b"W", [(b"262", request_id), *self._names(instrument), *_group(b"268", entries)]
+        time = [(b"779", write_time(wall_ns, self._time_digits))] if self._has_update_time else []
+        return b"W", [
+            (b"262", request_id),
+            *self._names(instrument),
+            *time,
+            *_group(b"268", entries),
+        ]
 
     def refresh(
         self, request_id: bytes, instrument: Instrument, trades: Sequence[Trade], *,

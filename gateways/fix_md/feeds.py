@@ -61,7 +61,7 @@ class BookFeed:
         self._levels, self._last_trade = self._wanted_levels(), self._wanted_last_trade(wall_ns)
         instrument = self._market.instruments[self.symbol]
         yield self._bodies.snapshot(
-            self._terms.request_id, instrument, self._levels, self._last_trade
+            self._terms.request_id, instrument, self._levels, self._last_trade, wall_ns
         )
 
     def update(self, wall_ns: int) -> Iterator[Body]:

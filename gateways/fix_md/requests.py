@@ -42,13 +42,16 @@ class Requests:
     """The requests and subscriptions of one connection."""
 
     def __init__(
-        self, dictionary: Dictionary, listing: Listing, market: Market, time_digits: int
-    ) -> None:
+        self, dictionary: Dictionary, listing: Listing, market: Market, time_digits: int, *,
+        has_update_time: bool = False,
+    ) -> None:  # fmt: skip
         self.subscriptions = Subscriptions()
         self._dictionary = dictionary
         self._market = market
         self._fields = RequestFields(dictionary, listing, market)
-        self._bodies = Bodies(dictionary.begin_string, listing, time_digits)
+        self._bodies = Bodies(
+            dictionary.begin_string, listing, time_digits, has_update_time=has_update_time
+        )
         self._response_ids = itertools.count(1)
 
     def serve(self, fields: list[Field], wall_ns: int) -> Iterator[Body]:

@@ -48,6 +48,7 @@ class Shared:
     def __init__(self, settings: FixSettings, comp_id: str, market: Market) -> None:
         self.comp_id = comp_id.encode()
         self.market = market
+        self.has_update_time = settings.last_update_time
         self.listing = Listing(settings)
         self.senders = Senders(settings)
         self.dictionaries = {
@@ -165,7 +166,10 @@ class Session(tcp.Session):
         terms = terms_of(self._credentials.session_id, self._directory)
         terms = terms._replace(time_digits=terms.time_digits or _TIME_DIGITS)
         dictionary = shared.dictionaries[self._logon[b"8"]]
-        requests = Requests(dictionary, shared.listing, shared.market, terms.time_digits)
+        requests = Requests(
+            dictionary, shared.listing, shared.market, terms.time_digits,
+            has_update_time=shared.has_update_time,
+        )  # fmt: skip
         wall_ns = now_ns + self._wall_offset_ns
         conversation = Conversation(self._logon, dictionary, terms, requests, wall_ns)
         actions.append(conversation.write(conversation.answer_logon(self._logon)))

@@ -69,6 +69,7 @@ class _FixKeys(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=
     tls_certificate: str = ""
     tls_key: str = ""
     wire_log: bool | None = None
+    last_update_time: bool = False
 
     def __post_init__(self) -> None:
         _check_value("comp_id", self.comp_id)
@@ -99,6 +100,8 @@ class FixConfig(_FixKeys, frozen=True, forbid_unknown_fields=True, kw_only=True)
         tls_key: The path of the certificate's private key, unless the certificate's file has it.
         wire_log: Whether the gateways write every message to `logs/NAME.fix`. The default is true
             for a test venue on one host, and false for other venues.
+        last_update_time: Whether market data snapshots in FIX 5.0 SP2 contain LastUpdateTime (779),
+            which dictionaries with extension packs require.
         sessions: The FIX sessions. If there is one, a Logon is rejected unless its SenderCompID is
             the name of its user or of one of that user's sessions.
     """
@@ -123,6 +126,8 @@ class FixSettings(_FixKeys, frozen=True, forbid_unknown_fields=True, kw_only=Tru
         tls_key: The path of the certificate's private key, unless the certificate's file has it.
         wire_log: Whether the gateways write every message to `logs/NAME.fix`. The default is true
             for a test venue on one host, and false for other venues.
+        last_update_time: Whether market data snapshots in FIX 5.0 SP2 contain LastUpdateTime (779),
+            which dictionaries with extension packs require.
         reject_unknown_senders: Whether a Logon is rejected unless its SenderCompID is the name of
             its user or of one of that user's sessions.
         without_password: The sessions that log on without a password. Only a test venue on one host
