@@ -14,6 +14,7 @@ from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders
+from oms.messages.views import AccountView
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):
@@ -54,6 +55,12 @@ class ListOrders(msgspec.Struct, frozen=True, gc=False):
     out_seq: int
 
 
+class ReadAccount(msgspec.Struct, frozen=True, gc=False):
+    """Fetch an account with the effect of all delivered events, then call `account_read`."""
+
+    account_id: int
+
+
 class PauseReading(msgspec.Struct, frozen=True, gc=False):
     """Stop reading until `ResumeReading`. Meanwhile the end of the connection is not noticed."""
 
@@ -77,6 +84,7 @@ Action = (
     | StartLogin
     | Replay
     | ListOrders
+    | ReadAccount
     | PauseReading
     | ResumeReading
     | Close
@@ -114,6 +122,11 @@ class Session(Protocol):
     def orders_listed(self, found: Orders) -> list[Action]:
         """The answer to ListOrders, which most protocols never return."""
         del found
+        return []
+
+    def account_read(self, account: AccountView) -> list[Action]:
+        """The answer to ReadAccount, which most protocols never return."""
+        del account
         return []
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> list[Action]:

@@ -27,7 +27,7 @@ _RECEIVED: Final = int(FrameKind.RECEIVED)
 _SENT: Final = int(FrameKind.SENT)
 _ENTER: Final = bytes((m.EnterOrder.TYPE,))
 _REPLACE: Final = bytes((m.ReplaceRequest.TYPE,))
-_CANCEL: Final = bytes((m.CancelRequest.TYPE,))
+_CANCELS: Final = (bytes((m.CancelRequest.TYPE,)), bytes((m.ModifyRequest.TYPE,)))
 _ANSWERS: Final = frozenset((bytes((m.Accepted.TYPE,)), bytes((m.Rejected.TYPE,))))
 
 
@@ -89,7 +89,7 @@ class Day:
             written.add(user_ref_num)
         elif kind == _REPLACE:
             user_ref_num = int.from_bytes(message[5:9], "big")
-        elif kind == _CANCEL:
+        elif kind in _CANCELS:
             user_ref_num = int.from_bytes(message[1:5], "big")
             self.cancels[user_ref_num] = min(self.cancels.get(user_ref_num, NEVER_NS), now_ns)
             return

@@ -27,6 +27,7 @@ from oms.wire.errors import ProtocolError
 _ACCEPTED: Final = struct.Struct(">9xIBI8xQBxQ2xBB14x")  # up to time in force, id, cross, state
 _REPLACED: Final = struct.Struct(">9xIIBI8xQBxQ3xB14x")  # the original's number before them
 _CANCELED: Final = struct.Struct(">9xIIx")
+_MODIFIED: Final = struct.Struct(">9xIBI")
 _PREVENTED: Final = struct.Struct(">9xII14xB")
 _EXECUTED: Final = struct.Struct(">9xIIQxQ")
 _TRIGGERED: Final = struct.Struct(">9xIQ")
@@ -131,6 +132,7 @@ class _UserRules:
             m.Replaced.TYPE: self._check_replaced,
             m.Rejected.TYPE: self._check_rejected,
             m.Canceled.TYPE: self._check_canceled,
+            m.Modified.TYPE: self._check_modified,
             m.AiqCanceled.TYPE: self._check_prevented,
             m.Executed.TYPE: self._check_executed,
             m.PriorityUpdate.TYPE: self._check_triggered,
@@ -271,6 +273,17 @@ class _UserRules:
         order = self._living(urn, "canceled")
         if order is not None:
             self._reduce(order, urn, qty)
+
+    def _check_modified(self, data: bytes, _now_ns: int) -> None:
+        urn, side, leaves = _MODIFIED.unpack_from(data)
+        order = self._living(urn, "modified")
+        if order is None:
+            return
+        if side != order.side:
+            self._note(Kind.CONTRADICTED, f"order {urn} changed its side")
+        if leaves >= order.leaves:
+            self._note(Kind.IMPOSSIBLE, f"order {urn} was modified without being reduced")
+        self._reduce(order, urn, order.leaves - leaves)
 
     def _check_prevented(self, data: bytes, now_ns: int) -> None:
         """Check a reduction by self-trade prevention; DECREMENT counts as executed."""

@@ -11,13 +11,22 @@ from msgspec.structs import replace
 
 from oms.bounds import COMMAND_TTL_NS
 from oms.gateways.binary.session import Session
-from oms.gateways.tcp.actions import Action, CheckPassword, Close, ListOrders, Replay, StartLogin
+from oms.gateways.tcp.actions import (
+    Action,
+    CheckPassword,
+    Close,
+    ListOrders,
+    ReadAccount,
+    Replay,
+    StartLogin,
+)
 from oms.lab.venue import Member, Venue
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
-from oms.messages.link import GetOpenOrders, Orders, Records, ReplaySession
+from oms.messages.link import GetAccount, GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
+from oms.messages.views import AccountView
 from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
 from oms.transport.keys import Role
@@ -147,6 +156,8 @@ class Wire(FaultConnection, Member):
                 self._replay(action)
             elif isinstance(action, ListOrders):
                 self._list_orders(action)
+            elif isinstance(action, ReadAccount):
+                self._read_account(action)
             elif isinstance(action, Close):
                 self._venue.submit(commands)
                 commands = []
@@ -171,6 +182,11 @@ class Wire(FaultConnection, Member):
         if (broker := self._venue.broker) is not None:
             found = replace(found, orders=[broker.order_as_sent(one) for one in found.orders])
         self._carry_out(self._session.orders_listed(found))
+
+    def _read_account(self, wanted: ReadAccount) -> None:
+        account = self._venue.queries.answer(GetAccount(wanted.account_id), Role.GATEWAY)
+        assert isinstance(account, AccountView), "that is the answer to it"
+        self._carry_out(self._session.account_read(account))
 
     def _seen(self, directory: DirectoryIndex) -> DirectoryIndex:
         broker = self._venue.broker

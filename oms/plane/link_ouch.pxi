@@ -30,7 +30,7 @@ cdef class TranslatorBase:
 cdef class OuchSessionBase:
     cdef public StreamBase _stream
     cdef public TranslatorBase _translator
-    cdef public object session_id, _symbols, _midnight_ns, _heard_ns, _sent_ns
+    cdef public object session_id, _symbols, _midnight_ns, _heard_ns, _sent_ns, _encode
     cdef public list _link_parts  # The messages of a link whose last message has not arrived.
     cdef bytes incomplete  # The start of a packet whose end has not arrived.
     cdef int64_t position  # The offset of `incomplete` in the stream.
@@ -84,7 +84,7 @@ cdef class OuchSessionBase:
         if stream is not None and stream._joiner is None:
             stream.next_out_seq, start = encode_run(
                 data, start, end, self.session_id, stream.next_out_seq, self._symbols,
-                self._midnight_ns, packets,
+                self._midnight_ns, packets, self._encode,
             )
         return packets, start
 

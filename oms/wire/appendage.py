@@ -64,6 +64,7 @@ class Tag(IntEnum):
     CROSS_TYPE = 216  # private
     KEEP_STOP = 217  # private
     STOP_TRAIL_RATIO = 218  # private
+    KEEP_ORDER = 219  # private
 
 
 class Option(NamedTuple):

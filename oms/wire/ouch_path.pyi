@@ -1,5 +1,6 @@
 """Reads and writes plain OUCH messages, in C. The Python code defines the results."""
 
+from collections.abc import Callable
 from typing import final
 
 from oms.messages.commands import CancelOrder, NewOrder, ReplaceOrder
@@ -13,12 +14,13 @@ def encode_run(
     symbols: dict[int, bytes],
     midnight_ns: int,
     packets: list[bytes],
+    encode_other: Callable[[bytes, int, dict[int, bytes], int], bytes] = ...,
 ) -> tuple[int, int]:
     """Add the session's events from `next_out_seq` on to `packets`, as `encode_packet` writes them.
 
     Records of other sessions between `start` and `end` are skipped. Returns the next number and the
     offset reached: a day's first event is there, or a number is missing. Raises: see
-    `encode_packet`.
+    `encode_packet`, which `encode_other` replaces for rejections and other infrequent events.
     """
 
 @final

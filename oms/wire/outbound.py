@@ -49,6 +49,7 @@ _ORDER: Final = pick(
     "firm", "iso", "cross_type",
 )  # fmt: skip
 _CANCELED: Final = pick("reason", "timestamp_ns", "user_ref_num", "qty")
+_MODIFIED: Final = pick("side", "flags", "leaves_qty")
 _CANCEL_CAUSE: Final = pick("orig_user_ref_num", "reject_reason")
 _EXECUTED: Final = pick("reason", "timestamp_ns", "user_ref_num", "price", "qty", "match_id")
 _IDS: Final = pick("order_id", "public_id")
@@ -109,6 +110,7 @@ _EXACT_REASONS: Final = frozenset(
 _WITHOUT_CODE: Final = frozenset((RejectReason.RATE_LIMIT, RejectReason.ORDER_NOT_CANCELABLE))
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
 _DORMANT: Final = int(EventFlag.DORMANT)
+_IS_MODIFIED: Final = int(EventFlag.MODIFIED)
 _FOK: Final = int(TimeInForce.FOK)
 _GTT: Final = int(TimeInForce.GTT)
 _U32_MAX: Final = 0xFFFF_FFFF
@@ -203,6 +205,9 @@ def _canceled(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
             m.AiqCanceled, timestamp_ns - midnight_ns, urn, qty, reason, prevented_qty, price,
             liquidity, _STRATEGIES[mode],
         )  # fmt: skip
+    side, flags, leaves_qty = _MODIFIED.unpack_from(data, offset)
+    if flags & _IS_MODIFIED:
+        return _packet(m.Modified, timestamp_ns - midnight_ns, urn, SIDES[side], leaves_qty)
     fields = (urn, qty, CANCEL_CODES[reason])
     cause = _cancel_cause(data, offset, reason)
     appendage = _with_length(*cause) if cause else b""

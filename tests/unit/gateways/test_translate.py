@@ -257,7 +257,7 @@ OUTBOUND_EXTENSIONS = (
     Tag.REJECT_REASON, Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT,
 )  # fmt: skip
 TAGS: list[tuple[int, int | bytes, RejectReason]] = [
-    (Tag.SECONDARY_ORD_REF_NUM, 5, NONE),  # not of this message: skipped
+    (Tag.SECONDARY_ORD_REF_NUM, 5, NOT_OFFERED),  # not of this message: skipped
     (Tag.CUSTOMER_TYPE, ord("R"), NONE),
     (Tag.CUSTOMER_TYPE, ord("N"), NONE),
     (Tag.CUSTOMER_TYPE, ord(" "), NONE),
@@ -286,8 +286,8 @@ TAGS: list[tuple[int, int | bytes, RejectReason]] = [
     (Tag.HANDLE_INST, ord(" "), NONE),
     (Tag.HANDLE_INST, ord("I"), NOT_OFFERED),
     (Tag.BBO_WEIGHT_INDICATOR, ord("0"), NONE),  # outbound only: skipped
-    (Tag.DISPLAY_QUANTITY, 1, NONE),  # outbound only: skipped
-    (Tag.DISPLAY_PRICE, 1, NONE),  # outbound only: skipped
+    (Tag.DISPLAY_QUANTITY, 1, NOT_OFFERED),  # outbound only
+    (Tag.DISPLAY_PRICE, 1, NOT_OFFERED),  # outbound only
     (Tag.GROUP_ID, 0, NONE),
     (Tag.GROUP_ID, 1, NOT_OFFERED),
     (Tag.SHARES_LOCATED, ord("Y"), NONE),
@@ -303,8 +303,8 @@ TAGS: list[tuple[int, int | bytes, RejectReason]] = [
     (Tag.STOP_TRIGGER, ord("L"), NONE),
     (Tag.STOP_TRIGGER, ord("x"), BAD_TYPE),
     (Tag.STOP_TRAIL, 1_000, NONE),
-    (Tag.EXECUTED_QUANTITY, 1, NONE),  # outbound only: skipped
-    *((tag, 1, NONE) for tag in OUTBOUND_EXTENSIONS),  # skipped
+    (Tag.EXECUTED_QUANTITY, 1, NOT_OFFERED),  # outbound only
+    *((tag, 1, NOT_OFFERED) for tag in OUTBOUND_EXTENSIONS),
     (Tag.CROSS_TYPE, ord("N"), NONE),
     (Tag.CROSS_TYPE, ord("C"), NOT_OFFERED),  # It contradicts the fixed field.
     (99, b"unknown", NONE),
@@ -323,6 +323,7 @@ def test_every_tag_is_tested() -> None:
     decided = {tag for tag, _, _ in TAGS} | {Tag.FIRM, Tag.MIN_QTY}
     decided |= {Tag.LINK_PLACE, Tag.LINK_SIZE, Tag.LINK_OPTIONS}  # See test_ouch_links.py.
     decided |= {Tag.KEEP_STOP}  # See test_translate_requests.py.
+    decided |= {Tag.KEEP_ORDER}  # See test_ouch_fields.py.
     decided |= {Tag.STOP_TRAIL_RATIO}  # See test_trail_ratios.py.
     assert set(Tag) <= decided
 

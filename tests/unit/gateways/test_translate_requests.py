@@ -9,7 +9,6 @@ from oms.messages.commands import (
     DisableEntry,
     EnableEntry,
     MassCancel,
-    RefusedRequest,
     ReplaceOrder,
 )
 from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
@@ -123,16 +122,12 @@ def test_entry_is_not_stopped_for_all_because_a_firm_is_unknown(
 
 
 @pytest.mark.parametrize(
-    ("message", "user_ref_num"),
-    [
-        (m.ModifyRequest(7, ord("S"), 10), 7),
-        (m.CancelRequest(7, 0, b"\x02\x1c\x01"), 7),
-        (m.AccountQueryRequest(b"\x02\x1c\x01"), 0),
-    ],
+    "message",
+    [m.ModifyRequest(7, ord("S"), 10, b"\x02\x1c\x01"), m.CancelRequest(7, 0, b"\x02\x1c\x01")],
 )
-def test_what_is_not_offered_is_a_logged_refusal(message: m.Inbound, user_ref_num: int) -> None:
+def test_what_is_not_offered_is_a_logged_refusal(message: m.Inbound) -> None:
     """The client hears no, with a number and a time, like for any order."""
-    assert translate(message) == RefusedRequest(2, 3, 4, 5, user_ref_num, NOT_OFFERED)
+    assert translate(message) == CancelOrder(2, 3, 4, 5, OUCH_POLICY, 7, 0, NOT_OFFERED)
 
 
 @pytest.mark.parametrize(

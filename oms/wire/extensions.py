@@ -1,0 +1,66 @@
+"""Exact reject reasons and account statements, two Quorate extensions in Debug packets.
+
+Called by the OUCH gateway, which writes them, and by the client, which reads them. Pure. Only a
+connection that requests them receives them. Debug packets take no sequence numbers, so the stream
+is the same with and without them (docs/protocols/ouch.md, Enable the extensions).
+"""
+
+import re
+from typing import Final
+
+from oms.messages.enums import EventKind
+from oms.messages.event_records import pick
+from oms.messages.views import AccountView, Directory
+from oms.wire.open_orders import packet
+from oms.wire.outbound import Symbols, encode_packet
+
+ENABLE: Final = b"+enable extensions"  # These constants are frames, or their first words.
+ENABLED: Final = b"+extensions enabled"
+REASON: Final = b"+reason "
+SHOW_ACCOUNT: Final = b"+show account"
+CASH: Final = b"+cash "
+POSITION: Final = b"+position "
+ACCOUNT_END: Final = b"+end of account "
+ACCOUNT_DENIED: Final = b"+account denied"
+NO_CODE: Final = "-"  # The venue's first currency has no code until an operator sets one.
+_REASON_FRAME: Final = re.compile(re.escape(REASON) + rb"(\d{1,20}) (\d{1,3})")
+_BLANKS: Final = " \0"
+_REASONS: Final = pick("kind", "reason", "out_seq", "reject_reason")
+_REJECTIONS: Final = frozenset((int(EventKind.ORDER_REJECTED), int(EventKind.CANCEL_REJECTED)))
+_CANCELED: Final = int(EventKind.ORDER_CANCELED)
+
+
+def encode_with_reason(data: bytes, offset: int, symbols: Symbols, midnight_ns: int) -> bytes:
+    """Like `encode_packet`, but the exact reason precedes the packet of a rejection."""
+    kind, reason, out_seq, cancel_cause = _REASONS.unpack_from(data, offset)
+    if kind not in _REJECTIONS:
+        reason = cancel_cause if kind == _CANCELED else 0
+    message = encode_packet(data, offset, symbols, midnight_ns)
+    return packet(REASON + b"%d %d" % (out_seq, reason)) + message if reason else message
+
+
+def parse_reason(frame: bytes) -> dict[int, int]:
+    """The reason by its sequence number. The result is empty for any other Debug packet."""
+    found = _REASON_FRAME.fullmatch(frame)
+    return {int(found[1]): int(found[2])} if found else {}
+
+
+def has_names(account: AccountView, directory: Directory) -> bool:
+    """Whether the directory is recent enough to name the account's currencies and instruments."""
+    return len(account.balances) <= len(directory.currencies) and all(
+        one.instrument_id <= len(directory.instruments) for one in account.positions
+    )
+
+
+def write_account(account: AccountView, directory: Directory) -> bytes:
+    """The packets with an account's cash and positions."""
+    frames = []
+    for balance in account.balances:
+        code = directory.currencies[balance.currency_id - 1].code.strip(_BLANKS) or NO_CODE
+        frames.append(CASH + f"{balance.cash} {balance.hold} {code}".encode())
+    for position in account.positions:
+        if position.qty:
+            symbol = directory.instruments[position.instrument_id - 1].symbol.rstrip(_BLANKS)
+            frames.append(POSITION + f"{position.qty} {symbol}".encode())
+    firm = directory.accounts[account.account_id - 1].firm.rstrip(_BLANKS)
+    return b"".join(map(packet, (*frames, ACCOUNT_END + firm.encode())))
