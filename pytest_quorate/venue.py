@@ -47,13 +47,16 @@ _FIX_SECTION = "FIX messages"
 class ClientMaker(Protocol):
     """The type of the fixture `venue_client`."""
 
-    def __call__(self, user: str = ..., *, from_seq: int = ...) -> "Client":
+    def __call__(
+        self, user: str = ..., *, from_seq: int = ..., strict_prices: bool = ...
+    ) -> "Client":
         """Connect a client to the venue.
 
         Args:
             user: The user name. The default is GUEST.
             from_seq: The first message to receive. The default, 0, receives only new messages, and
                 1 replays the trading day.
+            strict_prices: Whether a plain int as a price raises ValueError.
 
         Returns:
             The client, logged in.
@@ -238,9 +241,15 @@ def venue_client(
 
     with contextlib.ExitStack() as open_clients:
 
-        def make(user: str = GUEST, *, from_seq: int = 0) -> Client:
+        def make(user: str = GUEST, *, from_seq: int = 0, strict_prices: bool = False) -> Client:
             password = _password_of(venue_logins, user)
-            client = Client.connect(venue.gateway_addresses, user, password, from_seq=from_seq)
+            client = Client.connect(
+                venue.gateway_addresses,
+                user,
+                password,
+                from_seq=from_seq,
+                strict_prices=strict_prices,
+            )
             client.quantity_scales.update(scales)
             made.append((user, open_clients.enter_context(client)))
             return client

@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING
 from oms.runtime.lazy_names import lazy_names
 
 if TYPE_CHECKING:
+    from oms.client.accounts import Account
     from oms.client.aio import AsyncClient, AsyncOrder
     from oms.client.async_order import AsyncLink
     from oms.client.blocking import BlockingLink, BlockingOrder, Client
     from oms.client.errors import (
+        AccountUnavailable,
         ClientError,
         ConnectionLost,
         EventsOverrun,
@@ -72,25 +74,26 @@ if TYPE_CHECKING:
     from oms.wire.errors import ProtocolError
 
 __all__ = [
-    "Accepted", "AsyncClient", "AsyncLink", "AsyncOrder", "Best", "BlockingLink", "BlockingOrder",
-    "Book", "BookTop", "CallState", "CallTrade", "CancelRejected", "Canceled", "Client",
-    "ClientError", "ConnectionLost", "DayBegan", "Depth", "Disconnected", "Elected", "Event",
-    "EventOfOrder", "EventsOverrun", "Executed", "FeedForbidden", "FeedLost", "FeedReader",
-    "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected", "LoginShared", "MarketData",
-    "Order", "OrderEvent", "OrderRejected", "OrderRequest", "OrderState", "OrderStatusUnknown",
-    "OtherMessage", "PhaseChange", "PriceUnits", "ProtocolError", "QueryAnswered", "RejectCode",
-    "Rejected", "Released", "Replaced", "Restated", "SessionClosed", "Side", "Statistics",
-    "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade", "TradeBroken", "TradeBust", "Trades",
-    "Unresolved", "VenueRestored", "price_units",
+    "Accepted", "Account", "AccountUnavailable", "AsyncClient", "AsyncLink", "AsyncOrder", "Best",
+    "BlockingLink", "BlockingOrder", "Book", "BookTop", "CallState", "CallTrade", "CancelRejected",
+    "Canceled", "Client", "ClientError", "ConnectionLost", "DayBegan", "Depth", "Disconnected",
+    "Elected", "Event", "EventOfOrder", "EventsOverrun", "Executed", "FeedForbidden", "FeedLost",
+    "FeedReader", "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected", "LoginShared",
+    "MarketData", "Order", "OrderEvent", "OrderRejected", "OrderRequest", "OrderState",
+    "OrderStatusUnknown", "OtherMessage", "PhaseChange", "PriceUnits", "ProtocolError",
+    "QueryAnswered", "RejectCode", "Rejected", "Released", "Replaced", "Restated", "SessionClosed",
+    "Side", "Statistics", "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade", "TradeBroken",
+    "TradeBust", "Trades", "Unresolved", "VenueRestored", "price_units",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
+    "oms.client.accounts": ("Account",),
     "oms.client.aio": ("AsyncClient", "AsyncOrder"),
     "oms.client.async_order": ("AsyncLink",),
     "oms.client.blocking": ("BlockingLink", "BlockingOrder", "Client"),
     "oms.client.errors": (
-        "ClientError", "ConnectionLost", "EventsOverrun", "FeedLost", "LoginRejected",
-        "LoginShared", "OrderRejected", "OrderStatusUnknown", "SessionClosed",
+        "AccountUnavailable", "ClientError", "ConnectionLost", "EventsOverrun", "FeedLost",
+        "LoginRejected", "LoginShared", "OrderRejected", "OrderStatusUnknown", "SessionClosed",
         "TooManyUnacknowledged", "VenueRestored",
     ),
     "oms.client.feed": ("FeedReader", "ItchPackets"),

@@ -14,6 +14,7 @@ from collections.abc import AsyncIterator, Sequence
 from typing import Final, Self, cast
 
 from oms.client import orders as o
+from oms.client.accounts import Account
 from oms.client.addresses import Address
 from oms.client.async_order import AsyncLink, AsyncOrder
 from oms.client.errors import ClientError, LoginRejected, SessionClosed, no_login
@@ -79,7 +80,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
     or call `close`. A background task receives events, tracks the state of the orders, reconnects
     automatically, and resends unacknowledged requests without duplicating them.
 
-    The methods that send a request (`enter`, `bracket`, `link`, `replace`, `cancel` and
+    The methods that send a request (`enter`, `bracket`, `link`, `replace`, `amend`, `cancel` and
     `cancel_all`) return immediately and are not awaited.
     """
 
@@ -96,6 +97,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         self._wire: _Wire | None = None
         self._reader: asyncio.Future[None] | None = None
         self._queries: dict[int, asyncio.Future[int]] = {}
+        self._progress = asyncio.Event()  # It is set when data has arrived or the client closes.
         self._loop = asyncio.get_running_loop()  # its clock is the client's
         self._first_live: asyncio.Future[None] = self._loop.create_future()
         self._task: asyncio.Task[None] | None = None
@@ -104,7 +106,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
     async def connect(
         cls, addresses: Address | Sequence[Address], user: str, password: str, *, from_seq: int = 1,
         reconnect: bool = True, timeout_s: float = 15.0, silent_s: float = CLIENT_SILENT_S,
-        recorder: ConnectionRecorder | None = None, tls: Trust = None,
+        recorder: ConnectionRecorder | None = None, tls: Trust = None, strict_prices: bool = False,
     ) -> Self:  # fmt: skip
         """Connect to an OUCH gateway, log in, and replay the session's messages.
 
@@ -124,6 +126,8 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
                 `oms.check.history.Recorder`.
             tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
                 to trust the system's certificates. The default is no TLS.
+            strict_prices: Whether a plain int as a price raises ValueError, instead of being read
+                in units of 0.0001.
 
         Returns:
             The client, logged in.
@@ -137,7 +141,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         client = cls(
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s
         )
-        client.recorder = recorder
+        client.recorder, client.session.strict_prices = recorder, strict_prices
         client._tls = read_trust(tls)
         client._task = asyncio.create_task(client._stay_connected())
         client._task.add_done_callback(client._fail_with_task)
@@ -176,6 +180,30 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         self._queries[number] = answer
         self._flush()
         return await answer
+
+    async def account(self, firm: str = "") -> Account:
+        """Wait as `settle` does, and return the cash and positions of an account.
+
+        Args:
+            firm: The account, up to 4 characters. The default is the session's default account.
+
+        Returns:
+            The `Account`, which includes the effects of all earlier requests.
+
+        Raises:
+            AccountUnavailable: The user may not read the account, or the gateway has release 0.34.3
+                or earlier.
+            ClientError: The client is closed or cannot reconnect.
+        """
+        self._be_ready()
+        request = self.session.request_account(firm)
+        self._flush()
+        while (account := request.result()) is None:
+            if self.session.state is SessionState.CLOSED:
+                raise self._failure or SessionClosed(self.session.why_closed)
+            self._progress.clear()
+            await self._progress.wait()
+        return account
 
     async def events(self) -> AsyncIterator[AnyEvent]:
         """Iterate over the unread events of the session, in order, until the client is closed.
@@ -267,6 +295,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
                 case _:
                     pass
         self._keep(events)
+        self._progress.set()
         if events and self._reader is not None and not self._reader.done():
             self._reader.set_result(None)
 
@@ -339,5 +368,6 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
                 future.set_exception(failure)
                 future.exception()  # marked as seen, because some callers never await it
         self._queries.clear()
+        self._progress.set()
         if self._reader is not None and not self._reader.done():
             self._reader.set_result(None)

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from typing import Self
 
 from oms.client import orders as o
+from oms.client.accounts import Account
 from oms.client.addresses import Address
 from oms.client.errors import (
     ConnectionLost,
@@ -150,7 +151,7 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
     def connect(
         cls, addresses: Address | Sequence[Address], user: str, password: str, *, from_seq: int = 1,
         reconnect: bool = True, timeout_s: float = 15.0, silent_s: float = CLIENT_SILENT_S,
-        outside: Outside = SYSTEM, tls: Trust = None,
+        outside: Outside = SYSTEM, tls: Trust = None, strict_prices: bool = False,
     ) -> Self:  # fmt: skip
         """Connect to an OUCH gateway, log in, and replay the session's messages.
 
@@ -169,6 +170,8 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             outside: The clock and network to use. The in-process market supplies its own.
             tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
                 to trust the system's certificates. The default is no TLS.
+            strict_prices: Whether a plain int as a price raises ValueError, instead of being read
+                in units of 0.0001.
 
         Returns:
             The client, logged in.
@@ -184,6 +187,7 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s,
             outside=outside,
         )  # fmt: skip
+        client.session.strict_prices = strict_prices
         deadline = outside.monotonic() + timeout_s
         try:
             client.pump(deadline)
@@ -238,6 +242,34 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
                 raise SessionClosed(self.session.why_closed)
             self.pump(deadline)
         return self._answers.pop(number)
+
+    def account(self, firm: str = "", *, timeout: float = 15.0) -> Account:
+        """Wait as `settle` does, and return the cash and positions of an account.
+
+        Args:
+            firm: The account, up to 4 characters. The default is the session's default account.
+            timeout: The maximum time to wait, in seconds.
+
+        Returns:
+            The `Account`, which includes the effects of all earlier requests.
+
+        Raises:
+            AccountUnavailable: The user may not read the account, or the gateway has release 0.34.3
+                or earlier.
+            ConnectionLost: No response arrived in time, or the client cannot reconnect.
+            SessionClosed: The client is closed.
+        """
+        self._be_ready()
+        request = self.session.request_account(firm)
+        self._flush()
+        deadline = self.outside.monotonic() + timeout
+        while (account := request.result()) is None:
+            if self.outside.monotonic() >= deadline:
+                raise ConnectionLost(f"the account was not received within {timeout} s")
+            if self.session.state is SessionState.CLOSED:
+                raise self._failure or SessionClosed(self.session.why_closed)
+            self.pump(deadline)
+        return account
 
     def sleep(self, seconds: float) -> None:
         """Wait while receiving events and sending heartbeats.
@@ -395,6 +427,9 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             elif isinstance(event, o.QueryAnswered) and event.number in self._answers:
                 self._answers[event.number] = event.next_user_ref_num
         super()._keep(events)
+
+    def _now_ns(self) -> int:
+        return self.outside.monotonic_ns()
 
     def _flush(self) -> None:
         self._unsent += self.session.take(self.outside.monotonic_ns())

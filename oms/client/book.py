@@ -12,17 +12,19 @@ from weakref import WeakValueDictionary
 from msgspec.structs import replace
 
 from oms.client import orders as o
+from oms.client.lifetimes import DayClock, Expiry
 from oms.client.link_causes import LinkCauses
 from oms.client.links import Link
 from oms.client.orders import Order, OrderState, cancel_text
 from oms.client.prices import PriceUnits
-from oms.client.reject_codes import RejectCode
+from oms.client.reject_codes import RejectCode, exact_reason
 from oms.client.rejections import cause_text, explain_rejected, replace_cause_text
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.refusals import Subject
+from oms.messages.words import NS_PER_S
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, numbers_of, parse_appendage
 from oms.wire.link_fields import LinkFields, read_link_fields
@@ -44,6 +46,7 @@ class OrderTable:
         make_order: Callable[[int], Order],
         make_link: Callable[[LinkFields], Link[Order]] = Link,
     ) -> None:
+        self.clock = DayClock()
         self._make_link = make_link
         self._link_causes = LinkCauses()
         self._links: WeakValueDictionary[int, Link[Order]] = WeakValueDictionary()  # by link ID
@@ -67,7 +70,7 @@ class OrderTable:
     def open_orders(self) -> list[Order]:
         return list(self._orders.values())
 
-    def complete(self, listed: list[ListedOrder]) -> None:
+    def complete(self, listed: list[ListedOrder], now_ns: int = 0) -> None:
         """Take what the stream lacks about orders of earlier days from the list of open orders."""
         for used_qty, public_id, accepted in listed:
             if not accepted.user_ref_num:  # Another order has taken its number.
@@ -78,6 +81,7 @@ class OrderTable:
             if not order.order_id:
                 self._set_terms(order, accepted)
                 order.public_id, order.is_from_earlier_day = public_id, True
+                _set_expiry(order, None, now_ns)
             elif first.order_id:
                 continue
             earlier_qty = used_qty - order.cum_qty
@@ -91,14 +95,17 @@ class OrderTable:
                 self.remove(order.urn)
         self._orders = dict(sorted(self._orders.items()))
 
-    def apply(self, message: m.Outbound, seq: int) -> o.AnyEvent:
-        """Update the order that a message is about; returns the message as an event."""
-        event = self._event_of(message, seq)
+    def apply(self, message: m.Outbound, seq: int, announced: int = 0) -> o.AnyEvent:
+        """Update the order that a message is about; returns the message as an event.
+
+        `announced` is the exact reject reason that the gateway has sent before the message.
+        """
+        event = self._event_of(message, seq, announced)
         if isinstance(event, o.EventOfKnownOrder) and event.order.link is not None:
             self._link_causes.note(event, event.order.link)
         return event
 
-    def _event_of(self, message: m.Outbound, seq: int) -> o.AnyEvent:
+    def _event_of(self, message: m.Outbound, seq: int, announced: int) -> o.AnyEvent:
         place: _Place = {"seq": seq, "timestamp_ns": message.timestamp_ns}
         match message:
             case m.Accepted():
@@ -106,14 +113,18 @@ class OrderTable:
             case m.Executed():
                 return self._executed(message, place)
             case m.Canceled() | m.AiqCanceled():
-                return self._canceled(message, place)
+                return self._canceled(message, place, announced)
+            case m.Modified():
+                return self._modified(message, place)
             case m.Replaced():
                 return self._replaced(message, place)
             case m.Rejected():
                 order = self._find_or_make(message.user_ref_num)
                 order.state = OrderState.REJECTED
                 order.reject_reason = message.reason
-                explain_rejected(order, message.reason, numbers_of(message.appendage))
+                said = numbers_of(message.appendage)
+                order.exact_reason = exact_reason(message.reason, said, announced)
+                explain_rejected(order, message.reason, said)
                 order.leaves_qty = 0
                 return o.Rejected(**place, order=order, reason=message.reason)
             case m.BrokenTrade():
@@ -126,7 +137,7 @@ class OrderTable:
                 order.is_triggered = True
                 return o.Elected(**place, order=order)
             case m.CancelReject():
-                return self._cancel_rejected(message, place)
+                return self._cancel_rejected(message, place, announced)
             case m.SystemEvent():
                 return o.SystemEvent(**place, code=chr(message.event))
             case _:
@@ -147,6 +158,7 @@ class OrderTable:
             self.remove(order.urn)
             order = self._find_or_make(message.user_ref_num)
         self._set_terms(order, message)
+        _set_expiry(order, self.clock, message.timestamp_ns)
         return o.Accepted(**place, order=order)
 
     def _set_terms(self, order: Order, message: m.Accepted) -> None:
@@ -175,19 +187,24 @@ class OrderTable:
         link.link_id, self._links[link_id] = link_id, link
         link.put(fields.place, order)
 
-    def _cancel_rejected(self, message: m.CancelReject, place: _Place) -> o.CancelRejected:
+    def _cancel_rejected(
+        self, message: m.CancelReject, place: _Place, announced: int
+    ) -> o.CancelRejected:
         """The rejection of a replace has the replacement's number, which then remains unused."""
         said = numbers_of(message.appendage)
         code = int(said.get(Tag.REJECT_CODE, RejectCode.RATE_LIMIT))
+        exact = exact_reason(code, said, announced)
         order = self.get(message.user_ref_num) or self._make_order(message.user_ref_num)
         if order.state is not OrderState.PENDING or order.original is None:
-            return o.CancelRejected(**place, order=order, reason=code)
-        order.reject_reason = code
+            return o.CancelRejected(**place, order=order, reason=code, exact_reason=exact)
+        order.reject_reason, order.exact_reason = code, exact
         order.why = (
             "the venue rejected the replace, and the original order is unchanged: "
             + replace_cause_text(order, code, said)
         )
-        return o.CancelRejected(**place, order=order.original, reason=code, replacement=order)
+        return o.CancelRejected(
+            **place, order=order.original, reason=code, replacement=order, exact_reason=exact
+        )
 
     def _replaced(self, message: m.Replaced, place: _Place) -> o.Replaced:
         original = self._find_or_make(message.orig_user_ref_num)
@@ -196,7 +213,7 @@ class OrderTable:
         order.side = SIDE_OF_CODE.get(message.side, Side.BUY)
         order.price = PriceUnits(message.price)
         order.order_id = order.public_id = message.order_id
-        order.firm = original.firm
+        order.firm, order.cl_ord_id = original.firm, message.cl_ord_id.decode("ascii", "replace")
         said, display_qty = numbers_of(message.appendage), order.terms.display_qty
         order.time_in_force = TIME_OF_CROSS.get(said.get(Tag.CROSS_TYPE, 0), "DAY")
         order.terms = terms_of_message(message.display, message.appendage)
@@ -218,6 +235,7 @@ class OrderTable:
         original.leaves_qty, original.is_dormant = 0, False
         self._set_live_or_canceled(order, message.state)
         self._set_link(order, said)
+        _set_expiry(order, self.clock, message.timestamp_ns)
         return o.Replaced(**place, order=order, original=original)
 
     def _restated(self, message: m.Restated, place: _Place) -> o.Restated | o.Released:
@@ -294,7 +312,17 @@ class OrderTable:
             reason=chr(message.reason),
         )
 
-    def _canceled(self, message: m.Canceled | m.AiqCanceled, place: _Place) -> o.Canceled:
+    def _modified(self, message: m.Modified, place: _Place) -> o.Canceled:
+        """Another program of the same user has reduced the order with Modify Order."""
+        order = self._find_or_make(message.user_ref_num)
+        order.is_leaving = order.is_leaving or not message.qty
+        cut = max(order.leaves_qty - message.qty, 0)
+        canceled = m.Canceled(message.timestamp_ns, order.urn, cut, CancelReason.USER)
+        return self._canceled(canceled, place, 0)
+
+    def _canceled(
+        self, message: m.Canceled | m.AiqCanceled, place: _Place, announced: int
+    ) -> o.Canceled:
         order = self._find_or_make(message.user_ref_num)
         self._reduce_leaves(order, message.qty, OrderState.CANCELED)
         said, reason = numbers_of(message.appendage), message.reason
@@ -307,7 +335,7 @@ class OrderTable:
             order.state, order.leaves_qty = OrderState.CANCELED, 0
         if order.state is OrderState.CANCELED:
             order.is_dormant = False
-            _explain_cancel(order, message)
+            _explain_cancel(order, message, announced)
         elif order.order_id and message.reason != CancelReason.SELF_TRADE:
             order.order_qty -= message.qty
         return o.Canceled(**place, order=order, qty=message.qty, reason=chr(reason))
@@ -323,7 +351,13 @@ class OrderTable:
             order.state = state
 
 
-def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
+def _set_expiry(order: Order, clock: DayClock | None, start_ns: int) -> None:
+    """An amendment has inherited its expiry, so that rounding errors do not add up."""
+    if order.terms.lives_s and order.expiry is None:
+        order.expiry = Expiry(clock, start_ns + order.terms.lives_s * NS_PER_S)
+
+
+def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled, announced: int) -> None:
     """Set `why` of a canceled order, and of the invalid replacement that caused the cancel."""
     said = numbers_of(message.appendage)
     code, replace_urn = said.get(Tag.REJECT_CODE), said.get(Tag.REJECTED_USER_REF_NUM)
@@ -335,7 +369,7 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
     if code is None:
         order.why = cancel_text(said.get(Tag.VENUE_REASON, message.reason))
         return
-    cause = cause_text(order, code, said)
+    cause, order.exact_reason = cause_text(order, code, said), exact_reason(code, said, announced)
     if replace_urn is None:
         order.why = f"the venue canceled the order: {cause}"
     else:
@@ -344,7 +378,7 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled) -> None:
         )
         for replacement in order.replacements:
             if replacement.urn == replace_urn:
-                replacement.reject_reason = code
+                replacement.reject_reason, replacement.exact_reason = code, order.exact_reason
                 replacement.why = (
                     "the venue rejected the replace and canceled the original order: "
                     + replace_cause_text(replacement, code, said)

@@ -13,10 +13,11 @@ from enum import IntEnum, unique
 from typing import Final
 
 from oms.bounds import CLIENT_HEARTBEAT_NS, SERVER_SILENT_NS, SOUP_PASSWORD_BYTES, SOUP_USER_BYTES
+from oms.client.accounts import AccountRequests
 from oms.client.errors import LoginRejected, VenueRestored
 from oms.client.listing import Listing
 from oms.messages.history import DATE_DIGITS
-from oms.wire import soupbin
+from oms.wire import extensions, soupbin
 from oms.wire.errors import ProtocolError
 
 _SEQUENCED: Final = soupbin.SEQUENCED
@@ -73,6 +74,8 @@ class Connection:
         self.link = Link.DOWN
         self.goes_on = goes_on
         self.listing = Listing()
+        self.accounts = AccountRequests()
+        self.reasons: dict[int, int] = {}  # The exact reject reasons, by sequence number.
         self._held: list[bytes] = []  # sequenced frames that wait for the list of open orders
         self._splitter = soupbin.FrameSplitter()
         self._silent_ns = silent_ns
@@ -83,6 +86,8 @@ class Connection:
         """A TCP connection was made: returns the login, which asks for the next message."""
         self.wants_past = False
         self.listing, self._held = Listing(), []
+        self.accounts.begin_connection()
+        self.reasons.clear()
         self._splitter = soupbin.FrameSplitter()
         self.link = Link.LOGIN_SENT
         self._sent_ns = self._heard_ns = now_ns
@@ -152,6 +157,8 @@ class Connection:
             return
         if packet_type == soupbin.DEBUG:
             self.listing.receive(frame)
+            self.accounts.receive(frame)
+            self.reasons.update(extensions.parse_reason(frame))
             past_end = soupbin.parse_live_from(frame)
             self.live_seq = max(self.live_seq, past_end)
             self._says_past_end = self._says_past_end or past_end > 0

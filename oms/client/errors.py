@@ -7,6 +7,8 @@ known, and the text explains how to ask again. One is never reported as the othe
 from collections.abc import Sequence
 from typing import Final
 
+from oms.messages.reasons import RejectReason
+
 LOGIN_REJECT_TEXT: Final = {
     ord("A"): "not authorized (wrong user name or password)",
     ord("S"): "session not available (it has ended, or the sequence number is too high)",
@@ -74,12 +76,20 @@ class OrderRejected(ClientError):
         user_ref_num: The order's number in its session, as in `Order.urn`.
         reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. It is 0
             if the venue ignored the order without a response.
+        exact_reason: The `RejectReason`, as in `Order.exact_reason`.
     """
 
-    def __init__(self, user_ref_num: int, reason: int, text: str) -> None:
+    def __init__(
+        self, user_ref_num: int, reason: int, text: str, exact_reason: RejectReason | None = None
+    ) -> None:
         super().__init__(f"order {user_ref_num} rejected: {text}")
         self.user_ref_num = user_ref_num
         self.reason = reason
+        self.exact_reason = exact_reason
+
+
+class AccountUnavailable(ClientError):
+    """The user may not read the account, or the gateway's release cannot report accounts."""
 
 
 class OrderStatusUnknown(ClientError):

@@ -7,13 +7,15 @@ Units: prices 10^-4, quantities whole shares, `timestamp_ns` nanoseconds since m
 """
 
 from dataclasses import dataclass, field
+from decimal import Decimal
 from enum import unique
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from oms.client.errors import OrderRejected, OrderStatusUnknown
-from oms.client.prices import NO_UNITS, PriceUnits, read_in_units
+from oms.client.lifetimes import Expiry
+from oms.client.prices import NO_UNITS, PriceUnits, as_decimal, read_in_units
 from oms.client.reject_codes import RejectCode, reject_names, reject_text  # noqa: F401 - released
 from oms.client.terms import (  # noqa: F401 - 0.13.0 exports these names from here.
     NO_TERMS,
@@ -26,7 +28,7 @@ from oms.client.terms import (  # noqa: F401 - 0.13.0 exports these names from h
 )
 from oms.messages.enums import Liquidity, Side
 from oms.messages.printing import NamedCode, attribute_text, code_text, price_text, quantity_text
-from oms.messages.reasons import CancelReason
+from oms.messages.reasons import CancelReason, RejectReason
 from oms.wire import ouch_messages as m
 
 if TYPE_CHECKING:
@@ -109,6 +111,8 @@ class Order:
             0.0001 of the currency.
         leaves_qty: The open quantity.
         reject_reason: The OUCH reject code, or 0 if the order was not rejected.
+        exact_reason: The `RejectReason` for which the venue rejected or canceled the order, or
+            None. A gateway of release 0.34.3 or earlier does not always report it.
         why: A description of why the order ended without being filled, or "".
         original: The order that this order replaces, or None.
         replaced_by: The order that has replaced this order, or None.
@@ -147,7 +151,9 @@ class Order:
     is_from_earlier_day: bool = field(default=False, kw_only=True)
     link: "Link[Order] | None" = field(default=None, kw_only=True)
     is_dormant: bool = field(default=False, kw_only=True)
+    exact_reason: RejectReason | None = field(default=None, kw_only=True)
     # for the session's own use
+    expiry: Expiry | None = field(default=None, kw_only=True)
     # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
     has_stop_limit: bool | None = field(default=None, kw_only=True)
     is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link
@@ -179,6 +185,17 @@ class Order:
         qty = self.kept_qty - self.unpriced_qty
         return self.kept_value / qty if qty else 0.0
 
+    @property
+    def price_decimal(self) -> Decimal | None:
+        """The `price` in the currency, such as Decimal("90.00"), or None for a market order."""
+        return None if self.price == m.PRICE_MARKET else as_decimal(self.price)
+
+    @property
+    def avg_price_decimal(self) -> Decimal | None:
+        """The `avg_price` in the currency, or None if there is no fill."""
+        qty = self.kept_qty - self.unpriced_qty
+        return as_decimal(self.kept_value) / qty if qty else None
+
     def result(self) -> "Accepted | Replaced | None":
         """Return the venue's response to the order, without waiting.
 
@@ -193,7 +210,7 @@ class Order:
             case Accepted() | Replaced():
                 return self.answer
             case Rejected() | Ignored():
-                raise OrderRejected(self.urn, self.reject_reason, self.why)
+                raise OrderRejected(self.urn, self.reject_reason, self.why, self.exact_reason)
         if self.state is OrderState.UNKNOWN:
             raise OrderStatusUnknown(self.urn, self.why)
         return None
@@ -286,7 +303,9 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
             value = self._code_name(name) or attribute_text(name, getattr(self, name), scale)
             if name == "order" and self.order is not None and self.stood is not None:
                 value = self.order.as_it_stood(*self.stood)
-            if name != "stood" and (name != "replacement" or getattr(self, name)):
+            if name not in ("stood", "exact_reason") and (
+                name != "replacement" or getattr(self, name)
+            ):
                 fields.append(f"{name}={value}")
         return f"{type(self).__name__}({', '.join(fields)})"
 
@@ -352,6 +371,11 @@ class Executed(EventOfKnownOrder, frozen=True, kw_only=True):
     liquidity: str
     match_id: int
 
+    @property
+    def last_price_decimal(self) -> Decimal:
+        """The price of this fill in the currency, such as Decimal("90.00")."""
+        return as_decimal(self.last_price)
+
 
 class TradeBroken(EventOfOrder, frozen=True, kw_only=True):
     """The venue busted a trade, which reverses its shares, cash and fees.
@@ -409,6 +433,11 @@ class Rejected(EventOfKnownOrder, frozen=True, kw_only=True):
 
     reason: int
 
+    @property
+    def exact_reason(self) -> RejectReason | None:
+        """The `RejectReason`, as in `Order.exact_reason`."""
+        return self.order.exact_reason
+
 
 class Ignored(EventOfKnownOrder, frozen=True, kw_only=True):
     """It is certain that the order had no effect. `order.why` contains the reason."""
@@ -419,7 +448,7 @@ class Unresolved(EventOfKnownOrder, frozen=True, kw_only=True):
 
 
 class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The venue rejected a cancel request, or a replace of a linked or triggered stop order.
+    """The venue rejected a cancel, an amendment, or a replace of a linked order or a stop order.
 
     The order is unchanged.
 
@@ -428,10 +457,12 @@ class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
             cancel request, it is RATE_LIMIT, or BAD_QUANTITY for a reduction that is not a
             multiple of the lot size.
         replacement: The rejected replacement, whose `why` contains the cause, or None.
+        exact_reason: The `RejectReason`, or None if the gateway has not reported it.
     """
 
     reason: int = int(RejectCode.RATE_LIMIT)
     replacement: Order | None = None
+    exact_reason: RejectReason | None = None
 
 
 class QueryAnswered(Event, frozen=True, kw_only=True):

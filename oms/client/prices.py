@@ -47,6 +47,16 @@ class PriceUnits(int):
         """The decimal price, such as "90.00", or "market" for the price of a market order."""
         return "market" if self in _MARKET_UNITS else price_text(self, self._quantity_scale())
 
+    @property
+    def decimal(self) -> Decimal:
+        """The price of the smallest unit of quantity (normally one share) as a Decimal.
+
+        The price of a market order has no such value, and raises ValueError.
+        """
+        if self in _MARKET_UNITS:
+            raise ValueError("a market order has no price")
+        return as_decimal(self)
+
     def __repr__(self) -> str:
         if self in _MARKET_UNITS:
             return "price_units(None)"
@@ -80,6 +90,11 @@ class ScaledPrice(PriceUnits):
 
 _MARKET: Final = PriceUnits(m.PRICE_MARKET)
 NO_UNITS: Final = PriceUnits(0)
+
+
+def as_decimal(units: int) -> Decimal:
+    """Convert units of 0.0001 exactly, with at least two decimals."""
+    return Decimal(price_text(units))
 
 
 def whole_number(value: float, what: str) -> int:

@@ -1,10 +1,12 @@
 """OUCH's reject codes: names to compare with, and texts. Reasons that share a code are equal."""
 
+from collections.abc import Mapping
 from enum import IntEnum
 from functools import cache
 from typing import Final
 
-from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
+from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason, earlier
+from oms.wire.appendage import Tag
 
 _CODE: Final = OUCH_REJECT_CODE
 
@@ -115,6 +117,19 @@ _WHERE: Final = {
         "symbols are case-sensitive; `oms admin show directory` lists them"
     ),
 }
+
+
+def exact_reason(code: int, numbers: Mapping[int, int], announced: int) -> RejectReason | None:
+    """The reason in a Debug packet or an optional field, or else the only one with this code."""
+    return _reason_of(code, announced or numbers.get(Tag.REJECT_REASON, 0))
+
+
+@cache
+def _reason_of(code: int, number: int) -> RejectReason | None:
+    if number:
+        return next((one for one in RejectReason if one == number), None)
+    found = [one for one in RejectReason if _CODE.get(RejectReason(earlier(one))) == code]
+    return found[0] if len(found) == 1 else None
 
 
 @cache

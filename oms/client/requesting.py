@@ -3,10 +3,12 @@
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Final, Generic, TypeVar, cast
+from typing import Final, Generic, TypeVar, Unpack, cast
 
 from oms.bounds import CLIENT_EVENTS_MAX, CLIENT_SILENT_NS
 from oms.client.addresses import Address, read_addresses
+from oms.client.amendments import Changes
+from oms.client.argument_checks import check_strictly
 from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginShared
 from oms.client.links import ENTRY_NAME, Link, OrderRequest, bracket_legs, link_requests
 from oms.client.orders import AnyEvent, Order
@@ -46,6 +48,10 @@ class Requesting(ABC, Generic[_Order, _Link]):
     @abstractmethod
     def _flush(self) -> None:
         """Write the session's waiting bytes."""
+
+    @abstractmethod
+    def _now_ns(self) -> int:
+        """The monotonic time that the session receives."""
 
     def _be_ready(self) -> None:
         """Check that requests are possible. Raises: ClientError."""
@@ -125,6 +131,10 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 requests.
         """
         self._be_ready()
+        if self.session.strict_prices:
+            check_strictly(
+                terms, take_profit=take_profit, stop_loss=stop_loss, stop_limit=stop_limit
+            )
         entry = OrderRequest(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
         )
@@ -192,9 +202,9 @@ class Requesting(ABC, Generic[_Order, _Link]):
             The replacement, which is a new order object. Its state becomes IGNORED if the original
             order is not open when the venue receives the request. It also becomes IGNORED if it is
             invalid. The venue then cancels the original order, unless that is a linked order or a
-            triggered stop order. `why` contains the cause. If the client already knows that the
-            original order is done, the replacement is IGNORED at once: nothing is sent, and no
-            event follows.
+            stop order. `why` contains the cause. If the client already knows that the original
+            order is done, the replacement is IGNORED at once: nothing is sent, and no event
+            follows.
 
         Raises:
             ValueError: An argument is invalid, or asks for another order type. Nothing was sent.
@@ -203,6 +213,37 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """
         self._be_ready()
         replacement = self.session.replace(order, qty, price, terms=terms)
+        self._flush()
+        return replacement
+
+    def amend(
+        self, order: Order, *, qty: int | None = None, price: Price | None = None,
+        **changes: Unpack[Changes],
+    ) -> _Order:  # fmt: skip
+        """Send a request to change only the named attributes of an order, without waiting.
+
+        Unlike `replace`, it keeps the other attributes, the expiry time and `cl_ord_id`. The order
+        loses its time priority, which a reduction with `cancel` keeps.
+
+        Args:
+            order: The order to change.
+            qty: The new total quantity, including what has already been filled.
+            price: The new limit price, as for `enter`.
+            changes: New values for `stop_price`, `trail`, `trail_percent`, `peg_offset`,
+                `display_qty`, `is_hidden`, `is_post_only`, `lives_s` or `self_trade`, as in
+                `Terms`.
+
+        Returns:
+            The replacement, as for `replace`. If the venue rejects it, the original order is
+            unchanged. A gateway of release 0.34.3 or earlier treats the rejection as for `replace`.
+
+        Raises:
+            ValueError: An argument is invalid or unknown, or nothing is named. Nothing was sent.
+            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
+                requests.
+        """
+        self._be_ready()
+        replacement = self.session.amend(order, qty, price, changes, self._now_ns())
         self._flush()
         return replacement
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from oms.bounds import FIRM_BYTES, OUCH_CL_ORD_ID_BYTES, SYMBOL_BYTES_MAX
 from oms.client.orders import Order
 from oms.client.prices import price_units, whole_number
-from oms.client.replace_checks import stop_options
+from oms.client.replace_checks import is_waiting_stop, price_to_send, stop_options
 from oms.client.term_fields import display, term_options
 from oms.client.terms import CROSS_OF_TIME, side_code
 from oms.wire import ouch, soupbin
@@ -31,7 +31,7 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
     """Enter Order. A fill-or-kill order is an IOC with its whole size as minimum quantity."""
     options: list[Option] = []
     if order.firm:
-        options.append(Option(Tag.FIRM, _ascii_field(order.firm, FIRM_BYTES, "firm")))
+        options.append(Option(Tag.FIRM, ascii_field(order.firm, FIRM_BYTES, "firm")))
     min_qty = order.order_qty if order.time_in_force == "FOK" else order.terms.min_qty
     if min_qty:
         options.append(Option(Tag.MIN_QTY, whole_number(min_qty, "min_qty")))
@@ -42,18 +42,18 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
         user_ref_num=order.urn,
         side=side_code(order.side),
         qty=order.order_qty,
-        symbol=_ascii_field(order.symbol, SYMBOL_BYTES_MAX, "symbol"),
+        symbol=ascii_field(order.symbol, SYMBOL_BYTES_MAX, "symbol"),
         price=order.price,
         time_in_force=time_in_force_code(order),
         display=display(order.terms),
         cross_type=CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS),
-        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
+        cl_ord_id=ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
         appendage=build_appendage(options),
     )
     return soupbin.unsequenced(ouch.encode(message))
 
 
-def replace_packet(order: Order, original: Order) -> bytes:
+def replace_packet(order: Order, original: Order, *, keeps_order: bool = False) -> bytes:
     """Replace Order. An iceberg that has become smaller than its display quantity displays all."""
     terms = order.terms
     if terms.display_qty == original.terms.display_qty > order.order_qty:
@@ -69,15 +69,20 @@ def replace_packet(order: Order, original: Order) -> bytes:
                 f"the replacement of an {order.time_in_force} limit order needs a limit price; to"
                 " change its type, cancel it and enter a new order"
             )
-        options.append(Option(Tag.CROSS_TYPE, CROSS_OF_TIME[order.time_in_force]))
+    keeps_order = keeps_order or is_waiting_stop(original)
+    if keeps_order or order.time_in_force in CROSS_OF_TIME:
+        cross_type = CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS)
+        options.append(Option(Tag.CROSS_TYPE, cross_type))
+    if keeps_order:
+        options.append(Option(Tag.KEEP_ORDER, ord("Y")))
     message = m.ReplaceRequest(
         orig_user_ref_num=original.urn,
         user_ref_num=order.urn,
         qty=order.order_qty,
-        price=order.price,
+        price=price_to_send(order, original),
         time_in_force=time_in_force_code(order),
         display=display(order.terms),
-        cl_ord_id=_ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
+        cl_ord_id=ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
         appendage=build_appendage(options),
     )
     return soupbin.unsequenced(ouch.encode(message))
@@ -89,7 +94,7 @@ def cancel_packet(urn: int, qty: int) -> bytes:
     return soupbin.unsequenced(ouch.encode(message))
 
 
-def _ascii_field(text: str, bytes_max: int, what: str) -> bytes:
+def ascii_field(text: str, bytes_max: int, what: str) -> bytes:
     if not text.isascii() or len(text) > bytes_max:
         msg = f"{what} must be at most {bytes_max} ASCII characters, not {text!r}"
         raise ValueError(msg)

@@ -22,17 +22,21 @@ therefore requests the gateway's list of open orders with its login's query (`li
 as done when a later request is answered; if there is none, the session sends a query.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from enum import IntEnum, unique
 from typing import Final, Generic, TypeVar, cast
 
-from oms.bounds import CLIENT_SETTLE_NS, CLIENT_UNACKNOWLEDGED_MAX, SERVER_SILENT_NS
+from oms.bounds import CLIENT_SETTLE_NS, CLIENT_UNACKNOWLEDGED_MAX, FIRM_BYTES, SERVER_SILENT_NS
 from oms.client import orders as o
 from oms.client import requests
+from oms.client.accounts import AccountRequest
+from oms.client.amendments import amended_qty, amended_terms
 from oms.client.answers import is_answer
+from oms.client.argument_checks import check_new_order, check_strictly, check_terms
 from oms.client.book import OrderTable
 from oms.client.connection import Connection, Link
 from oms.client.errors import ConnectionLost, LoginRejected, SessionClosed, TooManyUnacknowledged
+from oms.client.lifetimes import DayClock
 from oms.client.links import Link as LinkOfOrders
 from oms.client.links import OrderRequest
 from oms.client.midnight import Midnight
@@ -44,7 +48,7 @@ from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
-from oms.wire import open_orders, ouch, soupbin
+from oms.wire import extensions, open_orders, ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
 from oms.wire.link_fields import LinkFields, link_options
@@ -88,6 +92,7 @@ class Session(Generic[OrderT]):
             user, password, next_seq=from_seq, silent_ns=silent_ns, goes_on=goes_on
         )
         self.state = SessionState.DOWN
+        self.strict_prices = False
         self.quantity_scales: dict[str, int] = {}
         self.orders = OrderTable(self._new_order, make_link)
         self.unacknowledged = Unacknowledged(self.orders)
@@ -108,6 +113,7 @@ class Session(Generic[OrderT]):
         self.state = SessionState.LOGIN
         self.why_down = MAKING_SURE
         self._out.append(self.connection.login(now_ns))
+        self._out.append(open_orders.packet(extensions.ENABLE))
 
     def disconnected(self, reason: str) -> list[AnyEvent]:
         """The TCP connection is lost. Requests without an answer wait for the next one."""
@@ -194,7 +200,7 @@ class Session(Generic[OrderT]):
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = whole_number(qty, "qty")
-        order.price = self._read_limit(symbol, price)
+        order.price = self._read_limit(symbol, price, terms)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
         order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
@@ -203,6 +209,8 @@ class Session(Generic[OrderT]):
         order.terms = terms
         if terms.stop_price or terms.is_trailing:
             order.has_stop_limit = order.price != m.PRICE_MARKET
+        if terms is not NO_TERMS:
+            check_new_order(order)
         return order
 
     def replace(
@@ -219,22 +227,53 @@ class Session(Generic[OrderT]):
                 " it; pass a new Terms with lives_s, or without it for a DAY order"
             )
             raise ValueError(msg)
+        if terms is not NO_TERMS:
+            check_terms(terms)
+            if self.strict_prices:
+                check_strictly(terms)
+            terms = (without_stop if order.is_triggered else with_present_stop)(terms, order.terms)
+        return self._replace(order, qty, price, cl_ord_id, terms, keeps_order=False)
+
+    def amend(
+        self, order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object],
+        now_ns: int,
+    ) -> OrderT:  # fmt: skip
+        """Replace an order, and keep whatever is None or is not among the changes."""
+        self._check_ready()
+        _require_order(order)
+        changes = {name: value for name, value in changes.items() if value is not None}
+        if qty is None and price is None and not changes:
+            raise ValueError("amend requires qty, price or another attribute to change")
+        if price is None and order.price != m.PRICE_MARKET:
+            price = order.price
+        terms = amended_terms(order, changes, now_ns)
+        replacement = self._replace(
+            order, amended_qty(order, qty), price, order.cl_ord_id, terms, keeps_order=True
+        )
+        if "lives_s" not in changes:
+            replacement.expiry = order.expiry
+        return replacement
+
+    def _replace(
+        self, order: Order, qty: int, price: Price | None, cl_ord_id: str, terms: Terms, *,
+        keeps_order: bool,
+    ) -> OrderT:  # fmt: skip
+        is_for_auction = order.time_in_force in CROSS_OF_TIME
         replacement = self._new_order(self._next_urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
         replacement.order_qty = whole_number(qty, "qty")
         replacement.leaves_qty = replacement.order_qty
-        replacement.price = self._read_limit(order.symbol, price)
+        replacement.price = self._read_limit(order.symbol, price, terms)
         replacement.firm, replacement.link = order.firm, order.link
         replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
         replacement.cl_ord_id = cl_ord_id
-        adjusted = without_stop if order.is_triggered else with_present_stop
-        replacement.terms = terms if terms is NO_TERMS else adjusted(terms, order.terms)
+        replacement.terms = terms
         replacement.original = order
         replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
         if order.is_open:
             check_type(replacement, order)
-        packet = requests.replace_packet(replacement, order)
+        packet = requests.replace_packet(replacement, order, keeps_order=keeps_order)
         if not order.is_open:
             replacement.state = OrderState.IGNORED
             replacement.leaves_qty = 0
@@ -270,13 +309,22 @@ class Session(Generic[OrderT]):
         self._submit(request)
         return request.number
 
+    def request_account(self, firm: str) -> AccountRequest:
+        """Request an account. A query first proves that the earlier requests have outcomes."""
+        requests.ascii_field(firm, FIRM_BYTES, "firm")
+        request = AccountRequest(firm, after=self.query())
+        self.connection.accounts.waiting.append(request)
+        return request
+
     def _new_order(self, urn: int) -> OrderT:
         order = self._make_order(urn)
         order.quantity_scales = self.quantity_scales
         return order
 
-    def _read_limit(self, symbol: str, price: Price | None) -> PriceUnits:
+    def _read_limit(self, symbol: str, price: Price | None, terms: Terms) -> PriceUnits:
         """Convert a limit price, and note the instrument's scale if the price reveals it."""
+        if self.strict_prices:
+            check_strictly(terms, price=price)
         if isinstance(price, ScaledPrice):
             self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
         return limit_units(price)
@@ -320,7 +368,7 @@ class Session(Generic[OrderT]):
             self.state = SessionState.DOWN
         elif self.state is SessionState.LOGIN and connection.link is not Link.LOGIN_SENT:
             self._query_end_of_past(events)
-        self._apply_listing(seq - 1)
+        self._apply_listing(seq - 1, now_ns)
         for frame in frames:
             try:
                 message = ouch.decode_outbound(frame, 1)
@@ -328,18 +376,26 @@ class Session(Generic[OrderT]):
                 connection.next_seq = seq  # this message and later ones were not processed
                 raise
             self._process(message, seq, events)
-            self._apply_listing(seq)
+            self._apply_listing(seq, now_ns)
             seq += 1
+        if frames:
+            self.orders.clock.note(timestamp_ns=message.timestamp_ns, now_ns=now_ns)
         if connection.link is Link.ENDED:
             self._begin_next_day_or_close(events)
+        if connection.accounts.waiting and self.state is SessionState.LIVE:
+            self._request_next_account()
         return events
 
-    def _apply_listing(self, last_seq: int) -> None:
+    def _request_next_account(self) -> None:
+        if packet := self.connection.accounts.take(self.unacknowledged.settled_number):
+            self._out.append(packet)
+
+    def _apply_listing(self, last_seq: int, now_ns: int) -> None:
         """Apply the list of open orders, if it is valid after the message `last_seq`."""
         listing = self.connection.listing
         if self._wants_listing and 0 < listing.as_of == last_seq:
             self._wants_listing = False
-            self.orders.complete(listing.orders)
+            self.orders.complete(listing.orders, now_ns)
 
     def _query_end_of_past(self, events: list[AnyEvent]) -> None:
         """The login was accepted: send the query whose answer proves that the past was read."""
@@ -358,7 +414,7 @@ class Session(Generic[OrderT]):
             return
         if isinstance(message, m.Accepted | m.Replaced | m.Rejected):
             self._notice_other_client(message, events)
-        event = self.orders.apply(message, seq)
+        event = self.orders.apply(message, seq, self.connection.reasons.pop(seq, 0))
         match event:
             case o.SystemEvent(code="E"):
                 self.midnight.has_day_end = True
@@ -452,6 +508,7 @@ class Session(Generic[OrderT]):
             self.close(DAY_OVER)
             return
         self.connection.begin_day()
+        self.orders.clock = DayClock()
         self.state = SessionState.DOWN
         self.midnight.end_day(events)
 

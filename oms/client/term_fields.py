@@ -122,7 +122,7 @@ def _price_type_code(peg: str) -> int:
 
 def _self_trade_code(strategy: str) -> int:
     code = SELF_TRADE_CODE.get(strategy.lower(), strategy.upper())
-    if len(code) != 1 or not code.isascii():
+    if code not in (*SELF_TRADE_CODE.values(), "*"):
         known = ", ".join(SELF_TRADE_CODE)
         raise ValueError(f"self_trade must be one of {known}, not {strategy!r}")
     return ord(code)

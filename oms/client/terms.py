@@ -1,12 +1,17 @@
 """The terms of an order besides quantity, price and time, and OUCH's characters for them."""
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from oms.messages.enums import Side
 from oms.messages.printing import field_text, object_text
 from oms.wire import ouch_messages as m
+
+if TYPE_CHECKING:
+    from oms.client.prices import Price
+else:
+    Price = int | str  # msgspec cannot decode a union of str and Decimal.
 
 SIDE_OF_CODE: Final[dict[int, Side]] = {
     m.SIDE_BUY: Side.BUY,
@@ -31,8 +36,8 @@ def side_code(side: Side | str) -> int:
 class Terms(msgspec.Struct, frozen=True):
     """The optional attributes of an order, for the `terms` argument of `enter` and `replace`.
 
-    A price is a string such as "95.00", or an int in price units (0.0001). A quantity is in the
-    instrument's smallest unit.
+    A price is a string such as "95.00", a Decimal, or an int in price units (0.0001). A quantity is
+    in the instrument's smallest unit.
 
     Attributes:
         min_qty: The order is canceled if it would trade less than this quantity on entry.
@@ -41,7 +46,7 @@ class Terms(msgspec.Struct, frozen=True):
         is_post_only: Whether the order is canceled instead of trading on entry.
         lives_s: The number of seconds after acceptance at which the order expires, even on a later
             trading day. 0 leaves the expiry to the time in force.
-        stop_price: The trade price that triggers a stop order. 0 means no stop price.
+        stop_price: The trade price that triggers a stop order. The integer 0 means no stop price.
         is_stop_on_best: Whether the opposite side's best price triggers the stop, not a trade.
         trail: The distance at which the stop price of a trailing stop follows the market.
         peg: The price that a pegged order follows, up to its limit price. It is "primary", "market"
@@ -62,11 +67,11 @@ class Terms(msgspec.Struct, frozen=True):
     is_hidden: bool = False
     is_post_only: bool = False
     lives_s: int = 0
-    stop_price: int | str = 0
+    stop_price: Price = 0
     is_stop_on_best: bool = False
-    trail: int | str = 0
+    trail: Price = 0
     peg: str = ""
-    peg_offset: int | str = 0
+    peg_offset: Price = 0
     self_trade: str = ""
     is_peg_shown: bool = False
     is_if_touched: bool = False

@@ -56,6 +56,11 @@ class Unacknowledged:
         return self._next_number - 1
 
     @property
+    def settled_number(self) -> int:
+        """All requests up to this number have an outcome."""
+        return next(iter(self._requests), self._next_number) - 1
+
+    @property
     def oldest(self) -> Request:
         return next(iter(self._requests.values()))
 

@@ -174,13 +174,16 @@ class Market:
             maker_bps=maker_bps, taker_bps=taker_bps, **options,
         )  # fmt: skip
 
-    def client(self, user: str = GUEST, *, from_seq: int = 1) -> Client:
+    def client(
+        self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
+    ) -> Client:
         """Log in and return a blocking client, whose waits advance simulated time.
 
         Args:
             user: The user name. No password is required.
             from_seq: The sequence number of the first message to receive. With 1, the client
                 receives all of the session's messages of the trading day.
+            strict_prices: Whether a plain int as a price raises ValueError.
 
         Returns:
             A connected `oms.client.Client`.
@@ -189,7 +192,9 @@ class Market:
             InvalidArgument: The user does not exist.
         """
         self._check_user(user)
-        client = Client.connect(ADDRESS, user, "", from_seq=from_seq, outside=self)
+        client = Client.connect(
+            ADDRESS, user, "", from_seq=from_seq, outside=self, strict_prices=strict_prices
+        )
         client.quantity_scales.update(self._quantity_scales())
         return client
 
@@ -304,13 +309,16 @@ class Market:
         own = {alias: symbols[number].decode().rstrip() for alias, number in aliases.items()}
         return self._host.run(*(own.get(str(word), word) for word in words))
 
-    async def async_client(self, user: str = GUEST, *, from_seq: int = 1) -> AsyncClient:
+    async def async_client(
+        self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
+    ) -> AsyncClient:
         """Log in and return an asyncio client. Call this in a coroutine that `run_async` runs.
 
         Args:
             user: The user name. No password is required.
             from_seq: The sequence number of the first message to receive. With 1, the client
                 receives all of the session's messages of the trading day.
+            strict_prices: Whether a plain int as a price raises ValueError.
 
         Returns:
             A connected `oms.client.AsyncClient`.
@@ -319,7 +327,9 @@ class Market:
             InvalidArgument: The user does not exist.
         """
         self._check_user(user)
-        client = await AsyncClient.connect(ADDRESS, user, "", from_seq=from_seq)
+        client = await AsyncClient.connect(
+            ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices
+        )
         client.quantity_scales.update(self._quantity_scales())
         return client
 

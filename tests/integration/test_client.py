@@ -195,6 +195,20 @@ def test_a_killed_leader_is_only_a_pause(venue, config, price):
         client.query_account()
 
 
+def test_the_account_and_an_amended_order_survive_failovers(venue, new_user, price):
+    user, password, _ = new_user()
+    with Client.connect(venue.gateway_addresses, user, password) as client:
+        order = client.enter(SYMBOL, "BUY", 1, price, terms=o.Terms(is_hidden=True))
+        victims = {10: venue.leader(), 20: "g1"}
+        for qty in range(2, 30):
+            order = client.amend(order, qty=qty)
+            if qty in victims:
+                venue.kill(victims[qty])
+            account = client.account(timeout=60)
+            assert account.available_cash == 100_000_000 - qty * order.price_decimal
+        assert (account.positions[SYMBOL], order.terms.is_hidden) == (1_000_000, True)
+
+
 def test_a_stopped_subscriber_ends_with_the_same_stream(venue, config, price, tmp_path):
     """Stopped for longer than its connections live, while a leader dies: nothing is missing."""
     account = next(i for i, one in enumerate(config.accounts, start=1) if one.firm == "M1")

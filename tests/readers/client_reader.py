@@ -111,6 +111,9 @@ class ClientReader:
             return
         price = None if order.price == PRICE_MARKET else order.price
         with own_terms.replacing(NAME, self._truth, order.order_id if order.is_open else 0):
+            if number % 2:
+                self._orders[number] = self._client.amend(order, qty=order.order_qty)
+                return
             self._orders[number] = self._client.replace(
                 order, order.order_qty, price, terms=order.terms
             )

@@ -209,7 +209,8 @@ def reduce(dice, view, who, target):
     if who != "carol" and dice.chance(0.2):
         who, target = "carol", _by_numbers(view)
     name = f" named c{dice.next_number()}" if who == "carol" else ""
-    yield f"{who} reduce {target} to {qty}{name}"
+    side = f" side={Side(view.side).name}" if who == "bob" and not name and qty % 3 else ""
+    yield f"{who} reduce {target} to {qty}{name}{side}"
 
 
 @_with_live_order

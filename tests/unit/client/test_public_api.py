@@ -27,6 +27,7 @@ INTERNAL = {
     "LocalVenue": {"enter", "node_module"},
     "Order": {
         "cancel_numbers",
+        "expiry",
         "fill_prices",
         "kept_value",
         "unpriced_qty",

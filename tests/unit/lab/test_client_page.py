@@ -29,6 +29,7 @@ def test_every_refusal_of_the_table(name: str, steps: str) -> None:
     with pytest.raises(OrderRejected) as refusal:
         order.outcome(timeout=20)
     assert refusal.value.reason == RejectCode[REFUSALS[RejectReason[name]]]
+    assert refusal.value.exact_reason is RejectReason[name]
 
 
 def test_the_code_of_the_page(capsys, monkeypatch):

@@ -1,0 +1,146 @@
+"""An amendment changes only what it names, and a rejected move leaves a stop order in place."""
+
+from decimal import Decimal
+
+import pytest
+from msgspec.structs import replace
+
+from oms.client import OrderRejected, OrderState, Terms
+from oms.messages.enums import Protocol
+from oms.messages.reasons import RejectReason
+from tests.support.ouch_desk import quoted_market, trade
+
+WEEK_S = 604_800
+ORDERS = {
+    "post-only": ("9.50", "DAY", Terms(is_post_only=True, self_trade="oldest")),
+    "hidden": ("9.50", "DAY", Terms(is_hidden=True)),
+    "iceberg": ("9.50", "DAY", Terms(display_qty=10, lives_s=WEEK_S)),
+    "midpoint": ("9.50", "DAY", Terms(peg="midpoint")),
+    "shown peg": ("10.00", "DAY", Terms(peg="primary", peg_offset="-0.01", is_peg_shown=True)),
+    "stop": (None, "DAY", Terms(stop_price=Decimal("10.50"), is_stop_on_best=True)),
+    "stop-limit": ("10.60", "DAY", Terms(stop_price="10.50")),
+    "if-touched": (None, "DAY", Terms(stop_price="9.50", is_if_touched=True)),
+    "trailing": (None, "DAY", Terms(trail_percent="5")),
+    "trailing limit": ("10.60", "DAY", Terms(stop_price="10.50", trail="0.50")),
+    "close": (None, "AT_THE_CLOSE", Terms()),
+}
+
+
+def view_of(market, order):
+    """The engine's order, without the IDs that a replace changes."""
+    order.outcome(1)
+    session_id = market._venue.directory.credentials("A", Protocol.OUCH).session_id
+    views = market._venue.engine.session_orders(session_id)
+    (view,) = (one for one in views if one.order_id == order.order_id)
+    return replace(view, order_id=0, user_ref_num=0, public_id=0)
+
+
+def restarted(market, client):
+    client.settle()
+    client.close()
+    client = market.client("A", strict_prices=True)
+    return client, client.open_orders()[-1]
+
+
+def next_day(market):
+    for words in ("day end", "day start", "phase AA CONTINUOUS"):
+        market.admin(*words.split())
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("kind", ORDERS)
+def test_everything_else_stays(kind, restarts):
+    market, (price, tif, terms) = quoted_market(), ORDERS[kind]
+    client = market.client("A", strict_prices=True)
+    order = client.enter("AA", "BUY", 100, price, tif=tif, firm="D", cl_ord_id="mine", terms=terms)
+    before, terms = view_of(market, order), order.terms
+    order = client.amend(order, qty=90)
+    if restarts:
+        client, order = restarted(market, client)
+    order = client.amend(order, qty=80)
+    after = view_of(market, order)
+    assert after == replace(before, leaves_qty=80, expires_ns=after.expires_ns)
+    assert replace(order.terms, lives_s=terms.lives_s) == terms
+    assert order.cl_ord_id == "mine"
+
+
+def test_a_repriced_post_only_order_takes_no_liquidity():
+    client = quoted_market().client("A")
+    order = client.enter("AA", "BUY", 100, "9.50", terms=Terms(is_post_only=True))
+    order = client.amend(order, price="10.10")
+    assert (order.wait(1), order.cum_qty) == (OrderState.CANCELED, 0)
+
+
+def test_a_trailing_stop_keeps_the_price_that_it_has_reached():
+    market = quoted_market()
+    client = market.client("A")
+    order = client.enter("AA", "SELL", 100, None, terms=Terms(trail="0.50"))
+    trade(market, "10.05")
+    assert view_of(market, client.amend(order, qty=50)).stop_price == 95_500
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_stop_loss_keeps_its_link_and_expiry_over_days_and_a_split(restarts):
+    market = quoted_market()
+    client = market.client("A")
+    (stop,) = client.bracket("AA", "BUY", 100, "10.10", stop_loss="9.00", legs_live_s=WEEK_S).legs
+    before = view_of(market, stop)
+    market.admin("phase", "AA", "HALTED")
+    market.admin("split", "AA", "2:1")
+    client.sleep(30.3)
+    next_day(market)
+    if restarts:
+        client, stop = restarted(market, client)
+    for cents in range(10):
+        client.sleep(1.7)
+        stop = client.amend(stop, stop_price=f"4.6{cents}")
+    after = view_of(market, stop)
+    assert (after.stop_price, after.leaves_qty, after.link_id) == (46_900, 200, before.link_id)
+    assert 0 <= after.expires_ns - before.expires_ns < (1 + restarts) * 10**9
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("limit", [None, "9.00"])
+@pytest.mark.parametrize("reason", [RejectReason.HALTED, RejectReason.STOP_REACHED])
+def test_a_rejected_move_leaves_the_stop(reason, limit, restarts):
+    market = quoted_market()
+    client = market.client("A")
+    stop = client.enter("AA", "SELL", 100, limit, terms=Terms(stop_price="9.50"))
+    before, terms = view_of(market, stop), Terms(stop_price="10.00")
+    if restarts:
+        client, stop = restarted(market, client)
+    if reason is RejectReason.HALTED:
+        market.admin("phase", "AA", "HALTED")
+    moves = [client.replace(stop, 100, price, terms=terms) for price in (limit, stop.price)]
+    for move in (*moves, client.amend(stop, stop_price="10.00")):
+        with pytest.raises(OrderRejected) as rejection:
+            move.outcome(1)
+        assert rejection.value.exact_reason is reason
+    assert view_of(market, stop) == before
+
+
+def test_a_rejected_amendment_leaves_a_limit_order_and_a_rejected_replace_cancels_it():
+    client = quoted_market().client("A")
+    order = client.enter("AA", "BUY", 100, "9.50")
+    assert client.amend(order, price="9.505").wait(1) is OrderState.IGNORED
+    assert order.state is OrderState.LIVE
+    replacement = client.replace(order, 100, "9.505")
+    assert order.wait(1) is OrderState.CANCELED
+    assert replacement.exact_reason is RejectReason.PRICE_OFF_TICK
+
+
+def test_it_does_not_guess():
+    market = quoted_market()
+    client = market.client("A")
+    client.enter("AA", "BUY", 100, "9.50", terms=Terms(lives_s=WEEK_S)).outcome(1)
+    next_day(market)
+    client, order = restarted(market, client)
+    with pytest.raises(ValueError, match="is_post_only is required"):
+        client.amend(order, price="9.60")
+    order = client.amend(order, price="9.60", is_post_only=True)
+    client.cancel(order, 50)
+    with pytest.raises(ValueError, match="is pending"):
+        client.amend(order, price="9.70")
+    for changes in ({}, {"side": "SELL"}, {"stop_price": 0}, {"stop_price": "0"}):
+        with pytest.raises(ValueError, match=r"amend|above 0"):
+            client.amend(order, **changes)
