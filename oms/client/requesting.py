@@ -243,7 +243,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 requests.
         """
         self._be_ready()
-        replacement = self.session.amend(order, qty, price, changes, self._now_ns())
+        replacement = self.session.replace_partly(order, qty, price, changes, self._now_ns())
         self._flush()
         return replacement
 

@@ -234,7 +234,7 @@ class Session(Generic[OrderT]):
             terms = (without_stop if order.is_triggered else with_present_stop)(terms, order.terms)
         return self._replace(order, qty, price, cl_ord_id, terms, keeps_order=False)
 
-    def amend(
+    def replace_partly(
         self, order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object],
         now_ns: int,
     ) -> OrderT:  # fmt: skip
@@ -378,8 +378,8 @@ class Session(Generic[OrderT]):
             self._process(message, seq, events)
             self._apply_listing(seq, now_ns)
             seq += 1
-        if frames:
-            self.orders.clock.note(timestamp_ns=message.timestamp_ns, now_ns=now_ns)
+            if seq == connection.next_seq:  # The last message has the latest timestamp.
+                self.orders.clock.note(timestamp_ns=message.timestamp_ns, now_ns=now_ns)
         if connection.link is Link.ENDED:
             self._begin_next_day_or_close(events)
         if connection.accounts.waiting and self.state is SessionState.LIVE:

@@ -16,7 +16,7 @@ A publisher (gateways/itch) has `itch|` and `<kind>.<symbol>|`, with a kind of B
 from dataclasses import dataclass
 from typing import Final
 
-from oms.messages.enums import Entitlement
+from oms.messages.account_readers import may_read as may_read  # noqa: PLC0414 - It is re-exported.
 
 STATUS: Final = b"status|"
 ENGINE: Final = b"engine|"
@@ -26,8 +26,6 @@ ITCH: Final = "itch|"
 BOOK_KINDS: Final = ("best", "depth", "trades", "statistics")
 _EXECUTIONS: Final = b"exec."
 _MARKET_DATA: Final = b"md."
-_READS: Final = int(Entitlement.READ | Entitlement.DROP_COPY)
-_TRADES: Final = int(Entitlement.ENTER | Entitlement.CANCEL)  # both: the account is its own
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,11 +52,6 @@ def executions(account_id: int) -> bytes:
 
 def market_data(symbol: str) -> bytes:
     return _MARKET_DATA + symbol.encode("ascii") + b"|"
-
-
-def may_read(rights: int) -> bool:
-    """Whether these rights (Entitlement) for an account allow to read its executions."""
-    return bool(rights & _READS) or rights & _TRADES == _TRADES
 
 
 def parse(topic: bytes) -> Executions | MarketData:

@@ -11,6 +11,8 @@ from pathlib import PurePosixPath
 from scripts.house_rules.findings import Finding, finding
 from scripts.house_rules.sources import CYTHON_SUFFIXES, Source, cython_statements, nodes_of
 
+# The client has both `replace` and `amend`, which differ in what they keep.
+PUBLIC_NAMES = {("oms/client/requesting.py", "amend")}
 LINES_MAX = 600
 COLUMNS_MAX = 100
 
@@ -98,6 +100,8 @@ def check_python(source: Source) -> Iterator[Finding]:
     if not source.is_python:
         return
     for line, identifier in _identifiers(source):
+        if (source.path, identifier) in PUBLIC_NAMES:
+            continue
         for word in FORBIDDEN_WORDS.keys() & set(identifier.lower().split("_")):
             instead = FORBIDDEN_WORDS[word]
             yield finding(source.path, line, "names", name=identifier, word=word, instead=instead)

@@ -48,15 +48,15 @@ def test_this_client_trades_on_the_released_venue_and_through_its_upgrade(tmp_pa
         with Client.connect(addresses, "GUEST", upgrade.guest_password) as client:
             with pytest.raises(AccountUnavailable, match="upgrade the venue"):
                 client.account(timeout=60)
-            assert amend_and_be_rejected(client) is None
+            assert change_and_be_rejected(client) is None
             upgrade.oms(NEW, "cluster", "restart", "g1")
             assert client.account(timeout=60).firm == "GST"
-            assert amend_and_be_rejected(client) is RejectReason.PRICE_OFF_TICK
+            assert change_and_be_rejected(client) is RejectReason.PRICE_OFF_TICK
     finally:
         upgrade.oms(NEW, "down")
 
 
-def amend_and_be_rejected(client):
+def change_and_be_rejected(client):
     """Return the exact reason for a price between two ticks."""
     hidden = client.enter("ALDER", "BUY", 10, "100", terms=Terms(is_hidden=True))
     stop = client.enter("ALDER", "BUY", 10, None, terms=Terms(stop_price="115"))

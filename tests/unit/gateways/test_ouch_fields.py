@@ -17,7 +17,7 @@ from oms.wire.appendage import Option, Tag, build_appendage, numbers_of
 from tests.support.ouch_desk import RawClient, quoted_market
 from tests.support.page_examples import DOCS
 
-PAGE = (DOCS / "protocols/ouch.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "protocols" / "ouch.md").read_text(encoding="utf-8")
 BID, HIGH, STOP = 95_000, 105_000, 103_000
 ORDER = m.EnterOrder(1, m.SIDE_BUY, 100, b"AA", BID)
 REQUESTS = {
