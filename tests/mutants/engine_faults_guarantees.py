@@ -93,7 +93,7 @@ GUARANTEES: Final = [
     ),
     Change(
         "modify any side", "Modify Order ignores the side", "changes.pxd",
-        "record.side != order.side", "False",
+        "record.side != order.side", "0", "if UNLIKELY(is_modify) and record.side != order.side:",
     ),
 ]
 # fmt: on
