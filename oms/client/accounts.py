@@ -97,7 +97,7 @@ class AccountRequests:
         elif frame == extensions.ACCOUNT_DENIED:
             firm = self.waiting[0].firm
             name = f"account {firm!r}" if firm else "the session's default account"
-            why = "it does not exist, or the user lacks READ, DROP_COPY, or both ENTER and CANCEL"
+            why = "it must exist, and the user needs READ, DROP_COPY, or ENTER with CANCEL"
             self._finish(AccountUnavailable(f"cannot read {name}: {why}"))
 
     def _account(self, firm: str) -> Account:

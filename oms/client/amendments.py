@@ -10,7 +10,7 @@ from typing import Final, TypedDict
 from msgspec.structs import replace
 
 from oms.client.argument_checks import check_stop
-from oms.client.orders import Order
+from oms.client.orders import Order, OrderState
 from oms.client.prices import Price
 from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, Terms
@@ -30,6 +30,24 @@ class Changes(TypedDict, total=False):
     is_post_only: bool
     lives_s: int
     self_trade: str
+
+
+def standing_order(order: Order) -> Order:
+    """Return the order, or the one that has stayed open because this amendment was rejected."""
+    while order.is_amendment and order.original and order.state is OrderState.IGNORED:
+        order = order.original
+    return order
+
+
+def check_trailing_limit(order: Order, price: Price | None, changes: Mapping[str, object]) -> None:
+    """Both prices of a trailing stop-limit order move without a message to the client."""
+    may_have_limit = order.has_stop_limit is not False
+    is_trailing = order.terms.is_trailing and not order.is_triggered
+    if is_trailing and may_have_limit and (price is not None) != ("stop_price" in changes):
+        raise ValueError(
+            f"name both price and stop_price to move order {order.urn}, because the limit of a"
+            " trailing stop follows the market"
+        )
 
 
 def amended_qty(order: Order, qty: int | None) -> int:

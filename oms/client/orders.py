@@ -153,6 +153,7 @@ class Order:
     is_dormant: bool = field(default=False, kw_only=True)
     exact_reason: RejectReason | None = field(default=None, kw_only=True)
     # for the session's own use
+    is_amendment: bool = field(default=False, kw_only=True)
     expiry: Expiry | None = field(default=None, kw_only=True)
     # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
     has_stop_limit: bool | None = field(default=None, kw_only=True)

@@ -251,7 +251,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Send a request to cancel or reduce an order, without waiting for the acknowledgment.
 
         Nothing is sent if the order is already done. If the venue rejects the request, the client
-        receives a `CancelRejected` event.
+        receives a `CancelRejected` event. For a rejected amendment, the request applies to the
+        order that has stayed open.
 
         Args:
             order: The order to cancel.

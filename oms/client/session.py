@@ -30,7 +30,7 @@ from oms.bounds import CLIENT_SETTLE_NS, CLIENT_UNACKNOWLEDGED_MAX, FIRM_BYTES, 
 from oms.client import orders as o
 from oms.client import requests
 from oms.client.accounts import AccountRequest
-from oms.client.amendments import amended_qty, amended_terms
+from oms.client.amendments import amended_qty, amended_terms, check_trailing_limit, standing_order
 from oms.client.answers import is_answer
 from oms.client.argument_checks import check_new_order, check_strictly, check_terms
 from oms.client.book import OrderTable
@@ -241,9 +241,11 @@ class Session(Generic[OrderT]):
         """Replace an order, and keep whatever is None or is not among the changes."""
         self._check_ready()
         _require_order(order)
+        order = standing_order(order)
         changes = {name: value for name, value in changes.items() if value is not None}
         if qty is None and price is None and not changes:
             raise ValueError("amend requires qty, price or another attribute to change")
+        check_trailing_limit(order, price, changes)
         if price is None and order.price != m.PRICE_MARKET:
             price = order.price
         terms = amended_terms(order, changes, now_ns)
@@ -273,6 +275,7 @@ class Session(Generic[OrderT]):
         replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
         if order.is_open:
             check_type(replacement, order)
+        replacement.is_amendment = keeps_order
         packet = requests.replace_packet(replacement, order, keeps_order=keeps_order)
         if not order.is_open:
             replacement.state = OrderState.IGNORED
@@ -288,6 +291,9 @@ class Session(Generic[OrderT]):
         """Cancel the order, or reduce it to the total `qty`. A done order stays as it is."""
         self._check_ready()
         _require_order(order)
+        order = standing_order(order)
+        if order.is_amendment and order.original and order.state is OrderState.PENDING:
+            self.cancel(order.original, qty)  # It stays open if the amendment is rejected.
         if order.is_open:
             packet = requests.cancel_packet(order.urn, qty)
             order.is_leaving = qty == 0 and not order.cancel_numbers

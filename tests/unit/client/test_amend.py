@@ -144,3 +144,35 @@ def test_it_does_not_guess():
     for changes in ({}, {"side": "SELL"}, {"stop_price": 0}, {"stop_price": "0"}):
         with pytest.raises(ValueError, match=r"amend|above 0"):
             client.amend(order, **changes)
+
+
+@pytest.mark.parametrize("waits", [False, True])
+@pytest.mark.parametrize("price", ["9.60", "9.601"])
+def test_a_cancel_ends_the_order_whether_or_not_its_amendment_was_accepted(price, waits):
+    client = quoted_market().client("A")
+    order = client.amend(client.enter("AA", "BUY", 100, "9.50"), price=price)
+    if waits:
+        client.settle()
+    client.cancel(order)
+    client.settle()
+    assert client.open_orders() == []
+
+
+def test_an_order_can_be_amended_through_its_rejected_amendment():
+    market = quoted_market()
+    client = market.client("A")
+    order = client.amend(client.enter("AA", "BUY", 100, "9.50"), price="9.601")
+    client.settle()
+    view = view_of(market, client.amend(order, qty=50))
+    assert (view.leaves_qty, view.price) == (50, 95_000)
+
+
+@pytest.mark.parametrize("change", [{"price": "10.70"}, {"stop_price": "10.40"}])
+def test_a_trailing_stop_limit_order_moves_only_with_both_prices(change):
+    market, (price, _, terms) = quoted_market(), ORDERS["trailing limit"]
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 100, price, terms=terms)
+    with pytest.raises(ValueError, match="name both price and stop_price"):
+        client.amend(order, **change)
+    view = view_of(market, client.amend(order, price="10.70", stop_price="10.40"))
+    assert (view.price, view.stop_price) == (107_000, 104_000)
