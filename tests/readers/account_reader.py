@@ -65,8 +65,18 @@ class AccountReader:
                 "symbol": symbols[view.instrument_id],
                 "side": Side(view.side).name,
                 "leaves_qty": view.leaves_qty,
+                "ord_type": OrdType(view.ord_type).name,
+                "is_dormant": view.is_dormant,
             }
+            if not view.trail:
+                expected["stop_price"] = view.stop_price
             if view.ord_type not in {*WITHOUT_LIMIT, OrdType.TRAILING_STOP_LIMIT}:
                 expected["price"] = view.price
             for name, value in expected.items():
-                agree(NAME, name, copy.orders[view.order_id][name], value, f"order {view.order_id}")
+                agree(
+                    NAME,
+                    name,
+                    copy.orders[view.order_id].get(name, 0),
+                    value,
+                    f"order {view.order_id}",
+                )

@@ -55,4 +55,18 @@ class AccountCopy:
         else:
             self.orders[order_id]["leaves_qty"] = event["leaves_qty"]
             if event["event"] == "ORDER_RESTATED" and event["restated_reason"] != "PRICE":
-                self.orders[order_id]["price"] = event["price"]
+                restate(self.orders[order_id], event)
+
+
+def restate(order, event):
+    order["price"] = event["price"]
+    match event["restated_reason"]:
+        case "RELEASED":
+            order["is_dormant"] = False
+        case "ELECTED":
+            order["stop_price"] = 0
+            order["ord_type"] = "LIMIT" if order["ord_type"].endswith("_LIMIT") else "MARKET"
+        case "PROTECTED":
+            order["ord_type"] = "LIMIT"
+        case "SPLIT" if order.get("stop_price"):
+            order["stop_price"] = event["stop_price"]
