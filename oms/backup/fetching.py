@@ -24,7 +24,7 @@ from oms.replication.stored_log import SegmentDamaged, days_of
 from oms.runtime.process_log import Log
 from oms.transport import keys
 
-_NICE: Final = 19
+_NICE: Final = 10  # At 19, a busy host starves the transfer, and the cluster stays degraded.
 
 
 def fetch(task: Task, sources: Sequence[RemoteFiles], log: Log) -> int:
