@@ -229,9 +229,8 @@ class PastDays:
             raise Refusal("NOT_YET", text, retry_after_s=1)
 
     async def wait_briefly(self, event_seq: int) -> None:
-        """Give the writer of existing tables FRESH_WITHIN_S to reach this event."""
+        """Give the writer of existing tables FRESH_WITHIN_S to reach this event. It starts none."""
         if self.exists and not unmet_requirement() and not await self.has_event(event_seq):
-            await asyncio.to_thread(self.start_writer)
             await self._seq_reached(event_seq, FRESH_WITHIN_S)
 
     async def last_event(self) -> int:

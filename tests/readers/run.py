@@ -6,6 +6,7 @@ import traceback
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import NamedTuple
+from unittest.mock import AsyncMock
 
 from oms.gateways.api.recovery import RETRY_S
 from oms.history.store import Store
@@ -115,6 +116,7 @@ class Readers:
         past_days = self._gateway.venue.past_days
         if database == "behind":  # The database catches up only if the gateway waits for it.
             past_days.start_writer = self._write_database
+            past_days.wait_briefly = AsyncMock(side_effect=lambda _: self._write_database())
         for reader in (*self._routes.values(), *self._markets):
             reader.reconnect(self._gateway)
         if database == "stalled":

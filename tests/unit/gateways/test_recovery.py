@@ -1,5 +1,7 @@
 """A gateway shows after a restart what it showed before, also while its database is behind."""
 
+from unittest.mock import AsyncMock
+
 import pytest
 
 from oms.gateways.api import missed_entry, past_days, recovery
@@ -64,7 +66,9 @@ def test_only_the_first_query_waits_for_the_database_and_no_order_does(tmp_path)
     async def scenario(served):
         market, waits = TradedMarket(served), []
         await market.use_database(tmp_path)
-        market.request.call.venue.past_days.start_writer = lambda: waits.append(True)
+        database = market.request.call.venue.past_days
+        database._seq_reached = AsyncMock(side_effect=lambda *_: waits.append(True))
+        database.start_writer = lambda: waits.append("an ordinary query has started the writer")
         await served.log_in()
         entered = (await served.call("POST", "/v1/orders", order("a"))).body
         assert (await served.call("DELETE", f"/v1/orders/{entered['order_id']}")).status == 200
