@@ -8,6 +8,7 @@ import pytest
 from oms.bounds import GATEWAY_LEASE_NS
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
+from oms.wire.appendage import Option, Tag, build_appendage
 
 pytestmark = pytest.mark.integration
 
@@ -91,7 +92,9 @@ def test_rejects_are_logged_outcomes_with_their_code(venue, new_user):
         )
         client.order(2, firm=b"ZZZZ")
         client.order(3, qty=0)
-        client.write(soupbin.unsequenced(ouch.encode(m.ModifyRequest(4, ord("S"), 1))))
+        unsupported = build_appendage([Option(Tag.RANDOM_RESERVES, 5)])
+        order = m.EnterOrder(4, ord("B"), 10, b"OAK", 990_000, appendage=unsupported)
+        client.write(soupbin.unsequenced(ouch.encode(order)))
         client.write(soupbin.unsequenced(ouch.encode(m.AccountQueryRequest())))
         client.read_until(lambda: len(client.raw) >= 5)
         *rejects, query = client.messages()

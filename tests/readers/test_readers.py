@@ -1,5 +1,7 @@
 """Every reader agrees with the engine after each step of random sequences (README.md here)."""
 
+from functools import cache
+
 import pytest
 
 from tests.readers.coverage import ENUMERATIONS, EXEMPT, required
@@ -13,6 +15,7 @@ FRESH_SEEDS = 3
 FIXED_SEEDS = (*range(1, 11), *range(16, 29))  # The seeds between them add no kind.
 
 
+@cache
 def play(seed):
     result = play_seed(seed)
     if result.kind:
@@ -25,7 +28,12 @@ def test_the_readers_agree_with_the_engine(number):
     play(int(seed_of_this_run()) + number)
 
 
-@pytest.mark.timeout(400)  # It takes a minute of CPU time, and shares the cores with other tests.
+@pytest.mark.parametrize("seed", FIXED_SEEDS)
+def test_a_fixed_seed_agrees(seed):
+    play(seed)
+
+
+@pytest.mark.timeout(400)  # If it is selected alone, it plays all seeds.
 def test_the_fixed_seeds_agree_and_produce_every_kind_of_command_and_event():
     produced = set().union(*map(play, FIXED_SEEDS))
     assert required() - produced == set(), "generate these values (tests/readers/README.md)"
