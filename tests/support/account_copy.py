@@ -52,6 +52,8 @@ class AccountCopy:
             self.orders.pop(order_id, None)
         elif event["event"] in {"ORDER_ACCEPTED", "ORDER_REPLACED"}:
             self.orders[order_id] = dict(event)
+            if event["ord_type"] == "MARKET_TO_LIMIT":
+                self.orders[order_id]["ord_type"] = "LIMIT"
         else:
             self.orders[order_id]["leaves_qty"] = event["leaves_qty"]
             if event["event"] == "ORDER_RESTATED" and event["restated_reason"] != "PRICE":
